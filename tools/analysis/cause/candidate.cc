@@ -12,13 +12,18 @@ namespace slotlab::cause {
 namespace {
 
 bool sets_epoch(const Change& change, const std::string& node) {
-  return (change.kind == Change::Kind::epoch || change.kind == Change::Kind::promotion) &&
-         change.node == node;
+  return change.is(Change::Kind::epoch, node) || change.is(Change::Kind::promotion, node);
 }
 
-bool takes_slot(const Change& change, const std::string& node, protocol::Slot slot) {
-  return (change.kind == Change::Kind::gain || change.kind == Change::Kind::promotion) &&
-         change.node == node && contains_slot(change.slots, slot);
+// Returns the change of this kind by which a node had taken the slot from the peer to which it now
+// releases it. Returns null if there is none, or if that peer has claimed the slot again.
+const Change* find_undone_claim(const Candidate& release, Change::Kind kind) {
+  // A migrating source undoes nothing. It can seem to, because Valkey may save the destination's
+  // claim only after the source has given up the slot.
+  if (release.is_migrating(release.before)) return nullptr;
+  if (release.peer.empty() || release.find_new_claim()) return nullptr;
+  const Change* const claim = release.find_claim(release.node);
+  return claim && claim->kind == kind && claim->peer == release.peer ? claim : nullptr;
 }
 
 // Whether `change` lists the damaged key, or if that is unknown, any key of the damaged slot.
@@ -31,17 +36,12 @@ bool lists_key(const Change& change, const Damage& damage) {
 }  // namespace
 
 const History::Node* find_claimant(const History& history, protocol::Slot slot) {
-  const auto is_visible = [&](const History::Node& node) {
-    return node.view && history.is_running(node);
-  };
-  const bool has_several = std::ranges::count_if(history.nodes(), is_visible) > 1;
+  const std::vector<const History::Node*> running = history.list_running();
   const History::Node* claimant = nullptr;
-  for (const History::Node& node : history.nodes()) {
-    if (!is_visible(node) || !is_claimed(node.view, slot)) continue;
-    if (has_several && node.view->nodes.size() == 1) continue;  // It has left the cluster.
-    if (claimant == nullptr || node.view->myself().epoch > claimant->view->myself().epoch) {
-      claimant = &node;
-    }
+  for (const History::Node* node : running) {
+    const bool has_left_cluster = running.size() > 1 && node->view->nodes.size() == 1;
+    if (has_left_cluster || !is_claimed(node->view, slot)) continue;
+    if (!claimant || node->view->myself().epoch > claimant->view->myself().epoch) claimant = node;
   }
   return claimant;
 }
@@ -92,13 +92,11 @@ const Change* Candidate::find_last(const Test& test) const {
 }
 
 const Change* Candidate::find_last(const std::string& name, Kind wanted) const {
-  return find_last([&](const Change& each) { return each.kind == wanted && each.node == name; });
+  return find_last([&](const Change& each) { return each.is(wanted, name); });
 }
 
 const Change* Candidate::find_last_for_slot(const std::string& name, Kind wanted) const {
-  return find_last([&](const Change& each) {
-    return each.kind == wanted && each.node == name && has_slot(each);
-  });
+  return find_last([&](const Change& each) { return each.is(wanted, name) && has_slot(each); });
 }
 
 const Change* Candidate::find_next(const Test& test) const {
@@ -117,7 +115,12 @@ const Change* Candidate::find_request(const std::string& name,
 }
 
 const Change* Candidate::find_claim(const std::string& name) const {
-  return find_last([&](const Change& each) { return takes_slot(each, name, damage.slot); });
+  return find_last(
+      [&](const Change& each) { return each.node == name && each.takes_slot(damage.slot); });
+}
+
+const Change* Candidate::find_replacement(const std::string& master) const {
+  return find_last([&](const Change& each) { return each.replaces(master); });
 }
 
 const Change* Candidate::find_last_gain() const {
@@ -132,8 +135,9 @@ const Change* Candidate::find_new_epoch(const std::string& name,
 }
 
 bool Candidate::has_ever_claimed(const std::string& name) const {
-  return has_claimed(name) ||
-         find_next([&](const Change& each) { return takes_slot(each, name, damage.slot); });
+  return has_claimed(name) || find_next([&](const Change& each) {
+           return each.node == name && each.takes_slot(damage.slot);
+         });
 }
 
 bool Candidate::has_claimed(const std::string& name) const {
@@ -150,18 +154,17 @@ bool Candidate::has_ever_stored(const std::string& name) const {
 }
 
 bool Candidate::deletes_key() const {
-  const auto deletes_at_once = [&](const Change& each) {
-    return each.kind == Kind::deletion && each.node == node &&
-           each.time <= time + kMaxReplyLatency && lists_key(each, damage);
-  };
-  return find_next(deletes_at_once) != nullptr;
+  const sim::Instant latest = time + kMaxReplyLatency;
+  return find_next([&](const Change& each) {
+    return each.is(Kind::deletion, node) && each.time <= latest && lists_key(each, damage);
+  });
 }
 
 bool Candidate::has_acknowledged(const std::string& name) const {
   if (!damage.write || damage.write->node != name) return false;
   const auto gets_slot_before_write = [&](const Change& each) {
-    const bool is_import = each.kind == Kind::import && each.node == name && has_slot(each);
-    return (is_import || takes_slot(each, name, damage.slot)) && each.time <= damage.write->time;
+    if (each.node != name || each.time > damage.write->time) return false;
+    return each.takes_slot(damage.slot) || (each.kind == Kind::import && has_slot(each));
   };
   return find_next(gets_slot_before_write) == nullptr;
 }
@@ -177,19 +180,11 @@ const Change* Candidate::find_undone_promotion() const {
                                      is_after(find_last(peer, Kind::follow), own);
   // `node` had replaced `peer`, and is now a replica again while `peer` has kept its role.
   if (own && own->peer == peer && after->myself().replica && !has_peer_changed_role) return own;
-  // Or else `node` has got the slot by replacing `peer`, and returns it without a migration.
-  const Change* const claim = find_claim(node);
-  const bool is_undone = claim && !peer.empty() && claim->peer == peer && !find_new_claim();
-  return is_undone && claim->kind == Kind::promotion && !is_migrating(before) ? claim : nullptr;
+  return find_undone_claim(*this, Kind::promotion);
 }
 
 const Change* Candidate::find_undone_gain() const {
-  const Change* const claim = find_claim(node);
-  // A migrating source undoes nothing. It can seem to, because Valkey may save the destination's
-  // claim only after the source has given up the slot.
-  if (claim == nullptr || claim->kind != Kind::gain || is_migrating(before)) return nullptr;
-  const bool is_undone = !peer.empty() && claim->peer == peer && !find_new_claim();
-  return is_undone && !find_undone_promotion() ? claim : nullptr;
+  return find_undone_promotion() ? nullptr : find_undone_claim(*this, Kind::gain);
 }
 
 const Change* Candidate::find_winning_epoch() const {
@@ -212,8 +207,8 @@ const Change* Candidate::find_winning_epoch() const {
 const Change* Candidate::find_source_promotion() const {
   const Change* const gain = find_last_gain();
   const Change* const promotion = find_last(peer, Kind::promotion);
-  return gain && gain->shard == shard && promotion && promotion->shard != shard ? promotion
-                                                                                : nullptr;
+  if (gain == nullptr || promotion == nullptr) return nullptr;
+  return gain->shard == shard && promotion->shard != shard ? promotion : nullptr;
 }
 
 const History::Node* Candidate::find_foreign_epoch() const {
@@ -243,10 +238,8 @@ std::vector<std::string> Candidate::list_rival_importers() const {
   const Change* const first =
       find_last([&](const Change& each) { return opens(each) && &each != second; });
   // The last two imports must be by different shards, from one source that still owns the slot.
-  if (first == nullptr || first->shard == second->shard || first->peer != second->peer ||
-      !is_claimed(second->peer_view, damage.slot)) {
-    return {};
-  }
+  if (first == nullptr || first->shard == second->shard) return {};
+  if (first->peer != second->peer || !is_claimed(second->peer_view, damage.slot)) return {};
   const bool has_ended = std::any_of(first, second, [&](const Change& each) {
     return has_slot(each) && (each.kind == Kind::closure || each.kind == Kind::release);
   });

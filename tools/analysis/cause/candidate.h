@@ -32,6 +32,7 @@ inline protocol::Epoch get_epoch(const Change& change) { return change.after->my
 // Returns the running node with the greatest config epoch that claims the slot, or null.
 const History::Node* find_claimant(const History& history, protocol::Slot slot);
 
+// For example, the change "B gives up slot 7 to A" with the damage "the key k of slot 7 is lost".
 // "The slot" and "the key" are those of `damage`. Each find function returns null if there is no
 // such change, and else an element of History::changes().
 struct Candidate : Change {
@@ -62,6 +63,9 @@ struct Candidate : Change {
 
   // These search backwards from this change, and find_next() forwards. `name` is that of a node.
   const Change* find_last(const Test& test) const;
+  const Change* find_last(Kind wanted) const {
+    return find_last([&](const Change& each) { return each.kind == wanted; });
+  }
   const Change* find_last(const std::string& name, Kind wanted) const;
   const Change* find_last_for_slot(const std::string& name, Kind wanted) const;
   const Change* find_next(const Test& test) const;
@@ -70,7 +74,8 @@ struct Candidate : Change {
                              const std::vector<std::string_view>& commands) const;
   // The change by which a node has last come to claim the slot.
   const Change* find_claim(const std::string& name) const;
-  const Change* find_last_gain() const;  // of the slot, by any node
+  const Change* find_last_gain() const;                             // of the slot, by any node
+  const Change* find_replacement(const std::string& master) const;  // its replica's promotion
   // The last change that gave a node a new config epoch; if `wanted` is set, exactly that epoch.
   const Change* find_new_epoch(const std::string& name,
                                std::optional<protocol::Epoch> wanted = {}) const;
@@ -88,6 +93,7 @@ struct Candidate : Change {
   // The claim of `peer`, if it is more recent than that of `node`.
   const Change* find_new_claim() const;
   // The promotion or the gain by which `node` had taken the slot from `peer`, if this undoes it.
+  // For example, A1 replaces A, and then yields the slot to A, which has a greater config epoch.
   const Change* find_undone_promotion() const;
   const Change* find_undone_gain() const;
   // The change that gave `peer` a config epoch at least as great as that of the undone promotion or

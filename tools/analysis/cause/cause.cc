@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <ranges>
 
 #include "models/properties/names.h"
 #include "models/properties/violation_kinds.h"
@@ -12,6 +11,15 @@
 
 namespace slotlab::cause {
 namespace {
+
+// Returns the slot of the first key of `change`, or else its first slot, or else 0.
+protocol::Slot find_affected_slot(const Change& change) {
+  if (!change.keys.empty()) return protocol::key_slot(change.keys.front());
+  return change.slots.empty() ? protocol::Slot{0} : change.slots.front().first;
+}
+
+// Tells a search to take, for each change, the slot that it affects as the damaged one.
+constexpr std::nullopt_t kAnyDamage = std::nullopt;
 
 class MechanismFinder {
  public:
@@ -23,11 +31,8 @@ class MechanismFinder {
       : history_(history),
         changes_(history.changes()),
         violation_(violation),
-        damage_(identify_damage()) {
-    for (const Node& node : history.nodes()) {
-      if (node.view && history.is_running(node)) running_.push_back(&node);
-    }
-  }
+        damage_(identify_damage()),
+        running_(history.list_running()) {}
 
   Result find() const {
     if (violates(properties::kNoServerCrash) || violates(properties::kNoServerHang)) {
@@ -48,7 +53,7 @@ class MechanismFinder {
                (damage_ && !contains_slot(merge->slots, damage_->slot))) {
       other = find_for_property();
     }
-    return other ? other : find_first({Group::joined_clusters}, std::nullopt);
+    return other ? other : find_first({Group::joined_clusters}, kAnyDamage);
   }
 
   // Returns the matches that add a sentence to `main`, at most one (the last) per kind of change.
@@ -83,12 +88,9 @@ class MechanismFinder {
     return row == nullptr ? Result() : Match{row, candidate};
   }
 
-  // Tests the change at `index`. Without `damage`, it uses the slot that the change itself affects.
   Result match(Group group, std::size_t index, const std::optional<Damage>& damage) const {
     const Change& change = changes_[index];
-    Damage own;
-    if (!change.slots.empty()) own.slot = change.slots.front().first;
-    if (!change.keys.empty()) own.slot = protocol::key_slot(change.keys.front());
+    const Damage own{.slot = find_affected_slot(change)};
     return match(group, {change, &history_, &violation_, damage.value_or(own), index});
   }
 
@@ -109,7 +111,7 @@ class MechanismFinder {
   // Returns the first match of the first group that has one, among the changes from `start` on that
   // pass `filter`.
   Result find_first(std::initializer_list<Group> groups, const std::optional<Damage>& damage,
-                    std::size_t start = 0, const Candidate::Test& filter = {}) const {
+                    const Candidate::Test& filter = {}, std::size_t start = 0) const {
     for (const Group group : groups) {
       for (std::size_t i = start; i < changes_.size(); ++i) {
         if (filter && !filter(changes_[i])) continue;
@@ -132,7 +134,7 @@ class MechanismFinder {
   }
 
   Result find_since(std::size_t start, const Damage& damage) const {
-    return find_first({Group::decisive, Group::risk}, damage, start);
+    return find_first({Group::decisive, Group::risk}, damage, /*filter=*/{}, start);
   }
 
   // Skips refused commands, which find_for_stalled_progress() tries as a last resort.
@@ -167,7 +169,7 @@ class MechanismFinder {
     }
     if (!damage_ && history_.is_complete()) return find_for_stalled_progress();
     if (!damage_ || !damage_->key.empty()) {
-      if (const Result result = find_first({Group::payload}, std::nullopt)) return result;
+      if (const Result result = find_first({Group::payload}, kAnyDamage)) return result;
     }
     if (damage_ && !violates(properties::kScriptAssertion)) {
       const Result result = damage_->key.empty() ? Result() : find_for_key(*damage_);
@@ -204,8 +206,7 @@ class MechanismFinder {
     // A claim gives the slot an owner, so the cause is unlikely to precede the last claim.
     std::size_t last_claim = 0;
     for (std::size_t i = 0; i < changes_.size(); ++i) {
-      const bool is_claim = changes_[i].kind == Kind::gain || changes_[i].kind == Kind::promotion;
-      if (is_claim && contains_slot(changes_[i].slots, slot)) last_claim = i;
+      if (changes_[i].takes_slot(slot)) last_claim = i;
     }
     Result result = find_since(last_claim, {slot});
     if (!result) result = find_in_views(Group::rival, claimant, slot);
@@ -219,7 +220,8 @@ class MechanismFinder {
       if (!result && is_claimed(owner->view, slot))
         result = find_in_views(Group::departure, owner, slot);
     }
-    return result || !history_.is_complete() ? result : find_for_stalled_progress();
+    if (!result && history_.is_complete()) result = find_for_stalled_progress();
+    return result;
   }
 
   // Finds a node that does not list the slot under its claimant. If no running node claims the
@@ -234,10 +236,14 @@ class MechanismFinder {
       if (claimant == nullptr || agrees || node->cluster != claimant->cluster) continue;
       if (const Result result = match_view(Group::address, *node, owner, slot)) return result;
     }
+    return claimant == nullptr ? find_missing_failover(slot) : Result();
+  }
+
+  Result find_missing_failover(protocol::Slot slot) const {
     for (const Node* replica : running_) {
       const protocol::NodeLine* const line =
           replica->view->find_node(replica->view->myself().master_id);
-      if (claimant != nullptr || line == nullptr) continue;
+      if (line == nullptr) continue;
       const std::string name = history_.find_name(line->id);
       const Node* const master = history_.find_node(name);
       const bool is_owner = contains_slot(line->slots, slot) ||
@@ -251,10 +257,8 @@ class MechanismFinder {
 
   // Finds a harmful change to any slot or key, except to those of the `ignored` slots.
   Result find_any_damage(const protocol::SlotRanges& ignored = {}) const {
-    return find_first({Group::decisive, Group::risk}, std::nullopt, 0, [&](const Change& change) {
-      if (!change.keys.empty()) return !contains_slot(ignored, protocol::key_slot(change.keys[0]));
-      return !contains_slot(ignored,
-                            change.slots.empty() ? protocol::Slot{0} : change.slots[0].first);
+    return find_first({Group::decisive, Group::risk}, kAnyDamage, [&](const Change& change) {
+      return !contains_slot(ignored, find_affected_slot(change));
     });
   }
 
@@ -273,17 +277,16 @@ class MechanismFinder {
   Result find_for_stalled_progress() const {
     for (const Kind kind : {Kind::block, Kind::redirection, Kind::crash, Kind::refusal}) {
       if (kind == Kind::crash && !violates(properties::kProcedureTerminates)) continue;
-      const Result result =
-          find_first({Group::decisive, Group::risk, Group::symptom}, std::nullopt, 0,
-                     [&](const Change& change) { return change.kind == kind; });
-      if (result) return result;
+      const auto has_kind = [&](const Change& change) { return change.kind == kind; };
+      const auto groups = {Group::decisive, Group::risk, Group::symptom};
+      if (const Result result = find_first(groups, kAnyDamage, has_kind)) return result;
     }
     return {};
   }
 
   // Finds a redirection by another node or with another error than `first`.
   std::vector<Match> find_other_redirection(const Change& first) const {
-    const Result other = find_first({Group::symptom}, std::nullopt, 0, [&](const Change& change) {
+    const Result other = find_first({Group::symptom}, kAnyDamage, [&](const Change& change) {
       return change.kind == Kind::redirection &&
              (change.node != first.node || change.args != first.args);
     });
@@ -291,17 +294,17 @@ class MechanismFinder {
   }
 
   Result find_for_undone_failover() const {
-    return find_first({Group::decisive}, std::nullopt, 0, [&](const Change& change) {
+    return find_first({Group::decisive}, kAnyDamage, [&](const Change& change) {
       return change.kind == Kind::release &&
              violation_.nodes == std::vector{change.peer, change.node};
     });
   }
 
   Result find_for_election() const {
-    const Result reuse = find_first({Group::decisive}, std::nullopt, 0, [&](const Change& change) {
+    const Result reuse = find_first({Group::decisive}, kAnyDamage, [&](const Change& change) {
       return change.reason == Change::Reason::old_votes && change.node == violation_.nodes.at(0);
     });
-    return reuse ? reuse : find_first({Group::election}, std::nullopt);
+    return reuse ? reuse : find_first({Group::election}, kAnyDamage);
   }
 
   Result find_for_open_slot() const {
@@ -348,7 +351,7 @@ class MechanismFinder {
   const std::vector<Change>& changes_;
   const properties::Violation& violation_;
   const std::optional<Damage> damage_;  // unset if the violation has no tracked key and no slot
-  std::vector<const Node*> running_;    // the running nodes whose view is known
+  const std::vector<const Node*> running_;
 };
 
 }  // namespace

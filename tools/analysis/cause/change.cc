@@ -7,6 +7,7 @@
 
 #include "models/protocol/server_text.h"
 #include "sim/base/quantities.h"
+#include "sim/base/text.h"
 
 namespace slotlab::cause {
 namespace {
@@ -61,6 +62,15 @@ const char* find_action(Change::Kind kind) {
 }
 
 }  // namespace
+
+bool Change::takes_slot(protocol::Slot slot) const {
+  return (kind == Kind::gain || kind == Kind::promotion) && contains_slot(slots, slot);
+}
+
+bool Change::is_setslot(protocol::Slot slot) const {
+  if (args.size() < 4) return false;
+  return equals_ignore_case(args[1], "SETSLOT") && protocol::parse_slot(args[2]) == slot;
+}
 
 std::string describe_change(const Change& change) {
   if (!change.text.empty()) return change.node + " logs: " + change.text;

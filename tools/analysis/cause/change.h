@@ -116,6 +116,11 @@ struct Change {
   bool is_peer_down = false;
   unsigned shard = 0;  // of `node`; equal for a master, its replicas and its successors
   Sync sync = Sync::done;
+
+  bool is(Kind wanted, const std::string& name) const { return kind == wanted && node == name; }
+  bool replaces(const std::string& name) const { return kind == Kind::promotion && peer == name; }
+  bool takes_slot(protocol::Slot slot) const;  // by a gain or a promotion
+  bool is_setslot(protocol::Slot slot) const;  // `args` is CLUSTER SETSLOT for this slot.
 };
 
 // For example "B takes slot 7 from A (end of an import)". Empty for a change that a trace of

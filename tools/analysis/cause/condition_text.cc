@@ -6,7 +6,6 @@
 #include <optional>
 #include <set>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "models/properties/view.h"
@@ -32,18 +31,15 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
                                                         protocol::SlotClass slot) {
   const sim::EventLabel& label = history.event(position).label;
   const auto op = history.find_operator(position), node = history.find_node(label.to);
-  if (!op || !node || history.is_fix(position)) return std::nullopt;
+  if (!op || !node || history.is_fix(*op)) return std::nullopt;
   const auto words = split_whitespace(label.description);
-  const std::string number = std::to_string(history.target().roles->slots.range(slot).first);
+  const std::string number = std::to_string(history.roles().slots.range(slot).first);
   if (std::ranges::count(words, number) == 0) return std::nullopt;
   const std::string command = history.command_name(position), operand(words.back());
   const std::string owner = history.name(history.state(position - 1, *node).config.owner[slot]);
   const std::string& receiver = label.to;
   const auto from_to = [&](const std::string& source, const std::string& destination) {
-    StartedMigration migration{
-        .slot = slot, .source = source, .destination = destination, .op = op};
-    migration.is_atomic = command == "MIGRATION IMPORT" || command == "MIGRATESLOTS";
-    return migration;
+    return StartedMigration{slot, source, destination, is_atomic_migration(label.description), op};
   };
   if (command == "MIGRATION IMPORT") return from_to(owner, receiver);
   if (!history.find_node(operand)) return std::nullopt;  // The other commands end with a node.
@@ -55,16 +51,15 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   // A lone SETSLOT NODE is no migration. It must be a step of the documented six-step procedure.
   const oper::Plan& plan = history.target().scenario->operators[*op].steps;
   const std::size_t step = history.event(position - 1).operators[*op].phase;
-  const bool is_handover = command == "SETSLOT NODE" && step < plan.size() &&
-                           is_documented_step(plan, step) && owner != operand &&
-                           history.find_node(owner);
-  if (!is_handover) return std::nullopt;
+  if (command != "SETSLOT NODE" || step >= plan.size()) return std::nullopt;
+  const bool changes_owner = owner != operand && history.find_node(owner);
+  if (!changes_owner || !is_documented_step(plan, step)) return std::nullopt;
   return from_to(owner, operand);
 }
 
 // Returns the last atomic migration of history.slot(), or else its first migration by SETSLOT.
 std::optional<StartedMigration> find_main_migration(const RunHistory& history) {
-  if (history.target().roles->slots.count() == 0) return std::nullopt;
+  if (!history.has_slots()) return std::nullopt;
   const protocol::SlotClass slot = history.slot();
   std::optional<StartedMigration> found;
   for (std::size_t node = 0; !found && node < history.node_count(); ++node) {
@@ -90,12 +85,12 @@ std::size_t count_role_swaps(const RunHistory& history, std::size_t a, std::size
   bool is_requested = false;
   for (std::size_t p = 1; p <= history.size(); ++p) {
     const std::string& to = history.event(p).label.to;
-    if (history.find_operator(p) && history.command_name(p).starts_with("FAILOVER") &&
-        (to == history.name(a) || to == history.name(b))) {
-      is_requested = true;
-    }
+    const bool is_failover =
+        history.find_operator(p) && history.command_name(p).starts_with("FAILOVER");
+    if (is_failover && (to == history.name(a) || to == history.name(b))) is_requested = true;
     if (history.find_replaced_master(p, a) == b || history.find_replaced_master(p, b) == a) {
-      if (std::exchange(is_requested, false)) ++swaps;
+      if (is_requested) ++swaps;
+      is_requested = false;
     }
   }
   return swaps;
@@ -113,10 +108,12 @@ bool is_auxiliary_command(const std::string& command) {
 // slot away or another node still claims it. Returns an empty string otherwise.
 std::string describe_forced_claim(const RunHistory& history, std::size_t position, std::size_t node,
                                   const std::string& command) {
-  if (history.target().roles->slots.count() == 0) return {};
-  const bool takes_slot_now = history.find_new_claim(position, node) == position;
+  if (!history.has_slots()) return {};
+  const auto claims = [&](std::size_t p) { return history.state(p, node).claims(history.slot()); };
+  const bool takes_slot_now = claims(position) && !claims(position - 1);
   if (!takes_slot_now || !history.state(position - 1, node).is_master()) return {};
-  const std::size_t release = history.find_lost_claim(position, node);
+  const std::size_t release =
+      RunHistory::find_last(position, [&](std::size_t p) { return claims(p - 1) && !claims(p); });
   if (release > 0 && history.find_operator(release)) {
     return fmt::format("{} gives {} away and takes it back with {}", mention(history.name(node)),
                        history.slot_name(), abbreviate_command(command));
@@ -156,7 +153,7 @@ std::string describe_setting(const RunHistory& history) {
 std::string describe_other_migration(const RunHistory& history, std::size_t first,
                                      std::size_t second) {
   const auto setting = find_main_migration(history);
-  const properties::ActorRoles& roles = *history.target().roles;
+  const properties::ActorRoles& roles = history.roles();
   for (std::size_t position = 1; setting && position <= history.size(); ++position) {
     const auto op = history.find_operator(position);
     if ((op != first && op != second) || op == setting->op) continue;
@@ -164,12 +161,11 @@ std::string describe_other_migration(const RunHistory& history, std::size_t firs
       const auto other =
           parse_migration_command(history, position, static_cast<protocol::SlotClass>(i));
       if (!other) continue;
-      return fmt::format("{} moves {}from {} to {} at the same time",
-                         other->slot == setting->slot
-                             ? "the slot also"
-                             : properties::format_slot_class(roles, other->slot),
-                         other->is_atomic ? "atomically " : "", mention(other->source),
-                         mention(other->destination));
+      std::string subject = properties::format_slot_class(roles, other->slot);
+      if (other->slot == setting->slot) subject = "the slot also";
+      const char* const moves = other->is_atomic ? "moves atomically" : "moves";
+      return fmt::format("{} {} from {} to {} at the same time", subject, moves,
+                         mention(other->source), mention(other->destination));
     }
   }
   return {};
@@ -181,14 +177,14 @@ std::string describe_command(const RunHistory& history, std::size_t position,
   if (abbreviate_command(command) == "SETSLOT STABLE")
     return fmt::format("{} aborts the migration on {}", command, mention(name));
   const auto node = history.find_node(name);
-  const std::string claim = node ? describe_forced_claim(history, position, *node, command) : "";
+  const std::string plain = fmt::format("{} runs {}", mention(name), command);
+  if (!node) return plain;
+  const std::string claim = describe_forced_claim(history, position, *node, command);
   if (!claim.empty()) return claim;
-  if (!node || !abbreviate_command(command).starts_with("FAILOVER") ||
-      history.state(position - 1, *node).self().master == protocol::kNoNode) {
-    return fmt::format("{} runs {}", mention(name), command);
-  }
-  // The command is a CLUSTER FAILOVER on a replica.
-  const std::size_t master = history.to_node(history.state(position - 1, *node).self().master);
+  const protocol::NodeId master_id = history.state(position - 1, *node).self().master;
+  const bool is_failover = abbreviate_command(command).starts_with("FAILOVER");
+  if (!is_failover || master_id == protocol::kNoNode) return plain;
+  const std::size_t master = history.to_node(master_id);
   const node::NodeRecord& initial = history.state(0, *node).self();
   if (const std::size_t swaps = count_role_swaps(history, *node, master); swaps > 1) {
     return fmt::format("{} and its replica {} swap roles {} by {}",
@@ -197,9 +193,9 @@ std::string describe_command(const RunHistory& history, std::size_t position,
                        swaps == 2 ? "twice" : fmt::format("{} times", swaps), command);
   }
   const bool has_moved = !initial.replica || initial.master != history.state(0, master).config.me;
-  return fmt::format("{}{} runs {}", mention(name),
-                     has_moved ? ", now a replica of " + mention(history.name(master)) + "," : "",
-                     command);
+  if (!has_moved) return plain;
+  return fmt::format("{}, now a replica of {}, runs {}", mention(name),
+                     mention(history.name(master)), command);
 }
 
 std::string describe_next_step(const RunHistory& history, std::size_t position, std::size_t op) {
@@ -241,13 +237,12 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
 }
 
 std::string describe_rule(protocol::Rule rule, bool is_enabled) {
-  std::string_view text = protocol::rule_description(rule);
-  text = text.substr(0, text.find(". "));  // Keep only the first sentence.
-  if (text.ends_with('.')) text.remove_suffix(1);
+  const std::string_view description = protocol::rule_description(rule);
+  std::string text(description.substr(0, description.find(". ")));  // the first sentence
+  if (text.ends_with('.')) text.pop_back();
   const bool is_command = text[1] >= 'A' && text[1] <= 'Z';  // "SETSLOT ..." keeps its case.
-  return fmt::format(
-      "{} this: {}{}", is_enabled ? "the modification causes" : "unmodified servers avoid",
-      is_command ? std::string(text.substr(0, 1)) : to_lower(text.substr(0, 1)), text.substr(1));
+  if (!is_command) text.replace(0, 1, to_lower(text.substr(0, 1)));
+  return (is_enabled ? "the modification causes this: " : "unmodified servers avoid this: ") + text;
 }
 
 std::string describe_versions(const RunHistory& history) {
@@ -270,10 +265,9 @@ std::string describe_initial_views(const RunHistory& history) {
     const RunHistory::NodeState& state = history.state(0, node);
     if (state.config.nodes.size() == 1)
       return mention(history.name(node)) + " is a new, empty node";
-    if (history.target().roles->slots.count() > 0 && state.claims(history.slot()) &&
-        (!owner || state.self().config_epoch > history.state(0, *owner).self().config_epoch)) {
-      owner = node;
-    }
+    if (!history.has_slots() || !state.claims(history.slot())) continue;
+    const protocol::Epoch epoch = state.self().config_epoch;
+    if (!owner || epoch > history.state(0, *owner).self().config_epoch) owner = node;
   }
   const protocol::NodeId assumed =
       owner ? find_wrongly_listed_owner(history, *owner) : protocol::kNoNode;
@@ -304,8 +298,9 @@ std::string introduce_nodes(const RunHistory& history, const std::string& text) 
     const node::NodeRecord& self = history.state(0, *node).self();
     if (self.master != protocol::kNoNode) return history.name(self.master) + "'s replica";
     if (self.replica || !migration) return std::string();
-    return fmt::format("{} {}master", starts_sentence ? "The" : "the",
-                       std::exchange(has_named_third_master, true) ? "" : "third ");
+    const std::string role = has_named_third_master ? "master" : "third master";
+    has_named_third_master = true;
+    return (starts_sentence ? "The " : "the ") + role;
   });
 }
 

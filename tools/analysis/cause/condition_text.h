@@ -12,6 +12,7 @@
 
 namespace slotlab {
 
+// Whether `command` is CLUSTER MIGRATESLOTS (Valkey) or CLUSTER MIGRATION IMPORT (Redis).
 bool is_atomic_migration(const std::string& command);
 
 // For example "in a migration from A to B, ", or "" if history.slot() does not migrate.

@@ -1,7 +1,6 @@
 #include "tools/analysis/cause/counterfactual.h"
 
 #include <algorithm>
-#include <array>
 #include <stdexcept>
 
 #include "models/properties/view.h"
@@ -15,12 +14,12 @@ constexpr std::size_t kMaxInsertedCommands = 200;  // An operator may retry fore
 // A changed plan sends each command at the point of the run where the original plan sent it.
 class CounterfactualReplay {
  public:
-  CounterfactualReplay(const RunHistory& history, Continuation& continuation,
-                       const std::vector<Delay>& delays, const Counterfactual& change)
-      : history_(history),
+  CounterfactualReplay(const ExaminedRun& original, Continuation& continuation,
+                       const Counterfactual& change)
+      : history_(original.history),
         continuation_(continuation),
         replay_(continuation),
-        delays_(delays),
+        delays_(original.delays),
         change_(change) {}
 
   sim::Run run(std::size_t events) {
@@ -51,8 +50,13 @@ class CounterfactualReplay {
     });
     if (change_.finishes_procedures && !was_omitted) return advance(op, SIZE_MAX, events);
     if (!has_changed_plan(op)) return;
-    const std::size_t phase = change_.step_positions[history_.event(events).operators[op].phase];
+    const std::size_t phase = count_due_steps(op, events);
     if (phase != PlanChange::kDropped) advance(op, phase, events);
+  }
+
+  // Returns how many steps of the changed plan precede the step that the original run is at.
+  std::size_t count_due_steps(std::size_t op, std::size_t position) const {
+    return change_.step_positions[history_.event(position).operators[op].phase];
   }
 
   bool has_changed_plan(std::size_t op) const {
@@ -72,16 +76,16 @@ class CounterfactualReplay {
                              static_cast<std::uint32_t>(same - links.begin()));
   }
 
-  sim::ActorId actor(std::size_t op) const { return history_.target().roles->operators[op]; }
+  sim::ActorId actor(std::size_t op) const { return history_.roles().operators[op]; }
 
   bool send_next_command(std::size_t op) {
     using oper::Operator;
-    return std::ranges::any_of(
-        std::array{Operator::kNextCommand, Operator::kGiveUpWaiting, Operator::kPollDependency},
-        [&](sim::StepCode code) {
-          const auto id = static_cast<std::uint32_t>(sim::index(actor(op)));
-          return replay_.try_take(sim::Action::make(sim::ActionKind::step, id, code));
-        });
+    const auto try_step = [&](sim::StepCode code) {
+      const auto id = static_cast<std::uint32_t>(sim::index(actor(op)));
+      return replay_.try_take(sim::Action::make(sim::ActionKind::step, id, code));
+    };
+    return try_step(Operator::kNextCommand) || try_step(Operator::kGiveUpWaiting) ||
+           try_step(Operator::kPollDependency);
   }
 
   // Runs the operator until `phase` steps are finished, with the delays in effect at event `index`.
@@ -94,8 +98,7 @@ class CounterfactualReplay {
 
   // Runs the added steps that are due, then the one that corresponds to the event at `position`.
   void follow_changed_plan(std::size_t op, std::size_t position) {
-    const std::size_t phase =
-        change_.step_positions[history_.event(position - 1).operators[op].phase];
+    const std::size_t phase = count_due_steps(op, position - 1);
     if (phase == PlanChange::kDropped) return;
     advance(op, phase, position - 1);
     if (replay_.phase(actor(op)) == phase) send_next_command(op);
@@ -113,10 +116,10 @@ class CounterfactualReplay {
 bool has_new_refusal(const RunHistory& history, Continuation& continuation) {
   bool found = false;
   continuation.space().visit_state(continuation.state().components, [&](const auto& view) {
-    const std::vector<sim::ActorId>& operators = history.target().roles->operators;
+    const std::vector<sim::ActorId>& operators = history.roles().operators;
     for (std::size_t op = 0; op < operators.size(); ++op) {
-      found = found || (properties::get_operator(view, operators[op]).is_refused() &&
-                        history.event(history.size()).operators[op].error.empty());
+      const bool had_error = !history.event(history.size()).operators[op].error.empty();
+      if (!had_error && properties::get_operator(view, operators[op]).is_refused()) found = true;
     }
   });
   return found;
@@ -163,21 +166,19 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
   return scenario;
 }
 
-bool removes_violation(const RunHistory& history, Classifier& classifier, std::size_t property,
-                       std::size_t events, const std::vector<Delay>& delays,
-                       const Counterfactual& change) {
-  const auto replay = [&](Classifier& judge, std::size_t index) {
-    const sim::Run run =
-        CounterfactualReplay(history, judge.continuation(), delays, change).run(events);
-    const Classification outcome = judge.evaluate(index, run);
+bool removes_violation(const ExaminedRun& run, const Counterfactual& change) {
+  const RunHistory& history = run.history;
+  const auto replay = [&](Classifier& judge, std::size_t property) {
+    CounterfactualReplay changed_run(run, judge.continuation(), change);
+    const Classification outcome = judge.evaluate(property, changed_run.run(run.events));
     const bool ends_early =
         !change.step_positions.empty() && has_new_refusal(history, judge.continuation());
     return !ends_early && is_gone_or_different(outcome, history.run());
   };
-  if (!change.scenario) return replay(classifier, property);
+  if (!change.scenario) return replay(run.classifier, run.property);
   const std::optional<CheckTarget> changed = make_changed_target(*change.scenario);
   if (!changed) return false;
-  const std::string& name = history.target().properties[property].name;
+  const std::string& name = history.target().properties[run.property].name;
   const auto same = std::ranges::find(changed->properties, name, &sim::Property::name);
   if (same == changed->properties.end()) return false;
   Classifier judge(*changed);

@@ -14,6 +14,16 @@
 
 namespace slotlab {
 
+// The counterexample whose conditions are tested.
+struct ExaminedRun {
+  const RunHistory& history;
+  Classifier& classifier;  // of history.target()
+  std::size_t property;    // the index of the violated property in that target
+  std::size_t events;      // the length of the counterexample; `history` continues until quiescence
+  std::vector<Delay> delays;  // the result of find_needed_delays()
+};
+
+// How a replay differs from the original run. For example, {.omitted = {5}} leaves out event 5.
 struct Counterfactual {
   std::optional<scenario::Scenario> scenario = {};  // replaces the target's; has the same actors
   std::size_t changed_operator = 0;
@@ -26,11 +36,8 @@ struct Counterfactual {
 scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
                                const PlanChange& change);
 
-// Replays the first `events` events of `history` under `change`, with no delays but `delays`.
-// Returns true if the violation of target.properties[property] is gone, milder or of another kind,
-// and no operator is refused that was not before. `classifier` is that of the history's target.
-bool removes_violation(const RunHistory& history, Classifier& classifier, std::size_t property,
-                       std::size_t events, const std::vector<Delay>& delays,
-                       const Counterfactual& change);
+// Replays `run` under `change`. Returns true if its violation is gone, milder or of another kind,
+// and no operator is refused that was not before.
+bool removes_violation(const ExaminedRun& run, const Counterfactual& change);
 
 }  // namespace slotlab

@@ -19,13 +19,6 @@ bool has_scope(const std::string& property, properties::Scope scope) {
   return info != nullptr && info->scope == scope;
 }
 
-// Describes the violation after the first `events` events of `run`, or returns "".
-std::string explain_state(Classifier& classifier, const sim::Property& property,
-                          const Classification& run, std::size_t events) {
-  const std::optional<Violation> violation = find_violation_at(classifier, property, run, events);
-  return violation ? format_violation(*violation) : "";
-}
-
 std::string describe_hang(const RunHistory& history) {
   for (std::size_t node = 0; node < history.node_count(); ++node) {
     const RunHistory::NodeState& state = history.state(history.size(), node);
@@ -34,9 +27,9 @@ std::string describe_hang(const RunHistory& history) {
     }
   }
   const auto op = history.find_unfinished_operator(history.size());
-  return op ? "the procedure never gets past " +
-                  resolve_mentions(describe_next_step(history, history.size(), *op))
-            : format_outcome(history.run());
+  if (!op) return format_outcome(history.run());
+  const std::string step = describe_next_step(history, history.size(), *op);
+  return "the procedure never gets past " + resolve_mentions(step);
 }
 
 // Says what ends a transient violation, such as "A gets SETSLOT NODE", or returns "".
@@ -51,9 +44,8 @@ std::string describe_recovery(const RunHistory& history) {
   if (history.find_operator(position)) {
     return fmt::format("{} gets {}", event.label.to, history.command_name(position));
   }
-  if (event.action.kind() != sim::ActionKind::deliver || !history.find_node(event.label.from)) {
-    return {};
-  }
+  const bool is_message = event.action.kind() == sim::ActionKind::deliver;
+  if (!is_message || !history.find_node(event.label.from)) return {};
   return fmt::format("{} hears from {}", event.label.to, event.label.from);
 }
 
@@ -72,27 +64,31 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
   const bool is_lasting = run.severity != sim::Severity::transient &&
                           (!run.damage || run.damage == DamageKind::documented_slot);
   const bool is_about_views = properties::has_row(property, properties::kViewsAgree);
+  const bool is_about_slots =
+      run.damage || is_about_views || properties::has_row(property, properties::kSlotHasOwner);
   const bool is_about_owner =
-      run.damage == DamageKind::unowned_slot ||
-      (is_lasting &&
-       (run.damage || is_about_views || properties::has_row(property, properties::kSlotHasOwner)));
+      run.damage == DamageKind::unowned_slot || (is_lasting && is_about_slots);
   if (is_about_owner && !history.has_owner(history.size(), history.slot())) {
-    const bool is_one = history.target().roles->slots.size(history.slot()) == 1;
+    const bool is_one = history.roles().slots.size(history.slot()) == 1;
     return history.slot_name() + (is_one ? " is" : " are") + " left without an owner";
   }
-  // Prefer a description of the violating state: the final state if the violation persists, and the
-  // first one for a documented data loss or for a transient violation that occurs only once.
+  const auto describe_state = [&](std::size_t position) {
+    const auto violation = find_violation_at(classifier, property, run, position);
+    return violation ? format_violation(*violation) : "";
+  };
+  const bool is_documented_loss = run.damage == DamageKind::documented_data;
+  const bool occurs_once =
+      run.severity == sim::Severity::transient && run.onset == run.first_violation;
+  // A description of the violating state is more specific than the general headline.
   std::string text;
   if (is_lasting && !has_scope(property.name, properties::Scope::history)) {
-    text = explain_state(classifier, property, run, run.actions.size());
+    text = describe_state(run.actions.size());
     if (is_about_views && !text.empty()) text.insert(0, "the nodes never agree on ");
-  } else if (run.damage == DamageKind::documented_data &&
-             has_scope(property.name, properties::Scope::data)) {
-    text = explain_state(classifier, property, run, run.first_violation);
-  } else if (run.severity == sim::Severity::transient && run.onset == run.first_violation &&
-             property.modality == sim::Modality::always) {
+  } else if (is_documented_loss && has_scope(property.name, properties::Scope::data)) {
+    text = describe_state(run.first_violation);
+  } else if (occurs_once && property.modality == sim::Modality::always) {
     const std::string end = describe_recovery(history);
-    if (!end.empty()) text = explain_state(classifier, property, run, run.first_violation);
+    if (!end.empty()) text = describe_state(run.first_violation);
     if (!text.empty()) text += " until " + end;
   }
   return text.empty() ? format_headline(select_outcome(classifier, property, run)) : text;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "models/protocol/key_slot.h"
@@ -9,6 +10,9 @@
 
 namespace slotlab::cause {
 namespace {
+
+using Kind = Change::Kind;
+using Reason = Change::Reason;
 
 protocol::SlotRanges to_ranges(const std::vector<protocol::OpenSlot>& slots) {
   protocol::SlotRanges ranges;
@@ -46,6 +50,14 @@ const History::Node* History::find_node(const std::string& name) const {
   return node == nodes_.end() ? nullptr : &*node;
 }
 
+std::vector<const History::Node*> History::list_running() const {
+  std::vector<const Node*> running;
+  for (const Node& node : nodes_) {
+    if (node.view && is_running(node)) running.push_back(&node);
+  }
+  return running;
+}
+
 History::Node* History::find_mutable_node(const std::string& name) {
   return const_cast<Node*>(find_node(name));
 }
@@ -60,7 +72,6 @@ std::optional<AcknowledgedWrite> History::find_write(const std::string& key,
   return write == writes_.end() ? std::nullopt : std::optional(write->second);
 }
 
-// Callers often initialize `change` by position: {kind, node (left empty), peer, slots, reason}.
 void History::add(const Node& node, Change change, const SharedView& before) {
   change.node = node.name;
   change.time = now();
@@ -87,8 +98,7 @@ void History::record_request(const std::string& name, const protocol::Args& args
       return is_flush || std::find(args.begin() + 1, args.end(), key) != args.end();
     });
   }
-  add(node,
-      {.kind = Change::Kind::request, .keys = deleted, .args = args, .text = std::move(step)});
+  add(node, {.kind = Kind::request, .keys = deleted, .args = args, .text = std::move(step)});
   if (is_cluster_command(args)) node.requests.push_back(to_upper(args[1]));
 }
 
@@ -109,8 +119,8 @@ void History::record_write(const std::string& name, const std::string& key,
 
 void History::record_start(Node& node) {
   node.sync = Change::Sync::restarted;
-  add(node, {.kind = Change::Kind::start});
-  observe_keys(node, protocol::kEverySlot, Change::Reason::restart);
+  add(node, {.kind = Kind::start});
+  observe_keys(node, protocol::kEverySlot, Reason::restart);
 }
 
 SharedView History::set_view(Node& node, SharedView view) {
@@ -126,14 +136,15 @@ SharedView History::set_view(Node& node, SharedView view) {
 void History::record_new_id(Node& node, const SharedView& before, const std::string& old_name) {
   names_[before->myself().id] = old_name;
   node.shard = next_group_++;
-  add(node, {.kind = Change::Kind::new_id, .slots = before->myself().slots}, before);
+  add(node, {.kind = Kind::new_id, .slots = before->myself().slots}, before);
 }
 
 void History::record_differences(Node& node, const SharedView& before) {
   if (before->myself().replica && node.view->myself().master) {
     add_promotion(node, before);
   } else {
-    add_epoch(node, before, add_gains(node, before));
+    const Reason reason_of_gain = add_gains(node, before);
+    add_epoch(node, before, reason_of_gain);
   }
   add_releases(node, before);
   add_open_slots(node, before);
@@ -146,21 +157,22 @@ Change::Reason History::find_reason(const Node& node,
                                     std::initializer_list<const char*> commands) const {
   if (node.reason) return *node.reason;
   for (const char* command : commands) {
-    if (std::ranges::count(node.requests, command) > 0) return Change::Reason::command;
+    if (std::ranges::count(node.requests, command) > 0) return Reason::command;
   }
-  return running_fixes_ > 0 ? Change::Reason::fix : Change::Reason::other;
+  return running_fixes_ > 0 ? Reason::fix : Reason::other;
 }
 
 void History::add_promotion(Node& node, const SharedView& before) {
   const protocol::NodeLine& myself = node.view->myself();
   const std::string master = find_name(before->myself().master_id);
-  const std::optional<Change::Reason> failover = std::exchange(node.promotion, std::nullopt);
+  const std::optional<Reason> failover = std::exchange(node.promotion, std::nullopt);
   if (!failover && myself.slots.empty()) {  // no failover, as after CLUSTER RESET
-    add(node, {.kind = Change::Kind::detachment, .peer = master}, before);
+    add(node, {.kind = Kind::detachment, .peer = master}, before);
     node.shard = next_group_++;
   } else {
-    const Change::Reason reason = failover.value_or(find_reason(node, {}));
-    add(node, {Change::Kind::promotion, {}, master, myself.slots, reason}, before);
+    const Reason reason = failover.value_or(find_reason(node, {}));
+    add(node, {.kind = Kind::promotion, .peer = master, .slots = myself.slots, .reason = reason},
+        before);
     if (Node* const holder = find_mutable_node(master); holder != nullptr && holder->view) {
       protocol::SlotRanges slots = to_ranges(holder->view->myself().importing);
       for (const protocol::SlotRanges* own : {&holder->view->myself().slots, &myself.slots}) {
@@ -176,16 +188,16 @@ void History::add_promotion(Node& node, const SharedView& before) {
 Change::Reason History::add_gains(Node& node, const SharedView& before) {
   const protocol::SlotRanges gained =
       subtract_ranges(node.view->myself().slots, before->myself().slots);
-  Change::Reason reason = Change::Reason::other;
+  Reason reason = Reason::other;
   if (gained.empty()) return reason;
   for (const auto& [id, slots] : group_by_owner(gained, *before)) {
     const auto& importing = before->myself().importing;
     const auto open = std::ranges::find(importing, slots.front().first, &protocol::OpenSlot::slot);
     const std::string source = find_name(open == importing.end() ? id : open->id);
     reason = find_reason(node, {"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE"});
-    if (open != importing.end() && reason != Change::Reason::fix) reason = Change::Reason::import;
-    if (node.has_atomic_import) reason = Change::Reason::atomic;
-    add(node, {Change::Kind::gain, {}, source, slots, reason}, before);
+    if (open != importing.end() && reason != Reason::fix) reason = Reason::import;
+    if (node.has_atomic_import) reason = Reason::atomic;
+    add(node, {.kind = Kind::gain, .peer = source, .slots = slots, .reason = reason}, before);
     observe_keys(node, slots);
   }
   return reason;
@@ -194,18 +206,18 @@ Change::Reason History::add_gains(Node& node, const SharedView& before) {
 void History::add_epoch(Node& node, const SharedView& before, Change::Reason gain) {
   const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
   if (!old.master || !myself.master || old.epoch == myself.epoch) return;
-  Change::Reason reason = gain != Change::Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
+  Reason reason = gain != Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
   // A master can be demoted and promoted again between two observed views (saves of nodes.conf).
   if (node.promotion) reason = *std::exchange(node.promotion, std::nullopt);
   // Redis 8 logs a collision only at verbose level, so infer it if a master has the old epoch.
   const auto has_old_epoch = [&](const protocol::NodeLine& line) {
     return line.master && line.epoch == old.epoch;
   };
-  if (reason == Change::Reason::other && std::ranges::any_of(node.view->nodes, has_old_epoch)) {
-    reason = Change::Reason::collision;
+  if (reason == Reason::other && std::ranges::any_of(node.view->nodes, has_old_epoch)) {
+    reason = Reason::collision;
   }
-  if (node.has_collision && gain == Change::Reason::other) reason = Change::Reason::collision;
-  add(node, {.kind = Change::Kind::epoch, .reason = reason}, before);
+  if (node.has_collision && gain == Reason::other) reason = Reason::collision;
+  add(node, {.kind = Kind::epoch, .reason = reason}, before);
 }
 
 void History::add_releases(Node& node, const SharedView& before) {
@@ -216,9 +228,9 @@ void History::add_releases(Node& node, const SharedView& before) {
     const std::string owner = find_name(id);
     Node* const peer = find_mutable_node(owner);
     if (peer != nullptr) catch_up(*peer);  // records the peer's gain before this release
-    const Change::Reason reason =
+    const Reason reason =
         find_reason(node, {"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
-    add(node, {Change::Kind::release, {}, owner, slots, reason}, before);
+    add(node, {.kind = Kind::release, .peer = owner, .slots = slots, .reason = reason}, before);
     compare_keys(node, peer, slots);
   }
 }
@@ -226,27 +238,27 @@ void History::add_releases(Node& node, const SharedView& before) {
 void History::add_open_slots(Node& node, const SharedView& before) {
   const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
   if (!myself.master) return;
-  const auto add_new = [&](Change::Kind kind, const auto& was, const auto& is) {
+  const auto add_new = [&](Kind kind, const auto& was, const auto& is) {
     for (const protocol::OpenSlot& open : is) {
       if (std::ranges::count(was, open) > 0) continue;
-      add(node, {kind, {}, find_name(open.id), {{open.slot, open.slot}}}, before);
+      add(node, {.kind = kind, .peer = find_name(open.id), .slots = to_ranges({open})}, before);
     }
   };
-  add_new(Change::Kind::import, old.importing, myself.importing);
-  add_new(Change::Kind::migration, old.migrating, myself.migrating);
+  add_new(Kind::import, old.importing, myself.importing);
+  add_new(Kind::migration, old.migrating, myself.migrating);
   for (const protocol::OpenSlot& open : old.importing) {
     if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
     add_closure(node, before, open);
   }
   // A rollback ends a migration while the source keeps the slot. On binaries, none is recorded
   // during `redis-cli --cluster fix`, which reopens and closes slots faster than they are observed.
-  const Change::Reason reason = find_reason(node, {"SETSLOT"});
-  if (reason == Change::Reason::fix && !is_complete()) return;
+  const Reason reason = find_reason(node, {"SETSLOT"});
+  if (reason == Reason::fix && !is_complete()) return;
   for (const protocol::OpenSlot& open : old.migrating) {
     if (contains_slot(myself.migrating, open.slot) || !is_claimed(node.view, open.slot)) continue;
     const protocol::SlotRanges slots = {{open.slot, open.slot}};
     const std::string peer = find_name(open.id);
-    add(node, {Change::Kind::rollback, {}, peer, slots, reason}, before);
+    add(node, {.kind = Kind::rollback, .peer = peer, .slots = slots, .reason = reason}, before);
     if (Node* const holder = find_mutable_node(peer)) compare_keys(*holder, &node, slots);
   }
 }
@@ -254,22 +266,23 @@ void History::add_open_slots(Node& node, const SharedView& before) {
 void History::add_closure(Node& node, const SharedView& before, const protocol::OpenSlot& open) {
   const protocol::SlotRanges slots = {{open.slot, open.slot}};
   const std::string source = find_name(open.id);
-  const Change::Reason reason = find_reason(node, {"SETSLOT"});
-  const auto last_setslot =
-      std::find_if(changes_.rbegin(), changes_.rend(), [&](const Change& each) {
-        return each.node == node.name && each.args.size() > 3 &&
-               equals_ignore_case(each.args[1], "SETSLOT") &&
-               protocol::parse_slot(each.args[2]) == open.slot;
-      });
+  const Reason reason = find_reason(node, {"SETSLOT"});
+  std::string assignee;  // the last argument of the node's latest SETSLOT for this slot
+  for (const Change& each : std::views::reverse(changes_)) {
+    if (each.node != node.name || !each.is_setslot(open.slot)) continue;
+    assignee = each.args.back();
+    break;
+  }
+  const bool was_assigned = reason == Reason::command && assignee == node.view->myself().id;
   const protocol::NodeLine* const owner = node.view->find_owner(open.slot);
   // After SETSLOT NODE for itself, a Valkey node can take the slot and lose it to the source again
   // between two observed views. That is recorded as a gain and a release.
-  if (reason == Change::Reason::command && last_setslot != changes_.rend() &&
-      last_setslot->args.back() == node.view->myself().id && owner && owner->id == open.id) {
-    add(node, {Change::Kind::gain, {}, source, slots, Change::Reason::import}, before);
-    add(node, {Change::Kind::release, {}, source, slots}, before);
+  if (was_assigned && owner && owner->id == open.id) {
+    add(node, {.kind = Kind::gain, .peer = source, .slots = slots, .reason = Reason::import},
+        before);
+    add(node, {.kind = Kind::release, .peer = source, .slots = slots}, before);
   } else {
-    add(node, {Change::Kind::closure, {}, source, slots, reason}, before);
+    add(node, {.kind = Kind::closure, .peer = source, .slots = slots, .reason = reason}, before);
   }
   compare_keys(node, find_mutable_node(source), slots);
 }
@@ -282,7 +295,8 @@ void History::add_follow(Node& node, const SharedView& before) {
   const bool is_new_shard = master != nullptr && master->shard != node.shard;
   const protocol::SlotRanges importing =
       is_new_shard ? to_ranges(before->myself().importing) : protocol::SlotRanges{};
-  add(node, {Change::Kind::follow, {}, name, importing, find_reason(node, {"REPLICATE"})}, before);
+  const Reason reason = find_reason(node, {"REPLICATE"});
+  add(node, {.kind = Kind::follow, .peer = name, .slots = importing, .reason = reason}, before);
   if (is_new_shard) {
     if (before->myself().master) compare_keys(node, master, importing);
     node.shard = master->shard;
@@ -308,7 +322,7 @@ void History::observe_keys(Node& node, const protocol::SlotRanges& slots, Change
   }
   if (deleted.empty()) return;
   const protocol::Slot slot = protocol::key_slot(deleted.front());
-  add(node, {Change::Kind::deletion, {}, {}, {{slot, slot}}, reason, deleted});
+  add(node, {.kind = Kind::deletion, .slots = {{slot, slot}}, .reason = reason, .keys = deleted});
 }
 
 void History::compare_keys(Node& holder, Node* other, const protocol::SlotRanges& slots) {
@@ -316,7 +330,7 @@ void History::compare_keys(Node& holder, Node* other, const protocol::SlotRanges
   std::set<std::string> held = holder.keys;  // includes the keys that the change has deleted
   observe_keys(holder, slots);
   // A promotion deletes nothing on the old master, so only the keys that it has now count.
-  if (changes_[index].kind == Change::Kind::promotion) held.clear();
+  if (changes_[index].kind == Kind::promotion) held.clear();
   if (other != nullptr) observe_keys(*other, slots);
   held.insert(holder.keys.begin(), holder.keys.end());
   for (const std::string& key : held) {

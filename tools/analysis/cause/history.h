@@ -47,6 +47,7 @@ class History {
 
   const std::vector<Change>& changes() const { return changes_; }  // oldest first
   const std::vector<Node>& nodes() const { return nodes_; }
+  std::vector<const Node*> list_running() const;         // the running nodes whose view is known
   const Node* find_node(const std::string& name) const;  // null if there is none
   std::string find_name(const std::string& id) const;    // "" if no node has had this ID
   std::optional<AcknowledgedWrite> find_write(const std::string& key,
@@ -101,7 +102,7 @@ class History {
   void compare_keys(Node& holder, Node* other, const protocol::SlotRanges& slots);
 
   std::vector<Change> changes_;
-  std::map<std::pair<std::string, std::string>, AcknowledgedWrite> writes_;
+  std::map<std::pair<std::string, std::string>, AcknowledgedWrite> writes_;  // by key and element
 };
 
 }  // namespace slotlab::cause

@@ -25,6 +25,7 @@ using Text = std::string;
 
 Text expand(C c, std::string_view text);
 
+Text capitalize_phrase(Text text) { return text.replace(0, 1, to_upper(text.substr(0, 1))); }
 Text name_id(C c, const std::string& id) { return mention(c.history->find_name(id)); }
 Text name_command(const Change& request) {
   return printable(abbreviate_command(join_with_spaces(request.args)));
@@ -116,17 +117,21 @@ Text describe_import(C c) {
   return expand(c, "{node} takes the slot from {peer}. ");
 }
 
+// For example "C has missed the change and tells B that A still owns slot 7".
+Text describe_relayed_claim(C c) {
+  const bool has_missed_change = c.find_claim(c.node) && !c.is_peer_down;
+  const Text tells = has_missed_change ? "has missed the change and tells" : "tells";
+  Text owner = c.is_peer_down ? "the dead master " + mention_without_role(c.peer) : mention(c.peer);
+  if (c.has_claimed(c.peer)) owner += " still";
+  return fmt::format("{} {} {} that {} owns {}", mention(c.sender), tells, mention(c.node), owner,
+                     name_slot(c));
+}
+
 // For example "A still claims slot 7".
 Text describe_claim(C c) {
   const Change *const claim = c.find_claim(c.peer), *const own = c.find_claim(c.node);
   const bool is_stale = !c.peer_claims() || c.is_peer_down;
-  if (is_stale && !c.sender.empty() && c.sender != c.peer) {
-    return fmt::format(
-        "{} {}tells {} that {} {}owns {}", mention(c.sender),
-        own && !c.is_peer_down ? "has missed the change and " : "", mention(c.node),
-        c.is_peer_down ? "the dead master " + mention_without_role(c.peer) : mention(c.peer),
-        c.has_claimed(c.peer) ? "still " : "", name_slot(c));
-  }
+  if (is_stale && !c.sender.empty() && c.sender != c.peer) return describe_relayed_claim(c);
   if (!c.peer_claims()) {
     return expand(c, c.sender.empty()
                          ? "an outdated message tells {node} that {peer} owns {slot}"
@@ -141,9 +146,7 @@ Text describe_claim(C c) {
 
 // Returns " too" if `peer` has already lost the slot.
 Text describe_other_loss(C c) {
-  const auto replaces_peer = [&](const Change& each) {
-    return each.kind == Kind::promotion && each.peer == c.peer;
-  };
+  const auto replaces_peer = [&](const Change& each) { return each.replaces(c.peer); };
   const bool is_gone = c.is_peer_down && !c.find_next(replaces_peer);
   return c.has_claimed(c.peer) && (!c.peer_claims() || is_gone) ? " too" : "";
 }
@@ -189,8 +192,7 @@ Text describe_missing_claim(C c) {
     reasons += fmt::format("; {}{} has aborted the import", name_command(*request),
                            request->text.empty() ? "" : " (" + request->text + ")");
   }
-  const Change* const promotion = end.find_last(
-      [&](const Change& each) { return each.kind == Kind::promotion && each.peer == c.peer; });
+  const Change* const promotion = end.find_replacement(c.peer);
   if (promotion != nullptr) {
     reasons +=
         fmt::format("; {0} {1}, and {2} inherits only what {0} owned", mention(c.peer),
@@ -206,12 +208,10 @@ Text describe_missing_claim(C c) {
 Text describe_unaware_master(C c) {
   const bool is_replaced_first = c.find_undone_promotion() < c.find_winning_epoch();
   const Change* const restart = c.find_last(c.peer, Kind::start);
-  if (restart != nullptr && is_after(c.find_winning_epoch(), restart)) {
-    return expand(c, is_replaced_first ? "{peer} restarts. Unaware that its {replica} replaces it"
-                                       : "{peer} restarts. Just before its {replica} replaces it");
-  }
-  return expand(c, is_replaced_first ? "unaware that its {replica} replaces it"
-                                     : "just before its {replica} replaces it");
+  const Text when = is_replaced_first ? "unaware that" : "just before";
+  const Text clause = when + expand(c, " its {replica} replaces it");
+  if (restart == nullptr || !is_after(c.find_winning_epoch(), restart)) return clause;
+  return mention(c.peer) + " restarts. " + capitalize_phrase(clause);
 }
 
 // Says how the promoted `node` loses to the config epoch of its old master `peer`.
@@ -334,10 +334,8 @@ Text describe_replica_migration(C c) {
 }
 
 Text describe_missing_failover(C c) {
-  return expand(c,
-                c.sync == Change::Sync::done
-                    ? "{peer} is gone, and its {replica} does not replace it"
-                    : "{peer} is gone, and its {replica} has not synced and does not replace it");
+  const Text lag = c.sync == Change::Sync::done ? "" : "has not synced and ";
+  return expand(c, "{peer} is gone, and its {replica} ") + lag + "does not replace it";
 }
 
 Text describe_voters(C c) {
@@ -348,14 +346,10 @@ Text describe_voters(C c) {
                      voters.running == 1 ? "is" : "are");
 }
 
-const Change* find_successor(C c) {
-  return c.find_last(
-      [&](const Change& each) { return each.kind == Kind::promotion && each.peer == c.node; });
-}
-
 Text describe_discard(C c) {
   const std::string master = c.history->find_name(c.after->myself().master_id);
-  if (find_successor(c) && find_successor(c)->node == master) {
+  const Change* const promotion = c.find_replacement(c.node);
+  if (promotion && promotion->node == master) {
     return fmt::format("replaced by its replica {}, {} discards its own data",
                        mention_without_role(master), mention(c.node));
   }
@@ -378,7 +372,8 @@ const Phrases kNames = {
     {"node", [](C c) { return mention(c.node); }},
     {"peer", [](C c) { return mention(c.peer); }},
     {"replica", [](C c) { return "replica " + mention_without_role(c.node); }},
-    {"successor", [](C c) { return "replica " + mention_without_role(find_successor(c)->node); }},
+    {"successor",
+     [](C c) { return "replica " + mention_without_role(c.find_replacement(c.node)->node); }},
     {"source", [](C c) { return mention(c.find_claim(c.node)->peer); }},
     {"peer_source", [](C c) { return mention(c.find_claim(c.peer)->peer); }},
     {"target", [](C c) { return name_id(c, c.after->myself().migrating.front().id); }},
@@ -386,10 +381,7 @@ const Phrases kNames = {
     {"importers", [](C c) { return join_with_and(c.list_rival_importers()); }},
     {"foreign_node", [](C c) { return mention(c.find_foreign_epoch()->name); }},
     {"first_voter", [](C c) { return mention(c.find_other_vote()->node); }},
-    {"forgetful_voter",
-     [](C c) {
-       return mention(c.find_last([](const Change& e) { return e.kind == Kind::lost_vote; })->node);
-     }},
+    {"forgetful_voter", [](C c) { return mention(c.find_last(Kind::lost_vote)->node); }},
     {"peer_master", [](C c) { return name_id(c, c.peer_view->myself().master_id); }},
     {"first_owner",
      [](C c) {
@@ -466,7 +458,7 @@ Text expand(C c, std::string_view text) {
     const std::string name(text.substr(open + 1, close - open - 1));
     const Phrases& phrases = kNames.contains(to_lower(name)) ? kNames : kClauses;
     Text phrase = phrases.at(to_lower(name))(c);
-    if (name != to_lower(name)) phrase.replace(0, 1, to_upper(phrase.substr(0, 1)));
+    if (name != to_lower(name)) phrase = capitalize_phrase(phrase);
     out.append(text.substr(0, open)).append(phrase);
     text.remove_prefix(close + 1);
   }

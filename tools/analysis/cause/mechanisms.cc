@@ -170,12 +170,31 @@ bool yields_in_vain(C c) {
   return !c.peer.empty() && !c.peer_claims() && (c.has_key() || !c.find_next(takes_slot));
 }
 
+bool yields_to_source_successor(C c) {
+  const Change* const promoted = c.find_last(c.peer, promotion);
+  const Change* const claim = c.find_new_claim();
+  if (!promoted || promoted->shard == c.shard || !is_after(claim, promoted)) return false;
+  return claim->reason == Reason::other && claim->peer == promoted->peer;
+}
+
+bool yields_to_second_importer(C c) {
+  const Change *const claim = c.find_new_claim(), *const own = c.find_claim(c.node);
+  return is_lost_with_slot(c) && has_reason(claim, Reason::import) && own &&
+         claim->peer == own->peer;
+}
+
+bool yields_to_promoted_sibling(C c) {
+  const Change* const own = c.find_claim(c.node);
+  return yields_to_promotion(c) && own && own->kind == promotion &&
+         c.find_new_claim()->peer != c.node;
+}
+
 bool keeps_orphan(C c) { return violates(c, properties::kNoOrphanedKeys) && keeps_key(c, c.node); }
 
 // Whether the node never claims the slot after this change, and no running node does at the end.
 bool ends_last_claim(C c) {
   const auto claims_again = [&](const Change& each) {
-    return each.node == c.node && (each.kind == gain || each.kind == promotion) && c.has_slot(each);
+    return each.node == c.node && each.takes_slot(c.damage.slot);
   };
   return !is_about_key(c) && !find_claimant(*c.history, c.damage.slot) &&
          !c.find_next(claims_again);
@@ -191,8 +210,7 @@ bool discards_data(C c) {
 }
 
 bool is_replaced(C c) {
-  const Change* const successor = c.find_last(
-      [&](const Change& each) { return each.kind == promotion && each.peer == c.node; });
+  const Change* const successor = c.find_replacement(c.node);
   return successor && successor->after->myself().id == c.after->myself().master_id;
 }
 
@@ -213,6 +231,18 @@ bool is_moved_to_demoted_master(C c) {
   });
 }
 
+bool follows_reset_replica(C c) {
+  const Change* const reset = c.find_last(c.peer, detachment);
+  return c.before->myself().master && c.reason != Reason::command &&
+         is_after(reset, c.find_last(c.peer, follow)) && reset->peer == c.node;
+}
+
+bool deletes_unowned_key_at_start(C c) {
+  if (c.reason != Reason::restart || !has_lost_key(c) || !c.history->is_complete()) return false;
+  return c.after->myself().master && !is_claimed(c.after, c.damage.slot) &&
+         !c.is_importing(c.after);
+}
+
 bool stays_down(C c) { return !c.history->is_running(*c.history->find_node(c.node)); }
 bool has_error(C c, const char* code) { return c.args.front() == code; }
 
@@ -229,9 +259,10 @@ bool migrates_both_ways(C c) {
 bool claims_at_start(C c) {
   const auto is_merge = [](const Change& each) { return each.kind == merge; };
   const Change* const join = c.find_next(is_merge);
-  return c.reason == Reason::other && c.peer.empty() && c.find_last(c.node, start) &&
-         has_reason(join, Reason::command) && (c.node == join->node || c.node == join->peer) &&
-         !intersect_ranges(c.slots, join->slots).empty();
+  if (c.reason != Reason::other || !c.peer.empty() || !c.find_last(c.node, start)) return false;
+  if (!has_reason(join, Reason::command)) return false;
+  const bool takes_part = c.node == join->node || c.node == join->peer;
+  return takes_part && !intersect_ranges(c.slots, join->slots).empty();
 }
 
 // Whether the value that another database has is the lost write, and the source has acknowledged
@@ -245,9 +276,8 @@ bool has_misplaced_write(C c) {
 }
 
 bool has_running_replica(C c) {
-  return std::ranges::any_of(c.history->nodes(), [&](const History::Node& each) {
-    return each.view && c.history->is_running(each) &&
-           each.view->myself().master_id == c.after->myself().id;
+  return std::ranges::any_of(c.history->list_running(), [&](const History::Node* each) {
+    return each->view->myself().master_id == c.after->myself().id;
   });
 }
 
@@ -293,7 +323,7 @@ bool is_left_out(C c) {
   if (owner && (c.history->is_running(*owner) || !is_claimed(owner->view, c.damage.slot)))
     return false;
   return c.find_last([&](const Change& each) {
-    return each.kind == gain && each.reason != Reason::import && each.reason != Reason::atomic &&
+    return each.kind == gain && !ends_import(&each) &&
            !intersect_ranges(each.slots, first->slots).empty();
   });
 }
@@ -303,6 +333,19 @@ bool shares_shard_id(C c) {
   const protocol::NodeLine* const other = c.find_listed_peer();
   return owner && other && owner != other && owner->master && other->master &&
          !owner->shard_id.empty() && owner->shard_id == other->shard_id;
+}
+
+bool was_demoted_with_open_slot(C c) {
+  const Change* const demotion = c.find_last(c.node, follow);
+  return c.after->myself().replica && demotion && demotion->before->myself().master &&
+         (c.is_importing(demotion->after) || c.is_migrating(demotion->after));
+}
+
+bool misses_failure_of_slotless_peer(C c) {
+  if (c.violation->kind != ViolationKind::undetected_failure) return false;
+  if (c.violation->nodes != std::vector{c.peer, c.node}) return false;
+  const protocol::NodeLine* const peer = c.find_listed_peer();
+  return peer && peer->slots.empty() && !peer->fail;
 }
 
 bool is_opened_at_start(C c) {
@@ -316,9 +359,7 @@ bool is_opened_at_start(C c) {
 // Whether the last SETSLOT that the node has received for the slot is NODE or STABLE.
 bool has_closing_request(C c) {
   const Change* const last = c.find_last([&](const Change& each) {
-    return each.kind == request && each.node == c.node && each.args.size() > 3 &&
-           equals_ignore_case(each.args[1], "SETSLOT") &&
-           protocol::parse_slot(each.args[2]) == c.damage.slot;
+    return each.is(request, c.node) && each.is_setslot(c.damage.slot);
   });
   return last &&
          (equals_ignore_case(last->args[3], "NODE") || equals_ignore_case(last->args[3], "STABLE"));
@@ -333,7 +374,6 @@ constexpr const char* kAtomicDeadlock = "MIGRATE and an atomic migration block e
 constexpr const char* kPauseTimeout = "The write pause of an atomic migration times out";
 constexpr const char* kFixUnderTraffic = "fix closes a slot while clients write";
 constexpr const char* kVolatileKey = "A node restarts without a key";
-constexpr const char* kDiscardedData = "A demoted master discards its data";
 constexpr const char* kAbortedExport = "The source misses the end of an atomic migration";
 constexpr const char* kMissingAsk = "A node replies nil instead of ASK";
 constexpr const char* kRedirected = "A client is redirected too often";
@@ -394,11 +434,7 @@ const std::vector<Mechanism> kMechanisms = {
      "{node} becomes a replica of {peer} while it imports {slot}. The full sync discards the keys "
      "that it has imported."},
     {"A master follows its replica after a reset", kCampaign, decisive, {follow},
-     [](C c) {
-       const Change* const reset = c.find_last(c.peer, detachment);
-       return c.before->myself().master && c.reason != Reason::command &&
-              is_after(reset, c.find_last(c.peer, follow)) && reset->peer == c.node;
-     },
+     follows_reset_replica,
      "{peer} becomes a master without a failover, and keeps its shard ID and its own config epoch "
      "{peer_epoch}. {node} takes that for a failover, and becomes its replica."},
 
@@ -543,12 +579,7 @@ const std::vector<Mechanism> kMechanisms = {
        return c.find_source_promotion() && !c.peer_claims() && c.reason != Reason::command;
      }, "{Yield}."},
     {"The source's successor takes back a migrated slot", kUnlisted, decisive, {release},
-     [](C c) {
-       const Change* const promoted = c.find_last(c.peer, promotion);
-       const Change* const own = c.find_new_claim();
-       return promoted && promoted->shard != c.shard && is_after(own, promoted) &&
-              own->reason == Reason::other && own->peer == promoted->peer;
-     },
+     yields_to_source_successor,
      "{peer} lists {slot} under its old master {peer_source}, and takes it over when {peer_source} "
      "becomes its replica. {Yield}."},
 
@@ -566,11 +597,8 @@ const std::vector<Mechanism> kMechanisms = {
      "{peer} ends its import without SETSLOT NODE, because a heartbeat of the source does not "
      "claim the slot. {Yield}."},
     {"An open import takes a slot that has moved to a third node", kUnlisted, decisive, {release},
-     [](C c) {
-       const Change *const claim = c.find_new_claim(), *const own = c.find_claim(c.node);
-       return is_lost_with_slot(c) && has_reason(claim, Reason::import) && own &&
-              claim->peer == own->peer;
-     }, "{node} takes {slot} from {source}, from which {peer} is also importing it. {Yield}."},
+     yields_to_second_importer,
+     "{node} takes {slot} from {source}, from which {peer} is also importing it. {Yield}."},
     {"A node migrates a slot to itself", kUnlisted, risk, {migration},
      [](C c) { return c.peer == c.node && is_about_key(c) && !keeps_key(c, c.node); },
      "{node} is migrating {slot} to itself, so it does not redirect for a key that has moved."},
@@ -585,11 +613,8 @@ const std::vector<Mechanism> kMechanisms = {
 
     // Other releases.
     {"Two replicas are promoted in one shard", kUnlisted, risk, {release},
-     [](C c) {
-       const Change* const own = c.find_claim(c.node);
-       return yields_to_promotion(c) && own && own->kind == promotion &&
-              c.find_new_claim()->peer != c.node;
-     }, "{node} and {peer} are both promoted. {Yield}."},
+     yields_to_promoted_sibling,
+     "{node} and {peer} are both promoted. {Yield}."},
     {"A replaced master accepts writes", kUnlisted, risk, {release},
      [](C c) { return yields_to_promotion(c) && has_write_after_claim(c); },
      "{peer} replaces {node}, which accepts writes until it learns of this."},
@@ -638,11 +663,7 @@ const std::vector<Mechanism> kMechanisms = {
     {"A command deletes a key", kUnlisted, risk, {request}, has_lost_key,
      "{node} receives {request}."},
     {kVolatileKey, kUnlisted, risk, {deletion},
-     [](C c) {
-       return c.reason == Reason::restart && has_lost_key(c) && c.history->is_complete() &&
-              c.after->myself().master && !is_claimed(c.after, c.damage.slot) &&
-              !c.is_importing(c.after);
-     },
+     deletes_unowned_key_at_start,
      "{node} deletes {key} at startup, because its nodes.conf shows it neither owning nor "
      "importing {slot}."},
     {kVolatileKey, kUnlisted, risk, {deletion},
@@ -672,7 +693,8 @@ const std::vector<Mechanism> kMechanisms = {
      "instead of ASK."},
     {"A key stays on a node that does not serve it", kUnlisted, symptom, {missed_key},
      [](C c) { return keeps_key(c, c.peer); }, "{node} serves {slot}, but {key} is on {peer}."},
-    {kDiscardedData, kUnlisted, symptom, {deletion}, discards_data, "{Discard}."},
+    {"A demoted master discards its data", kUnlisted, symptom, {deletion}, discards_data,
+     "{Discard}."},
     {"The last copy of a key is deleted", kUnlisted, symptom, {deletion}, is_last_deletion,
      "{Deletion}."},
     {"A master is gone with a key", kUnlisted, symptom, {crash},
@@ -767,8 +789,7 @@ const std::vector<Mechanism> kMechanisms = {
     {"A node votes twice in one epoch", kUnlisted, view, {final_view},
      [](C c) {
        return has_tied_claim(c) && c.find_new_epoch(c.node)->kind == promotion &&
-              c.find_new_epoch(c.peer)->kind == promotion &&
-              c.find_last([](const Change& each) { return each.kind == lost_vote; });
+              c.find_new_epoch(c.peer)->kind == promotion && c.find_last(lost_vote);
      },
      "Both win an election, because {forgetful_voter} forgets its vote in the crash and votes "
      "again."},
@@ -814,15 +835,11 @@ const std::vector<Mechanism> kMechanisms = {
      [](C c) { return c.violation->kind == ViolationKind::left_open_by_tool; },
      "The tool does not close the slot. Its last output is: {last_output}"},
     {kUnfinished, kUnlisted, open_slot, {final_view},
-     [](C c) {
-       return c.find_last([](const Change& each) { return each.kind == refusal; }) != nullptr;
-     }, "Nothing clears the {open_state} state of {node}."},
+     [](C c) { return c.find_last(refusal) != nullptr; },
+     "Nothing clears the {open_state} state of {node}."},
     {"A demoted master keeps its open slot", kUnlisted, open_slot, {final_view},
-     [](C c) {
-       const Change* const demotion = c.find_last(c.node, follow);
-       return c.after->myself().replica && demotion && demotion->before->myself().master &&
-              (c.is_importing(demotion->after) || c.is_migrating(demotion->after));
-     }, "{node} keeps its {open_state} state when it becomes a replica, and nothing clears it."},
+     was_demoted_with_open_slot,
+     "{node} keeps its {open_state} state when it becomes a replica, and nothing clears it."},
     {"A replica keeps the open slot of its master", kUnlisted, open_slot, {final_view},
      [](C c) { return c.after->myself().replica; },
      "{node} copies the {open_state} state from its master, and nothing clears it afterwards."},
@@ -906,11 +923,7 @@ const std::vector<Mechanism> kMechanisms = {
      "In the view of {node}, the masters {listed} and {peer} have the same shard ID. The reply has "
      "the slots of only one."},
     {"A dead replica stays fail?", kCampaign, failure_flag, {final_view},
-     [](C c) {
-       return c.violation->kind == ViolationKind::undetected_failure &&
-              c.violation->nodes == std::vector{c.peer, c.node} && c.find_listed_peer() &&
-              c.find_listed_peer()->slots.empty() && !c.find_listed_peer()->fail;
-     },
+     misses_failure_of_slotless_peer,
      "{node} has missed the FAIL message about {peer}. Gossip omits a disconnected node without "
      "slots, so it collects no failure reports."},
 

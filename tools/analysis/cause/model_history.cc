@@ -40,21 +40,18 @@ bool is_replication(const RunHistory& run, std::size_t position) {
 }
 
 bool has_migrate_timeout(const RunHistory& run) {
-  return RunHistory::find_last(run.size(), [&](std::size_t position) {
-           return std::ranges::any_of(run.event(position).replies, [](const auto& reply) {
-             return reply.text.starts_with("-IOERR");
-           });
-         }) > 0;
+  const auto is_timeout = [](const auto& reply) { return reply.text.starts_with("-IOERR"); };
+  for (std::size_t position = 1; position <= run.size(); ++position) {
+    if (std::ranges::any_of(run.event(position).replies, is_timeout)) return true;
+  }
+  return false;
 }
 
 // Whether all live nodes list the same owner for the slot, and the slot is claimed.
 bool has_agreed_owner(const RunHistory& run, std::size_t position) {
-  std::set<protocol::NodeId> owners;
-  for (std::size_t node = 0; node < run.node_count(); ++node) {
-    const RunHistory::NodeState& state = run.state(position, node);
-    if (state.is_live()) owners.insert(state.config.owner[run.slot()]);
-  }
-  return owners.size() == 1 && run.has_owner(position, run.slot());
+  if (std::ranges::none_of(run.event(position).nodes, &RunHistory::NodeState::is_live))
+    return false;
+  return !run.is_disputed(position, run.slot()) && run.has_owner(position, run.slot());
 }
 
 }  // namespace
@@ -62,7 +59,7 @@ bool has_agreed_owner(const RunHistory& run, std::size_t position) {
 ModelHistory::ModelHistory(const RunHistory& run, const sim::Property& property) : run_(run) {
   identify_violation(property);
   if (has_lost_key()) {
-    read_ = find_wrong_read();
+    wrong_read_ = find_wrong_read();
     find_last_write();
   }
   record_initial_state();
@@ -97,18 +94,19 @@ std::optional<std::set<std::string>> ModelHistory::read_keys(const Node& node,
   if (!is_running(node)) return std::nullopt;
   std::set<std::string> stored;
   for (const auto& [key, value] : get_state(node).keys[run_.slot()]) {
-    const bool is_stale = write_ > 0 && key == run_.key() && value != get_value(write_, writer_);
+    const bool is_stale =
+        last_write_ > 0 && key == run_.key() && value != get_value(last_write_, writer_);
     if (!is_stale && std::ranges::count(keys, key) > 0) stored.insert(key);
   }
   return stored;
 }
 
 protocol::SlotRanges ModelHistory::get_slot() const {
-  return {run_.target().roles->slots.range(run_.slot())};
+  return {run_.roles().slots.range(run_.slot())};
 }
 
 SharedView ModelHistory::make_view(const node::DurableState& config) const {
-  const properties::ActorRoles& roles = *run_.target().roles;
+  const properties::ActorRoles& roles = run_.roles();
   const auto get_id = [&](protocol::NodeId id) {
     return id == protocol::kNoNode ? "" : roles.directory[id].id;
   };
@@ -148,9 +146,8 @@ void ModelHistory::identify_violation(const sim::Property& property) {
   const auto is_about = [&](const char* name) { return violation_.property == name; };
   if (run.damage == DamageKind::undone_failover || is_about(properties::kReplicasHaveMaster))
     violation_.nodes = run.outcome.nodes;
-  const bool is_about_key =
-      run.damage == DamageKind::data || run.damage == DamageKind::documented_data ||
-      is_about(properties::kNoOrphanedKeys) || (!run.damage && scope == properties::Scope::data);
+  const bool is_about_key = run_.loses_data() || is_about(properties::kNoOrphanedKeys) ||
+                            (!run.damage && scope == properties::Scope::data);
   const bool is_about_progress =
       is_hang(run, property) || (!run.damage && scope == properties::Scope::history);
   const bool is_about_slot = run.damage || is_about(properties::kNoOpenSlots) ||
@@ -158,7 +155,7 @@ void ModelHistory::identify_violation(const sim::Property& property) {
                              !has_agreed_owner(run_, run_.outcome_position());
   if (is_about_key) violation_.key = run_.key();
   if (is_about_key || (is_about_slot && !is_about_progress)) {
-    violation_ = properties::at_slot(*run_.target().roles, run_.slot(), violation_);
+    violation_ = properties::at_slot(run_.roles(), run_.slot(), violation_);
   }
 }
 
@@ -169,8 +166,8 @@ std::size_t ModelHistory::find_wrong_read() const {
            std::find(args.begin() + 1, args.end(), run_.key()) != args.end();
   };
   if (!run_.has_wrong_reply()) return 0;
-  for (std::size_t p = std::max<std::size_t>(run_.run().first_violation, 1); p <= run_.size();
-       ++p) {
+  const std::size_t first = std::max<std::size_t>(run_.run().first_violation, 1);
+  for (std::size_t p = first; p <= run_.size(); ++p) {
     const RunHistory::Event& event = run_.event(p);
     if (!run_.is_client(p) || event.replies.empty()) continue;
     const TimelineEvent::Reply& reply = event.replies.back();
@@ -180,30 +177,30 @@ std::size_t ModelHistory::find_wrong_read() const {
   return 0;
 }
 
-// Sets `write_` and `writer_` to the last change of the key by a client up to the violation.
+// Sets `last_write_` and `writer_` to the last change of the key by a client up to the violation.
 void ModelHistory::find_last_write() {
-  const sim::ActorId clients = run_.target().roles->clients;
+  const sim::ActorId clients = run_.roles().clients;
   if (clients == sim::kNoActor) return;
-  for (std::size_t p = read_ > 0 ? read_ : run_.run().first_violation; p > 0 && write_ == 0; --p) {
+  for (std::size_t p = wrong_read_ > 0 ? wrong_read_ : run_.run().first_violation;
+       p > 0 && last_write_ == 0; --p) {
     // A node can postpone a write, so any event that replies to a client may have executed one.
     if (!run_.is_client(p) && !has_reply(run_.event(p), run_.target().system->name(clients)))
       continue;
     for (std::size_t node = 0; node < run_.node_count(); ++node) {
       if (get_value(p, node) == get_value(p - 1, node)) continue;
-      write_ = p;
+      last_write_ = p;
       writer_ = node;
     }
   }
 }
 
-// Returns the position of the last event to record.
 std::size_t ModelHistory::find_end() const {
-  if (read_ > 0) return read_;
+  if (wrong_read_ > 0) return wrong_read_;
   const std::size_t outcome = run_.outcome_position();
   // Record the whole run if a fault leaves the slot without an owner, to include the failover, or
   // if the violation names no slot, to include the replies to a redirected command.
   const bool is_crash =
-      outcome > 0 && run_.is_restart(outcome) && !run_.has_owner(outcome, run_.slot());
+      outcome > 0 && run_.is_fault_or_recovery(outcome) && !run_.has_owner(outcome, run_.slot());
   return is_crash || !violation_.slots ? run_.size() : outcome;
 }
 
@@ -217,7 +214,7 @@ void ModelHistory::record_initial_state() {
   }
   if (has_lost_key()) keys.insert(violation_.key);
   keys_.assign(keys.begin(), keys.end());
-  for (const protocol::Identity& identity : run_.target().roles->directory.identities) {
+  for (const protocol::Identity& identity : run_.roles().directory.identities) {
     if (sim::index(identity.actor) < nodes_.size())
       names_[identity.id] = nodes_[sim::index(identity.actor)].name;
   }
@@ -231,12 +228,11 @@ void ModelHistory::record_initial_state() {
   for (const Node& node : nodes_) {
     const State& state = get_state(node);
     const protocol::NodeId owner = state.config.owner[run_.slot()];
-    // Detect a master that starts with keys of a slot that another node owns and that is not open.
-    if (state.is_master() && !state.keys[run_.slot()].empty() && !state.is_open(run_.slot()) &&
-        owner != state.config.me && owner != protocol::kNoNode) {
-      add(node,
-          {.kind = Kind::leftover, .peer = run_.name(run_.to_node(owner)), .slots = get_slot()});
-    }
+    const bool is_foreign = owner != state.config.me && owner != protocol::kNoNode;
+    if (!state.is_master() || !is_foreign || state.is_open(run_.slot())) continue;
+    if (state.keys[run_.slot()].empty()) continue;
+    const std::string& peer = run_.name(run_.to_node(owner));
+    add(node, {.kind = Kind::leftover, .peer = peer, .slots = get_slot()});
   }
 }
 
@@ -250,9 +246,9 @@ void ModelHistory::record_event() {
     requests_.erase(*op);
   }
   if (op && run_.find_node(event.label.to)) {
-    const std::string step = run_.format_step(position_);
+    const std::string& step = run_.event(position_ - 1).operators[*op].next_step;
     --position_;  // The request is recorded with the time and the keys from before the event.
-    record_request(event.label.to, event.label.id.args, step);
+    record_request(event.label.to, event.label.id.args, run_.format_step(*op, step));
     ++position_;
     requests_[*op] = event.label.id;
   }
@@ -302,11 +298,9 @@ void ModelHistory::note_reasons(std::size_t index) {
   if (run_.find_replaced_master(position_, index)) node.promotion = find_failover_kind(index);
   node.has_collision = run_.resolves_collision(position_, index);
   node.has_atomic_import = old.has_job && !run_.find_operator(position_);
-  if (run_.is_restart(position_)) node.reason = Reason::power_loss;
+  if (run_.is_fault_or_recovery(position_)) node.reason = Reason::power_loss;
   for (const auto& [op, request] : requests_) {
-    const auto& tool = run_.target().scenario->operators[op].tool;
-    if (request.peer == node.name && tool && tool->kind == oper::ToolKind::fix)
-      node.reason = Reason::fix;
+    if (request.peer == node.name && run_.is_fix(op)) node.reason = Reason::fix;
   }
   if (!is_gossip) return;
   const bool was_importing = old.config.importing_from[slot] != protocol::kNoNode;
@@ -350,7 +344,7 @@ void ModelHistory::record_relisting(std::size_t index, const SharedView& before)
 
 // Records how the present event brings the lost key to a node, or fails to.
 void ModelHistory::record_key(std::size_t index) {
-  if (position_ == write_ && index == writer_) record_client_write(index);
+  if (position_ == last_write_ && index == writer_) record_client_write(index);
   const std::optional<std::size_t> sender = run_.find_node(sender_);
   if (!sender || run_.event(position_).label.to != nodes_[index].name) return;
   const State& state = run_.state(position_, index);
@@ -360,11 +354,9 @@ void ModelHistory::record_key(std::size_t index) {
     if (has_migrate_timeout(run_)) add(nodes_[index], {Kind::stray_copy});
   }
   // Detect a replica that lacks its master's key because it cannot load the payload of the MIGRATE.
-  if (is_replication(run_, position_) && !state.is_master() && !has_key &&
-      get_value(position_, *sender) &&
-      !protocol::can_load_rdb(state.rdb_version, payload_version_)) {
-    add(nodes_[index], {Kind::rejected_payload});
-  }
+  if (!is_replication(run_, position_) || state.is_master() || has_key) return;
+  const bool can_load = protocol::can_load_rdb(state.rdb_version, payload_version_);
+  if (get_value(position_, *sender) && !can_load) add(nodes_[index], {Kind::rejected_payload});
 }
 
 void ModelHistory::record_client_write(std::size_t index) {
@@ -420,10 +412,10 @@ void ModelHistory::record_served_key() {
     const State& state = run_.state(position_, index);
     if (state.is_live() && state.claims(run_.slot())) server = index;
   }
-  if (read_ > 0) server = run_.find_node(run_.event(read_).label.to);
+  if (wrong_read_ > 0) server = run_.find_node(run_.event(wrong_read_).label.to);
   if (!server) return;
-  const std::optional<std::string> written = get_value(write_, writer_);
-  if (write_ > 0 && writer_ != *server && get_value(position_, writer_) == written) {
+  const std::optional<std::string> written = get_value(last_write_, writer_);
+  if (last_write_ > 0 && writer_ != *server && get_value(position_, writer_) == written) {
     Change change{.kind = Kind::missed_write, .peer = nodes_[writer_].name};
     if (written) change.keys = {run_.key()};
     return add(nodes_[*server], change);
@@ -431,10 +423,9 @@ void ModelHistory::record_served_key() {
   for (std::size_t index = 0; index < nodes_.size(); ++index) {
     const State& state = run_.state(position_, index);
     const std::optional<std::string> value = get_value(position_, index);
-    if (state.is_master() && state.status != sim::Status::permanently_down && value &&
-        value != get_value(position_, *server)) {
-      add(nodes_[*server], {.kind = Kind::missed_key, .peer = nodes_[index].name});
-    }
+    if (!state.is_master() || state.status == sim::Status::permanently_down) continue;
+    if (!value || value == get_value(position_, *server)) continue;
+    add(nodes_[*server], {.kind = Kind::missed_key, .peer = nodes_[index].name});
   }
 }
 
@@ -445,7 +436,7 @@ void ModelHistory::record_stalls() {
     if (!state.is_live() || !state.blocked_on || sim::index(*state.blocked_on) >= nodes_.size())
       continue;
     const Node& target = nodes_[sim::index(*state.blocked_on)];
-    const protocol::SlotRanges slots = {run_.target().roles->slots.range(state.blocked_slot)};
+    const protocol::SlotRanges slots = {run_.roles().slots.range(state.blocked_slot)};
     if (!is_running(target)) continue;
     const Reason reason = get_state(target).pauses_writes ? Reason::atomic : Reason::other;
     add(node, {.kind = Kind::block, .peer = target.name, .slots = slots, .reason = reason});

@@ -61,11 +61,11 @@ class ModelHistory : public History {
 
   const RunHistory& run_;
   properties::Violation violation_;
-  std::vector<std::string> keys_;       // all keys that the slot has during the run
-  std::size_t position_ = 0;            // of the event that is being recorded
-  std::size_t read_ = 0;                // the position of the wrong read of the key, or 0
-  std::size_t write_ = 0, writer_ = 0;  // the position (or 0) and node of the key's last write
-  std::uint8_t payload_version_ = 0;    // the RDB version of the last MIGRATE of the key
+  std::vector<std::string> keys_;            // all keys that the slot has during the run
+  std::size_t position_ = 0;                 // of the event that is being recorded
+  std::size_t wrong_read_ = 0;               // the position of the wrong read of the key, or 0
+  std::size_t last_write_ = 0, writer_ = 0;  // the position (or 0) and node of the key's last write
+  std::uint8_t payload_version_ = 0;         // the RDB version of the last MIGRATE of the key
   std::map<std::size_t, sim::EventId> requests_;  // the unanswered command of each operator
 };
 

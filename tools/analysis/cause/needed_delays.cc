@@ -19,14 +19,12 @@ bool covers_link(const Delay& delay, const sim::LinkSpec& link) {
   return delay.from == link.from && delay.to == link.to && delay.kind == classify_link(link);
 }
 
+// Starts with everything delayed, and keeps each smaller set of delays that has the same outcome.
 class DelayReducer {
  public:
   DelayReducer(Continuation& continuation, const std::vector<sim::Action>& actions,
                const std::function<bool(const sim::Run&)>& has_same_outcome)
-      : continuation_(continuation),
-        space_(continuation.space()),
-        actions_(actions),
-        has_same_outcome_(has_same_outcome) {}
+      : continuation_(continuation), actions_(actions), has_same_outcome_(has_same_outcome) {}
 
   std::vector<Delay> reduce() {
     if (try_delays({})) return {};
@@ -78,18 +76,16 @@ class DelayReducer {
 
   // Moves both ends of a delay inwards by binary search.
   void shorten(std::size_t index) {
-    for (const bool moves_end : {true, false}) {
-      for (std::size_t events = std::bit_floor(actions_.size()); events > 0; events /= 2) {
-        std::vector<Delay> shorter = delays_;
-        Delay& delay = shorter[index];
-        if (delay.first + events >= delay.end) continue;
-        if (moves_end) {
-          delay.end -= events;
-        } else {
-          delay.first += events;
-        }
-        try_delays(shorter);
-      }
+    const std::size_t longest_step = std::bit_floor(actions_.size());
+    for (std::size_t step = longest_step; step > 0; step /= 2) {
+      std::vector<Delay> shorter = delays_;
+      shorter[index].end -= std::min(step, shorter[index].end);
+      if (shorter[index].first < shorter[index].end) try_delays(shorter);
+    }
+    for (std::size_t step = longest_step; step > 0; step /= 2) {
+      std::vector<Delay> shorter = delays_;
+      shorter[index].first += step;
+      if (shorter[index].first < shorter[index].end) try_delays(shorter);
     }
   }
 
@@ -106,7 +102,7 @@ class DelayReducer {
   }
 
   Continuation& continuation_;
-  const sim::SystemSpace& space_;
+  const sim::SystemSpace& space_ = continuation_.space();
   const std::vector<sim::Action>& actions_;
   const std::function<bool(const sim::Run&)>& has_same_outcome_;
   std::vector<Delay> delays_;
@@ -154,7 +150,7 @@ void PromptReplay::suspend_links(const std::vector<Delay>& active) {
   for (const Delay& delay : active) {
     // Links are sorted by sender and receiver.
     auto link = std::ranges::partition_point(links, [&](const sim::LinkSpec& other) {
-      return other.from != delay.from ? other.from < delay.from : other.to < delay.to;
+      return std::pair(other.from, other.to) < std::pair(delay.from, delay.to);
     });
     for (; link != links.end() && link->from == delay.from && link->to == delay.to; ++link) {
       if (!covers_link(delay, *link)) continue;
@@ -172,13 +168,12 @@ void PromptReplay::suspend(sim::Suspension suspension) {
 bool PromptReplay::fires_first(sim::Action timer, sim::Action next,
                                const std::vector<Delay>& active) const {
   const sim::EnabledStep* const later = find_step(next);
-  return later != nullptr && later->guard != sim::Guard::can_send &&
-         find_step(timer)->delay_max < later->delay_min &&
-         std::ranges::none_of(
-             active,
-             [&](const Delay& delay) {
-               return delay.kind == Delay::Kind::timers && sim::index(delay.to) == timer.a();
-             });
+  if (later == nullptr || later->guard == sim::Guard::can_send) return false;
+  const auto holds_timer = [&](const Delay& delay) {
+    return delay.kind == Delay::Kind::timers && sim::index(delay.to) == timer.a();
+  };
+  if (std::ranges::any_of(active, holds_timer)) return false;
+  return find_step(timer)->delay_max < later->delay_min;
 }
 
 const sim::EnabledStep* PromptReplay::find_step(sim::Action action) const {

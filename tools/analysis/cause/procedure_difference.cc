@@ -34,21 +34,23 @@ std::optional<MigrationStep> parse_migration_step(const oper::Step& step) {
     return MigrationStep{slot, "MIGRATE", step.to.value, args[1].text};
   }
   if (args.size() < 5 || !equals_ignore_case(args[1].text, "SETSLOT")) return std::nullopt;
-  const std::string action = to_upper(args[3].text);
-  if (action == "IMPORTING") return MigrationStep{slot, action, args[4].text, step.to.value};
-  if (action == "MIGRATING") return MigrationStep{slot, action, step.to.value, args[4].text};
-  return MigrationStep{slot, action, "", args[4].text};
+  // The command is CLUSTER SETSLOT slot action peer.
+  const std::string action = to_upper(args[3].text), peer = args[4].text;
+  if (action == "IMPORTING") return MigrationStep{slot, action, peer, step.to.value};
+  if (action == "MIGRATING") return MigrationStep{slot, action, step.to.value, peer};
+  return MigrationStep{slot, action, /*source=*/"", peer};
 }
 
 PlanChange copy_plan(const oper::Plan& plan) {
-  PlanChange change{.difference = {},
-                    .advice = {},
-                    .plan = plan,
-                    .positions = std::vector<std::size_t>(plan.size() + 1)};
+  PlanChange change;
+  change.plan = plan;
+  change.positions.resize(plan.size() + 1);
   std::iota(change.positions.begin(), change.positions.end(), std::size_t{0});
   return change;
 }
 
+// Compares the steps for one slot with the documented ones. A `number` is that of a documented step
+// (see the header), and an `index` is a position in the operator's plan.
 class MigrationComparer {
  public:
   MigrationComparer(const scenario::Scenario& scenario, const oper::Plan& plan,
@@ -60,15 +62,13 @@ class MigrationComparer {
         if (owns && source_.empty()) source_ = node.name.value;
       }
     }
-    is_valid_ = scenario.node(source_) != nullptr && scenario.node(destination_) != nullptr &&
-                source_ != destination_;
     for (std::size_t i = plan.size(); i-- > 0;) {
       if (const std::size_t number = find_number(plan[i]); number > 0) indices_[number] = i;
     }
   }
 
-  void add_corrections(std::vector<PlanChange>& changes) const {
-    if (!is_valid_) return;
+  void add_corrections(const scenario::Scenario& scenario, std::vector<PlanChange>& changes) const {
+    if (!scenario.node(source_) || !scenario.node(destination_) || source_ == destination_) return;
     std::vector<std::size_t> missing;
     for (std::size_t late = kSteps; late >= 1; --late) {
       if (!indices_[late]) missing.insert(missing.begin(), late);
@@ -149,9 +149,10 @@ class MigrationComparer {
     change.difference =
         numbers.size() == 1 ? steps + " is left out" : join_with_and(commands) + " are left out";
     change.advice = "add " + resolve_mentions(steps);
-    change.is_unfinished =
-        std::none_of(indices_.begin() + static_cast<std::ptrdiff_t>(numbers.front()),
-                     indices_.end(), [](const auto& index) { return index.has_value(); });
+    change.is_unfinished = true;  // unless the plan has a step that belongs after an added one
+    for (std::size_t later = numbers.front(); later <= kSteps; ++later) {
+      if (indices_[later]) change.is_unfinished = false;
+    }
     return change;
   }
 
@@ -159,7 +160,6 @@ class MigrationComparer {
   const protocol::Slot slot_;
   std::string source_;
   const std::string destination_;
-  bool is_valid_ = false;  // the source and the destination are two different, known nodes
   std::array<std::optional<std::size_t>, kSteps + 1> indices_ = {};  // in plan_, by step number
 };
 
@@ -207,7 +207,7 @@ std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
   std::vector<PlanChange> changes;
   for (const auto& [slot, first] : first_steps) {
     if (const auto change = correct_peers(plan, slot)) changes.push_back(*change);
-    MigrationComparer(scenario, plan, first).add_corrections(changes);
+    MigrationComparer(scenario, plan, first).add_corrections(scenario, changes);
   }
   return changes;
 }

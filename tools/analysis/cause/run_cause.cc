@@ -11,7 +11,6 @@
 #include "models/protocol/rules.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/condition_text.h"
-#include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/check/event_clause.h"
 
@@ -44,6 +43,15 @@ std::string describe_policy(const client::Policy& policy) {
   return policy.map_on_moved ? "" : "does not update its slot map on MOVED";
 }
 
+// A circumstance that may be necessary for the violation.
+struct Hypothesis {
+  std::string text;          // for example "A crashes after step 4"
+  std::uint32_t line = 0;    // in the scenario file, or 0
+  std::string advice = {};   // how the user can avoid it; may be empty
+  std::size_t position = 0;  // in the run; 0 for the setup
+  bool is_implied = false;   // The report shows it anyway, so it is named only as a last resort.
+};
+
 // Circumstances without which a run does not have its outcome.
 struct Conditions {
   std::multimap<std::size_t, std::string> events;  // by position in the run; 0 for the setup
@@ -54,18 +62,9 @@ struct Conditions {
 // If the violation is then gone, that circumstance is a condition of it.
 class ConditionFinder {
  public:
-  ConditionFinder(const RunHistory& history, Classifier& classifier, std::size_t property,
-                  std::size_t events, const std::vector<Delay>& delays, const sim::Budget& budget,
-                  ViolationSummary& summary)
-      : history_(history),
-        classifier_(classifier),
-        property_(property),
-        events_(events),
-        delays_(delays),
-        budget_(budget),
-        summary_(summary),
-        scenario_(*history.target().scenario) {
-    scenario_.dialects = {{history.target().dialect, {}}};
+  ConditionFinder(const ExaminedRun& run, const sim::Budget& budget, ViolationSummary& summary)
+      : run_(run), budget_(budget), summary_(summary), scenario_(*history_.target().scenario) {
+    scenario_.dialects = {{history_.target().dialect, {}}};
     scenario_.expects.clear();
   }
 
@@ -97,37 +96,34 @@ class ConditionFinder {
   bool removes(Counterfactual change) {
     budget_.check();
     change.finishes_procedures = change.finishes_procedures || finishes_procedures_;
-    return removes_violation(history_, classifier_, property_, events_, delays_, change);
+    return removes_violation(run_, change);
   }
 
-  // Records `condition` if `change` removes the violation. `line` is the condition's line in the
-  // scenario file (or 0), `advice` (or "") describes `change` to the user, and `position` orders
-  // the conditions.
-  bool test(const std::string& condition, const Counterfactual& change, std::uint32_t line = 0,
-            const std::string& advice = {}, std::size_t position = 0) {
+  // Records `hypothesis` as a condition if `change`, which takes it away, removes the violation.
+  bool test(const Hypothesis& hypothesis, const Counterfactual& change) {
+    if (hypothesis.is_implied) implied_.insert(hypothesis.text);
     if (!removes(change)) return false;
-    conditions_.events.emplace(position, condition);
-    if (summary_.line == 0) summary_.line = line;
-    if (!advice.empty()) summary_.changes.push_back({advice, *change.scenario});
+    conditions_.events.emplace(hypothesis.position, hypothesis.text);
+    if (summary_.line == 0) summary_.line = hypothesis.line;
+    if (!hypothesis.advice.empty())
+      summary_.changes.push_back({hypothesis.advice, *change.scenario});
     return true;
   }
 
   bool test_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
-    const std::string owner =
-        scenario_.operators.size() == 1 ? "" : "in " + scenario_.operators[op].name.value + ", ";
-    if (change.is_unfinished) implied_.insert(change.difference);
-    return test(change.difference,
-                {.scenario = change_plan(scenario_, op, change),
-                 .changed_operator = op,
-                 .step_positions = change.positions},
-                change.line, change.advice.empty() ? "" : owner + change.advice, position);
+    Hypothesis flaw{change.difference, change.line, change.advice, position, change.is_unfinished};
+    if (!flaw.advice.empty() && scenario_.operators.size() > 1)
+      flaw.advice.insert(0, "in " + scenario_.operators[op].name.value + ", ");
+    return test(flaw, {.scenario = change_plan(scenario_, op, change),
+                       .changed_operator = op,
+                       .step_positions = change.positions});
   }
 
   // Returns true if the violation is gone once the operators finish their procedures.
   bool test_idle_operator() {
-    const auto op = history_.find_unfinished_operator(events_);
+    const auto op = history_.find_unfinished_operator(run_.events);
     if (!op) return removes({.finishes_procedures = true});
-    return test("the operator never sends " + describe_next_step(history_, events_, *op),
+    return test({"the operator never sends " + describe_next_step(history_, run_.events, *op)},
                 {.finishes_procedures = true});
   }
 
@@ -154,11 +150,12 @@ class ConditionFinder {
       next = std::max(next, epoch);
       distinct.nodes[node].epoch = Sourced<protocol::Epoch>{next++, {}};
     }
-    test(fmt::format("{} and {} start with the same config epoch",
-                     mention(history_.name(tie->second)),
-                     mention(history_.name(std::next(tie)->second))),
-         {.scenario = distinct}, scenario_.nodes[tie->second].name.at.line,
-         "wait until the masters have distinct config epochs");
+    const std::string first = mention(history_.name(tie->second));
+    const std::string second = mention(history_.name(std::next(tie)->second));
+    test({.text = first + " and " + second + " start with the same config epoch",
+          .line = scenario_.nodes[tie->second].name.at.line,
+          .advice = "wait until the masters have distinct config epochs"},
+         {.scenario = distinct});
   }
 
   // Tests each protocol rule that the scenario or its dialect sets differently from the release.
@@ -190,7 +187,7 @@ class ConditionFinder {
       node.upgrade = false;
     }
     if (const std::string versions = describe_versions(history_); !versions.empty()) {
-      test(versions, {.scenario = other}, 0, "run the same version on all nodes");
+      test({.text = versions, .advice = "run the same version on all nodes"}, {.scenario = other});
     }
     if (!scenario_.views.empty()) {
       other = scenario_;
@@ -200,16 +197,16 @@ class ConditionFinder {
       });
       const std::string text =
           is_open ? "the slot is open from the start" : describe_initial_views(history_);
-      if (is_open) implied_.insert(text);
-      test(text, {.scenario = other}, scenario_.views.front().node.at.line);
+      const std::uint32_t line = scenario_.views.front().node.at.line;
+      test({.text = text, .line = line, .is_implied = is_open}, {.scenario = other});
     }
     if (const auto& suppressed = scenario_.network.suppressed_heartbeats; !suppressed.empty()) {
       other = scenario_;
       other.network.suppressed_heartbeats.clear();
-      test(suppressed.size() == 1
-               ? mention(suppressed.front().from.value) + " sends no periodic heartbeats"
-               : "some nodes send no periodic heartbeats",
-           {.scenario = other}, suppressed.front().from.at.line);
+      const auto& sender = suppressed.front().from;
+      const auto who =
+          suppressed.size() == 1 ? mention(sender.value) + " sends" : "some nodes send";
+      test({.text = who + " no periodic heartbeats", .line = sender.at.line}, {.scenario = other});
     }
   }
 
@@ -256,21 +253,20 @@ class ConditionFinder {
       if (test_command(step)) ++named;
     }
     for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
-      const auto& tool = scenario_.operators[op].tool;
-      if (tool && tool->kind == oper::ToolKind::fix) test_tool(op);
+      if (history_.is_fix(op)) test_tool(op);
     }
   }
 
   void test_tool(std::size_t op) {
     scenario::Scenario other = scenario_;
-    const char* const tool = name_operator_tool(other.operators[op].tool->kind);
+    const std::string tool = name_operator_tool(other.operators[op].tool->kind);
     other.operators[op].tool.reset();
-    test(fmt::format("{} runs", tool), {.scenario = other}, scenario_.operators[op].name.at.line);
+    test({.text = tool + " runs", .line = other.operators[op].name.at.line}, {.scenario = other});
   }
 
   std::set<std::size_t> find_events(sim::ActorId actor) const {
     std::set<std::size_t> positions;
-    for (std::size_t position = 1; position <= events_; ++position) {
+    for (std::size_t position = 1; position <= run_.events; ++position) {
       const sim::Action action = history_.event(position).action;
       if (action.kind() == sim::ActionKind::step && action.a() == sim::index(actor)) {
         positions.insert(position);
@@ -279,29 +275,31 @@ class ConditionFinder {
     return positions;
   }
 
+  // Tests whether it helps to start the operator `second` only when `first` has finished.
+  bool test_overlap(std::size_t first, std::size_t second) {
+    const std::vector<sim::ActorId>& actors = history_.roles().operators;
+    for (const std::size_t op : {first, second}) {
+      const scenario::OperatorSpec& spec = scenario_.operators[op];
+      const bool waits = spec.wait_for || (!spec.steps.empty() && spec.steps.front().wait_for);
+      if (waits || find_events(actors[op]).empty()) return false;
+    }
+    const auto &earlier = scenario_.operators[first].name,
+               &later = scenario_.operators[second].name;
+    scenario::Scenario sequential = scenario_;
+    sequential.operators[second].wait_for = earlier;
+    const std::string migration = describe_other_migration(history_, first, second);
+    const Hypothesis overlap{
+        .text = migration.empty() ? "two procedures run at once" : migration,
+        .line = later.at.line,
+        .advice = fmt::format("start '{}' only when '{}' has finished", later.value, earlier.value),
+        .is_implied = migration.empty()};
+    return test(overlap, {.scenario = sequential, .omitted = find_events(actors[second])});
+  }
+
   void test_concurrency() {
-    const std::vector<sim::ActorId>& actors = history_.target().roles->operators;
-    for (std::size_t second = 1; second < actors.size(); ++second) {
+    for (std::size_t second = 1; second < history_.roles().operators.size(); ++second) {
       for (std::size_t first = 0; first < second; ++first) {
-        const scenario::OperatorSpec &a = scenario_.operators[first],
-                                     &b = scenario_.operators[second];
-        const auto waits = [](const scenario::OperatorSpec& op) {
-          return op.wait_for || (!op.steps.empty() && op.steps.front().wait_for);
-        };
-        const std::set<std::size_t> later = find_events(actors[second]);
-        if (waits(a) || waits(b) || later.empty() || find_events(actors[first]).empty()) continue;
-        scenario::Scenario sequential = scenario_;
-        sequential.operators[second].wait_for = a.name;
-        std::string text = describe_other_migration(history_, first, second);
-        if (text.empty()) {
-          text = "two procedures run at once";
-          implied_.insert(text);
-        }
-        if (test(text, {.scenario = sequential, .omitted = later}, b.name.at.line,
-                 fmt::format("start '{}' only when '{}' has finished", b.name.value,
-                             a.name.value))) {
-          return;
-        }
+        if (test_overlap(first, second)) return;
       }
     }
   }
@@ -309,29 +307,25 @@ class ConditionFinder {
   void test_clients() {
     for (std::size_t i = 0; i < scenario_.clients.sessions.size(); ++i) {
       const scenario::SessionSpec& session = scenario_.clients.sessions[i];
+      const std::uint32_t line = session.name.at.line;
       const std::string behaviour = describe_policy(session.policy);
       scenario::Scenario careful = scenario_;
       careful.clients.sessions[i].policy = {};
-      if (!behaviour.empty() && test("the client " + behaviour, {.scenario = careful},
-                                     session.name.at.line, "use the client policy 'careful'")) {
-        return;
-      }
+      const Hypothesis policy{"the client " + behaviour, line, "use the client policy 'careful'"};
+      if (!behaviour.empty() && test(policy, {.scenario = careful})) return;
       careful = scenario_;
       careful.clients.sessions[i].reads_from.clear();
-      if (!session.reads_from.empty() &&
-          test("the client reads from the replica " + mention_without_role(session.reads_from),
-               {.scenario = careful}, session.name.at.line, "read from masters")) {
-        return;
-      }
+      const std::string replica = "the replica " + mention_without_role(session.reads_from);
+      const Hypothesis reads{"the client reads from " + replica, line, "read from masters"};
+      if (!session.reads_from.empty() && test(reads, {.scenario = careful})) return;
     }
     if (scenario_.clients.sessions.empty() || scenario_.operators.empty()) return;
-    const std::set<std::size_t> requests = find_events(history_.target().roles->clients);
+    const std::set<std::size_t> requests = find_events(history_.roles().clients);
     if (requests.empty()) return;
     const std::size_t last = std::min(*requests.rbegin(), history_.run().first_violation);
     const std::string text =
         "a client sends a command" + describe_timing(history_, std::max<std::size_t>(last, 1));
-    implied_.insert(text);
-    test(text, {.omitted = requests}, /*line=*/0, /*advice=*/{}, last);
+    test({.text = text, .position = last, .is_implied = true}, {.omitted = requests});
   }
 
   const sim::FaultRule& get_rule(const RunHistory::Event& fault) const {
@@ -367,38 +361,39 @@ class ConditionFinder {
 
   void test_faults() {
     bool explains_delays = false;
-    for (std::size_t position = 1; position <= events_; ++position) {
+    for (std::size_t position = 1; position <= run_.events; ++position) {
       const RunHistory::Event& event = history_.event(position);
       if (!sim::is_fault(event.action.kind())) continue;
       if (event.action.kind() == sim::ActionKind::drop_reply) {
-        test(fmt::format("the reply of {} to {} is lost", mention(event.label.to),
-                         event.label.description),
-             {.omitted = {position}}, /*line=*/0, /*advice=*/{}, position);
+        const std::string reply = mention(event.label.to) + " to " + event.label.description;
+        test({.text = "the reply of " + reply + " is lost", .position = position},
+             {.omitted = {position}});
         continue;
       }
       // The fault explains the delays if they only hold back the last messages of a node that it
       // stops, or if it is a permanent partition and only gossip is delayed.
-      const bool is_abrupt = !delays_.empty() && std::ranges::all_of(delays_, [&](const Delay& d) {
-        return holds_last_messages(d, position);
-      });
+      const bool is_abrupt =
+          !run_.delays.empty() && std::ranges::all_of(run_.delays, [&](const Delay& d) {
+            return holds_last_messages(d, position);
+          });
       const bool drops_gossip =
           get_rule(event).kind == sim::FaultKind::partition && !get_rule(event).recovers &&
-          std::ranges::all_of(delays_, [](const Delay& d) { return d.kind == Delay::Kind::bus; });
+          std::ranges::all_of(run_.delays,
+                              [](const Delay& d) { return d.kind == Delay::Kind::bus; });
       const std::string text = describe_fault(event) + describe_timing(history_, position) +
                                (is_abrupt ? ", before its last messages arrive" : "");
-      const bool is_needed =
-          test(text, {.omitted = {position}}, /*line=*/0, /*advice=*/{}, position);
+      const bool is_needed = test({.text = text, .position = position}, {.omitted = {position}});
       if (is_needed && (is_abrupt || drops_gossip)) explains_delays = true;
     }
     // The delays need no test: find_needed_delays() has shown that the outcome depends on them.
-    if (!delays_.empty() && !explains_delays)
+    if (!run_.delays.empty() && !explains_delays)
       conditions_.events.emplace(kAfterAllEvents, summarize_delays());
   }
 
   std::string summarize_delays() const {
-    const Delay& first = delays_.front();
+    const Delay& first = run_.delays.front();
     const auto all_share = [&](auto member) {
-      return std::ranges::all_of(delays_,
+      return std::ranges::all_of(run_.delays,
                                  [&](const Delay& d) { return d.*member == first.*member; });
     };
     const sim::System& system = *history_.target().system;
@@ -421,10 +416,8 @@ class ConditionFinder {
     }
   }
 
-  const RunHistory& history_;
-  Classifier& classifier_;
-  const std::size_t property_, events_;  // the property's index; the counterexample's length
-  const std::vector<Delay>& delays_;
+  const ExaminedRun& run_;
+  const RunHistory& history_ = run_.history;
   const sim::Budget& budget_;
   ViolationSummary& summary_;
   scenario::Scenario scenario_;       // in the checked dialect
@@ -447,12 +440,9 @@ bool outlasts_detection(const RunHistory& history, const Delay& delay) {
 
 }  // namespace
 
-void find_run_cause(const RunHistory& history, Classifier& classifier, std::size_t property,
-                    std::size_t events, const std::vector<Delay>& delays,
-                    const std::string& mechanism, const sim::Budget& budget,
+void find_run_cause(const ExaminedRun& run, const std::string& mechanism, const sim::Budget& budget,
                     ViolationSummary& summary) {
-  const Conditions conditions =
-      ConditionFinder(history, classifier, property, events, delays, budget, summary).find();
+  const Conditions conditions = ConditionFinder(run, budget, summary).find();
   if (conditions.events.empty() && conditions.rules.empty()) return;
   std::vector<std::string> triggers;
   for (const auto& [position, text] : conditions.events) {
@@ -460,15 +450,14 @@ void find_run_cause(const RunHistory& history, Classifier& classifier, std::size
   }
   if (triggers.size() > 1) triggers.back().insert(0, "and ");
   std::vector<std::string> sentences;
+  const std::string setting = describe_setting(run.history);
   if (!triggers.empty()) {
-    sentences.push_back(
-        make_sentence(fmt::format("{}{}", describe_setting(history), fmt::join(triggers, ", "))));
-  } else if (const std::string setting = describe_setting(history);
-             !setting.empty() && !mechanism.empty()) {
+    sentences.push_back(make_sentence(fmt::format("{}{}", setting, fmt::join(triggers, ", "))));
+  } else if (!setting.empty() && !mechanism.empty()) {
     sentences.push_back(make_sentence(setting + "the following happens"));
   }
   if (!mechanism.empty()) sentences.push_back(mechanism);
-  std::string text = introduce_nodes(history, join_with_spaces(sentences));
+  std::string text = introduce_nodes(run.history, join_with_spaces(sentences));
   // A rule is omitted if it makes the cause too long, as the report lists modified rules anyway.
   for (const std::string& rule : conditions.rules) {
     if (!triggers.empty() && text.size() + rule.size() >= kMaxCauseSize) continue;

@@ -6,19 +6,15 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/cause/needed_delays.h"
-#include "tools/analysis/cause/run_history.h"
+#include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/check/check.h"
 
 namespace slotlab {
 
 // Sets `cause`, `line` and `changes` of `summary`. The cause stays empty if no condition passes the
-// counterfactual test. The first `events` events of `history` are the counterexample, and `delays`
-// are those that it needs. `mechanism` is a result of describe_steps().
+// counterfactual test. `mechanism` is a result of describe_steps().
 // ERRORS: throws sim::BudgetExceeded.
-void find_run_cause(const RunHistory& history, Classifier& classifier, std::size_t property,
-                    std::size_t events, const std::vector<Delay>& delays,
-                    const std::string& mechanism, const sim::Budget& budget,
+void find_run_cause(const ExaminedRun& run, const std::string& mechanism, const sim::Budget& budget,
                     ViolationSummary& summary);
 
 // For example "gossip from B to A and C, until B crashes"; one for each kind of delay and sender.

@@ -3,17 +3,63 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <functional>
+#include <set>
 
 #include "models/client/client.h"
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
 #include "models/protocol/node_names.h"
-#include "sim/base/text.h"
 #include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/event_clause.h"
 
 namespace slotlab {
+namespace {
+
+// How much a slot class has to do with the outcome of a run. Earlier members matter more.
+struct SlotRelevance {
+  bool has_lost_key = false;
+  bool is_not_anchor = false;  // An anchor is a slot that exists only so that its master owns one.
+  bool has_no_owner = false;
+  bool shows_damaged_views = false;
+  bool is_open = false;
+  bool was_migrated = false;
+  bool has_keys = false;
+  bool is_disputed = false;
+  auto operator<=>(const SlotRelevance&) const = default;
+};
+
+// Whether `node` ever opens the slot, or a command or an atomic import changes the owner it lists.
+bool sees_migration(const RunHistory& history, std::size_t node, protocol::SlotClass slot) {
+  for (std::size_t at = 1; at <= history.size(); ++at) {
+    const auto &before = history.state(at - 1, node), &after = history.state(at, node);
+    if (after.is_open(slot)) return true;
+    if (after.config.owner[slot] == before.config.owner[slot]) continue;
+    if (history.find_replaced_master(at, node)) continue;  // A failover is no migration.
+    if (history.find_operator(at) || (before.has_job && after.claims(slot))) return true;
+  }
+  return history.state(0, node).is_open(slot);
+}
+
+SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass slot,
+                                  const std::vector<properties::KeyStatus>& final_keys) {
+  const std::size_t position = history.outcome_position();
+  SlotRelevance result{.is_not_anchor = history.roles().anchor_owner[slot] == sim::kNoActor,
+                       .has_no_owner = !history.has_owner(position, slot),
+                       .is_disputed = history.is_disputed(position, slot)};
+  result.shows_damaged_views =
+      result.is_disputed && history.run().damage == properties::Damage::Kind::views;
+  for (const properties::KeyStatus& key : final_keys) {
+    if (key.slot == slot) result.has_keys = true;
+    if (key.slot == slot && key.problem && history.loses_data()) result.has_lost_key = true;
+  }
+  for (std::size_t node = 0; node < history.node_count(); ++node) {
+    if (history.state(position, node).is_open(slot)) result.is_open = true;
+    if (sees_migration(history, node, slot)) result.was_migrated = true;
+  }
+  return result;
+}
+
+}  // namespace
 
 bool RunHistory::NodeState::is_open(protocol::SlotClass slot) const {
   return config.migrating_to[slot] != protocol::kNoNode ||
@@ -34,8 +80,8 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
     if (size() == run.first_violation)
       at_violation = properties::inspect_keys(*target.roles, world);
   }
-  select_subject(world);
-  // select_subject() sees only the final state. Prefer a key for which a client got a wrong reply
+  select_slot_and_key(world);
+  // That choice is based on the final state. Prefer a key for which a client got a wrong reply
   // or, if no damage remains, a key that was lost or unreadable at the first violation.
   for (const properties::KeyStatus& key : at_violation) {
     if (key.slot != slot_ || has_wrong_reply_) continue;
@@ -82,56 +128,33 @@ void RunHistory::record(const sim::World& world, Event event) {
 }
 
 // Sets slot_ to the slot class that is most involved in the outcome, and key_ to one of its keys.
-void RunHistory::select_subject(const sim::World& end) {
-  const properties::ActorRoles& roles = *target_.roles;
-  const std::size_t position = outcome_position();
-  const auto on_any_node = [&](std::size_t at, const std::function<bool(const NodeState&)>& test) {
-    return std::ranges::any_of(events_[at].nodes, [&](const auto& node) { return test(*node); });
-  };
-  const std::vector<properties::KeyStatus> keys = properties::inspect_keys(roles, end);
-  const auto rank = [&](protocol::SlotClass slot) {
-    const bool has_lost_key =
-        std::ranges::any_of(keys, [&](const auto& key) { return key.slot == slot && key.problem; });
-    bool was_open = false, has_moved = false;
-    for (std::size_t at = 0; at <= size(); ++at) {
-      was_open = was_open || on_any_node(at, [&](const auto& node) { return node.is_open(slot); });
-      for (std::size_t node = 0; at > 0 && node < node_count(); ++node) {
-        const NodeState &before = state(at - 1, node), &after = state(at, node);
-        has_moved = has_moved || (after.config.owner[slot] != before.config.owner[slot] &&
-                                  !find_replaced_master(at, node) &&
-                                  (find_operator(at) || (before.has_job && after.claims(slot))));
-      }
-    }
-    const bool is_disputed = on_any_node(position, [&](const NodeState& one) {
-      return one.is_live() && on_any_node(position, [&](const NodeState& other) {
-               return other.is_live() && other.config.owner[slot] != one.config.owner[slot];
-             });
-    });
-    using Kind = properties::Damage::Kind;
-    const bool loses_data = run_.damage == Kind::data || run_.damage == Kind::documented_data;
-    // The criteria, most important first: the slot has lost a key; is not an anchor (a slot that
-    // exists only so that its master owns one); has no owner; shows the differing views; is open;
-    // was open or was migrated; has keys; has different owners in the views of live nodes.
-    return std::tuple(loses_data && has_lost_key, roles.anchor_owner[slot] == sim::kNoActor,
-                      !has_owner(position, slot), run_.damage == Kind::views && is_disputed,
-                      on_any_node(position, [&](const auto& node) { return node.is_open(slot); }),
-                      was_open || has_moved,
-                      std::ranges::count(keys, slot, &properties::KeyStatus::slot) > 0,
-                      is_disputed);
-  };
-  if (roles.slots.count() == 0) return;
-  auto best = rank(0);
-  for (std::size_t i = 1; i < roles.slots.count(); ++i) {
-    const auto candidate = rank(static_cast<protocol::SlotClass>(i));
-    if (candidate <= best) continue;
-    best = candidate;
-    slot_ = static_cast<protocol::SlotClass>(i);
+void RunHistory::select_slot_and_key(const sim::World& end) {
+  const std::vector<properties::KeyStatus> keys = properties::inspect_keys(roles(), end);
+  SlotRelevance best;
+  for (protocol::SlotClass slot = 0; slot < roles().slots.count(); ++slot) {
+    const SlotRelevance relevance = rate_slot_relevance(*this, slot, keys);
+    if (relevance <= best) continue;
+    best = relevance;
+    slot_ = slot;
   }
   for (const properties::KeyStatus& key : keys) {
     if (key.slot != slot_) continue;
     if (key_.empty() || key.problem) key_ = key.key;
     if (key.problem) break;
   }
+}
+
+bool RunHistory::loses_data() const {
+  using Kind = properties::Damage::Kind;
+  return run_.damage == Kind::data || run_.damage == Kind::documented_data;
+}
+
+bool RunHistory::is_disputed(std::size_t position, protocol::SlotClass slot) const {
+  std::set<protocol::NodeId> owners;
+  for (const auto& node : events_[position].nodes) {
+    if (node->is_live()) owners.insert(node->config.owner[slot]);
+  }
+  return owners.size() > 1;
 }
 
 std::size_t RunHistory::outcome_position() const {
@@ -169,10 +192,8 @@ std::optional<std::size_t> RunHistory::find_unfinished_operator(std::size_t posi
   return std::nullopt;
 }
 
-bool RunHistory::is_fix(std::size_t position) const {
-  const auto op = find_operator(position);
-  if (!op) return false;
-  const auto& tool = target_.scenario->operators[*op].tool;
+bool RunHistory::is_fix(std::size_t op) const {
+  const auto& tool = target_.scenario->operators[op].tool;
   return tool && tool->kind == oper::ToolKind::fix;
 }
 
@@ -183,30 +204,21 @@ std::string RunHistory::format_step(std::size_t op, const std::string& label) co
   return operators.size() == 1 ? step : fmt::format("{}'s {}", operators[op].name.value, step);
 }
 
-std::string RunHistory::format_step(std::size_t position) const {
-  const std::size_t op = *find_operator(position);
-  return format_step(op, events_[position - 1].operators[op].next_step);
-}
-
 std::optional<std::size_t> RunHistory::find_replaced_master(std::size_t position,
                                                             std::size_t node) const {
   const node::NodeRecord& before = state(position - 1, node).self();
   const NodeState& after = state(position, node);
+  if (!before.replica || before.master == protocol::kNoNode || !after.is_master()) return {};
   // CLUSTER RESET also makes a replica a master, but one that has forgotten its master.
-  if (!before.replica || !after.is_master() || before.master == protocol::kNoNode ||
-      !after.config.nodes.contains(before.master)) {
-    return std::nullopt;
-  }
+  if (!after.config.nodes.contains(before.master)) return {};
   return to_node(before.master);
 }
 
 bool RunHistory::resolves_collision(std::size_t position, std::size_t node) const {
   const NodeState& before = state(position - 1, node);
   const NodeState& after = state(position, node);
-  if (events_[position].action.kind() != sim::ActionKind::deliver || !before.is_master() ||
-      after.self().config_epoch <= before.self().config_epoch) {
-    return false;
-  }
+  if (events_[position].action.kind() != sim::ActionKind::deliver) return false;
+  if (!before.is_master() || after.self().config_epoch <= before.self().config_epoch) return false;
   const auto sender =
       after.config.nodes.find(target_.roles->directory.by_name(events_[position].label.from));
   return sender != after.config.nodes.end() && !sender->second.replica &&
@@ -225,7 +237,7 @@ bool RunHistory::is_client(std::size_t position) const {
          action.a() == sim::index(target_.roles->clients);
 }
 
-bool RunHistory::is_restart(std::size_t position) const {
+bool RunHistory::is_fault_or_recovery(std::size_t position) const {
   const sim::ActionKind kind = events_[position].action.kind();
   return kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery;
 }
@@ -243,18 +255,6 @@ std::optional<std::size_t> RunHistory::find_node(const std::string& node_name) c
     if (name(node) == node_name) return node;
   }
   return std::nullopt;
-}
-
-std::size_t RunHistory::find_new_claim(std::size_t end, std::size_t node) const {
-  return find_last(end, [&](std::size_t p) {
-    return state(p, node).claims(slot_) && !state(p - 1, node).claims(slot_);
-  });
-}
-
-std::size_t RunHistory::find_lost_claim(std::size_t end, std::size_t node) const {
-  return find_last(end, [&](std::size_t p) {
-    return state(p - 1, node).claims(slot_) && !state(p, node).claims(slot_);
-  });
 }
 
 }  // namespace slotlab

@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "models/node/state.h"
@@ -38,7 +37,7 @@ class RunHistory {
     bool is_master() const { return !self().replica; }
     bool is_live() const { return status <= sim::Status::paused; }  // up or paused
     bool claims(protocol::SlotClass slot) const { return config.owner[slot] == config.me; }
-    bool is_open(protocol::SlotClass slot) const;
+    bool is_open(protocol::SlotClass slot) const;  // It is migrating or importing the slot.
   };
 
   struct OperatorState {
@@ -60,6 +59,9 @@ class RunHistory {
   RunHistory(const CheckTarget& target, Classifier& classifier, const Classification& run);
 
   const CheckTarget& target() const { return target_; }
+  const properties::ActorRoles& roles() const { return *target_.roles; }
+  bool has_slots() const { return roles().slots.count() > 0; }  // If false, slot() is not valid.
+  bool loses_data() const;  // The run's damage is to keys, whether or not that is documented.
   const Classification& run() const { return run_; }
   std::size_t size() const { return events_.size() - 1; }
   std::size_t node_count() const { return events_.front().nodes.size(); }
@@ -84,19 +86,19 @@ class RunHistory {
   std::optional<std::size_t> find_operator(std::size_t position) const;
   // An operator that has steps left after the event, and has not been refused.
   std::optional<std::size_t> find_unfinished_operator(std::size_t position) const;
-  bool is_fix(std::size_t position) const;  // redis-cli --cluster fix acts in the event.
+  bool is_fix(std::size_t op) const;  // The operator is redis-cli --cluster fix.
   // For example "step 4", or "NAME's step 4" with the operator's name if there are several.
   std::string format_step(std::size_t op, const std::string& label) const;
-  // The step of the event's operator. REQUIRES: find_operator(position) has a value.
-  std::string format_step(std::size_t position) const;
   // If the event promotes `node`, returns its former master.
   std::optional<std::size_t> find_replaced_master(std::size_t position, std::size_t node) const;
   // Whether the event makes `node` take a new config epoch to resolve a collision.
   // SOURCE: Redis 7.0.15, clusterHandleConfigEpochCollision in src/cluster.c.
   bool resolves_collision(std::size_t position, std::size_t node) const;
   bool has_owner(std::size_t position, protocol::SlotClass slot) const;
-  bool is_client(std::size_t position) const;   // A client acts in the event.
-  bool is_restart(std::size_t position) const;  // Despite the name: any fault or recovery.
+  bool is_client(std::size_t position) const;  // A client acts in the event.
+  bool is_fault_or_recovery(std::size_t position) const;
+  // Whether the live nodes list different owners for the slot.
+  bool is_disputed(std::size_t position, protocol::SlotClass slot) const;
   // For example "SETSLOT NODE". REQUIRES: an operator or a client acts in the event.
   std::string command_name(std::size_t position) const;
   std::size_t to_node(protocol::NodeId id) const;  // REQUIRES: `id` is not kNoNode.
@@ -108,13 +110,10 @@ class RunHistory {
     while (end > 0 && !test(end)) --end;
     return end;
   }
-  // Each returns the last position up to `end` at which the node takes or loses slot(), or 0.
-  std::size_t find_new_claim(std::size_t end, std::size_t node) const;
-  std::size_t find_lost_claim(std::size_t end, std::size_t node) const;
 
  private:
   void record(const sim::World& world, Event event);
-  void select_subject(const sim::World& end);
+  void select_slot_and_key(const sim::World& end);
 
   const CheckTarget& target_;
   const Classification& run_;

@@ -22,7 +22,7 @@ constexpr std::size_t kMaxProbedSize = 200'000;
 // Sets `mechanism` and `finding` of `summary`, and returns the sentences that describe them.
 std::string find_mechanism(const RunHistory& run, const sim::Property& property,
                            ViolationSummary& summary) {
-  if (run.target().roles->slots.count() == 0) return {};
+  if (!run.has_slots()) return {};
   const cause::ModelHistory history(run, property);
   const cause::Explanation explanation = cause::explain(history, history.violation());
   if (explanation.mechanism == nullptr) return {};
@@ -31,7 +31,8 @@ std::string find_mechanism(const RunHistory& run, const sim::Property& property,
   return describe_steps(explanation);
 }
 
-// Describes one classified run. Positions count events; position 0 is the initial state.
+// Describes one classified run. Positions count events; position 0 is the initial state. The stem
+// is the part of the counterexample before its cycle, or all of it if it has none.
 class RunDescriber {
  public:
   RunDescriber(const CheckTarget& target, std::size_t property, const sim::Run& run,
@@ -110,8 +111,8 @@ class RunDescriber {
         find_needed_delays(classifier_.continuation(), stem_.actions,
                            [&](const sim::Run& run) { return has_same_outcome(run); });
     summary.delays = describe_delays(history, delays);
-    find_run_cause(history, classifier_, property_, stem_.actions.size(), delays, mechanism_,
-                   budget_, summary);
+    const ExaminedRun examined{history, classifier_, property_, stem_.actions.size(), delays};
+    find_run_cause(examined, mechanism_, budget_, summary);
   }
 
   bool is_key_event(std::size_t position) const {
@@ -125,7 +126,7 @@ class RunDescriber {
   const std::size_t property_;
   const sim::Budget& budget_;
   const Classification result_;
-  sim::Run stem_;          // the counterexample without its cycle, and not continued to quiescence
+  sim::Run stem_;          // Unlike `result_`, it is not continued to quiescence.
   std::string mechanism_;  // the sentences from find_mechanism()
 };
 
@@ -134,9 +135,9 @@ class RunDescriber {
 void explain_violations(const CheckTarget& target, const sim::Budget& budget, CheckResult& result) {
   for (std::size_t i = 0; i < result.violations.size(); ++i) {
     if (!result.violations[i]) continue;
-    result.violations[i] = RunDescriber(find_run_target(target, result, i), i,
-                                        *result.search.properties[i].run, budget)
-                               .describe();
+    const sim::Run& run = *result.search.properties[i].run;
+    result.violations[i] =
+        RunDescriber(find_run_target(target, result, i), i, run, budget).describe();
   }
 }
 

@@ -4,12 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <string_view>
 
 #include "models/protocol/packet.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
-#include "tools/analysis/cause/run_history.h"
 #include "tools/analysis/check/event_clause.h"
 
 namespace slotlab {
@@ -17,16 +17,19 @@ namespace {
 
 constexpr std::size_t kMinNodeColumns = 2, kMaxNodeColumns = 4;
 
+// How much a node has to do with the outcome. The most involved nodes get a column.
+enum class ColumnRank : std::uint8_t { none, wrong_view, fault_or_data, new_role_or_epoch, slot };
+
+// A row has the kind of an event ("step 4"), its text ("B> SETSLOT 7 NODE B"), and for each
+// selected node a cell with the owner of the slot in that node's view ("A migrating, 1 key").
 class RunTableBuilder {
  public:
   RunTableBuilder(const RunHistory& history, std::size_t decisive)
       : history_(history), slot_(history.slot()), decisive_(decisive) {
-    using Kind = properties::Damage::Kind;
-    const Classification& run = history.run();
-    const bool loses_data = run.damage == Kind::data || run.damage == Kind::documented_data;
-    shows_keys_ = !history.key().empty() && (loses_data || !run.is_violation ||
-                                             history.target().roles->clients != sim::kNoActor);
-    shows_epochs_ = run.damage == Kind::undone_failover;
+    const bool has_clients = history.roles().clients != sim::kNoActor;
+    const bool keys_matter = history.loses_data() || has_clients || !history.run().is_violation;
+    shows_keys_ = keys_matter && !history.key().empty();
+    shows_epochs_ = history.run().damage == properties::Damage::Kind::undone_failover;
     for (std::size_t position = 1; position <= history.size(); ++position) {
       for (std::size_t node = 0; node < history.node_count(); ++node) {
         shows_epochs_ = shows_epochs_ || history.resolves_collision(position, node);
@@ -45,45 +48,36 @@ class RunTableBuilder {
   }
 
  private:
-  // Returns how much the node has to do with the outcome. 4: it owns or moves the slot; 3: it is
-  // promoted or resolves an epoch collision; 2: it has a fault or gets a data command; 1: it lists
-  // a wrong owner; 0: none of these.
-  int rate_node(std::size_t node) const {
-    int score = 0;
+  ColumnRank rate_node(std::size_t node) const {
+    bool has_fault_or_data = false, has_new_role_or_epoch = false;
     for (std::size_t position = 0; position <= history_.size(); ++position) {
       const RunHistory::NodeState& state = history_.state(position, node);
-      if (state.claims(slot_) || (state.is_master() && state.is_open(slot_))) return 4;
-      if (state.status != sim::Status::up) score = std::max(score, 2);
+      const bool moves_slot = state.is_master() && state.is_open(slot_);
+      if (state.claims(slot_) || moves_slot) return ColumnRank::slot;
+      if (state.status != sim::Status::up) has_fault_or_data = true;
       if (position == 0) continue;
-      if (history_.find_replaced_master(position, node) ||
-          history_.resolves_collision(position, node)) {
-        score = std::max(score, 3);
-      }
-      const sim::EventLabel& label = history_.event(position).label;
-      if (label.to == history_.name(node) && is_data_command(position)) score = std::max(score, 2);
+      if (history_.find_replaced_master(position, node)) has_new_role_or_epoch = true;
+      if (history_.resolves_collision(position, node)) has_new_role_or_epoch = true;
+      const bool is_receiver = history_.event(position).label.to == history_.name(node);
+      if (is_receiver && is_data_command(position)) has_fault_or_data = true;
     }
-    const std::size_t end = history_.outcome_position();
-    const protocol::NodeId owner = history_.state(end, node).config.owner[slot_];
-    for (std::size_t other = 0; other < history_.node_count(); ++other) {
-      const RunHistory::NodeState& state = history_.state(end, other);
-      if (history_.run().damage == properties::Damage::Kind::views && state.is_live() &&
-          state.claims(slot_) && state.config.me != owner) {
-        score = std::max(score, 1);
-      }
+    if (has_new_role_or_epoch) return ColumnRank::new_role_or_epoch;
+    if (has_fault_or_data) return ColumnRank::fault_or_data;
+    if (history_.run().damage != properties::Damage::Kind::views) return ColumnRank::none;
+    const auto& states = history_.event(history_.outcome_position()).nodes;
+    for (const auto& owner : states) {
+      if (!owner->is_live() || !owner->claims(slot_)) continue;
+      if (states[node]->config.owner[slot_] != owner->config.me) return ColumnRank::wrong_view;
     }
-    return score;
+    return ColumnRank::none;
   }
 
   void select_columns() {
-    std::vector<std::pair<int, std::size_t>> ranked;
-    for (std::size_t node = 0; node < history_.node_count(); ++node) {
-      ranked.emplace_back(-rate_node(node), node);
-    }
-    std::ranges::sort(ranked);
-    for (const auto& [negated_score, node] : ranked) {
-      const bool is_involved = negated_score < 0;
-      if (columns_.size() < (is_involved ? kMaxNodeColumns : kMinNodeColumns))
-        columns_.push_back(node);
+    std::multimap<ColumnRank, std::size_t, std::greater<>> ranked;
+    for (std::size_t i = 0; i < history_.node_count(); ++i) ranked.emplace(rate_node(i), i);
+    for (const auto& [rank, node] : ranked) {
+      const auto limit = rank == ColumnRank::none ? kMinNodeColumns : kMaxNodeColumns;
+      if (columns_.size() < limit) columns_.push_back(node);
     }
     std::ranges::sort(columns_);
     for (const std::size_t node : columns_) table_.nodes.push_back(history_.name(node));
@@ -110,11 +104,16 @@ class RunTableBuilder {
     return cells;
   }
 
+  // Whether the event's command starts with `prefix`, followed by one of `names`.
+  bool is_command(std::size_t position, const std::string& prefix,
+                  std::initializer_list<const char*> names) const {
+    const std::string text = to_upper(history_.event(position).label.description);
+    return std::ranges::any_of(names, [&](auto name) { return text.starts_with(prefix + name); });
+  }
+
   bool is_data_command(std::size_t position) const {
     if (!history_.is_client(position) && !history_.find_operator(position)) return false;
-    const std::string command = to_upper(history_.event(position).label.description);
-    return std::ranges::any_of(std::array{"GET ", "MGET ", "SET ", "MSET ", "DEL ", "ASKING"},
-                               [&](const char* name) { return command.starts_with(name); });
+    return is_command(position, "", {"GET ", "MGET ", "SET ", "MSET ", "DEL ", "ASKING"});
   }
 
   // Returns " -> REPLY, ..." for errors and for the replies to reads and writes, or "" if none.
@@ -144,19 +143,11 @@ class RunTableBuilder {
     if (label.to.empty()) return label.description.starts_with("checks") ? "" : label.description;
     const std::string replies = format_replies(position);
     const std::string upper = to_upper(label.description);
-    const auto reads = {"CLUSTER NODES",
-                        "CLUSTER INFO",
-                        "CLUSTER COUNTKEYS",
-                        "CLUSTER GETKEYS",
-                        "CLUSTER GETSLOT",
-                        "CLUSTER SLOTS",
-                        "INFO",
-                        "ROLE",
-                        "PING"};
-    if (replies.empty() &&
-        std::ranges::any_of(reads, [&](const char* name) { return upper.starts_with(name); })) {
-      return {};
-    }
+    const bool only_reads =
+        is_command(position, "", {"INFO", "ROLE", "PING"}) ||
+        is_command(position, "CLUSTER ",
+                   {"NODES", "INFO", "COUNTKEYS", "GETKEYS", "GETSLOT", "SLOTS"});
+    if (only_reads && replies.empty()) return {};
     constexpr std::string_view kCluster = "CLUSTER ", kKeys = " KEYS ";
     std::string text = label.description.substr(upper.starts_with(kCluster) ? kCluster.size() : 0);
     const auto words = split_whitespace(label.description);
@@ -218,19 +209,18 @@ class RunTableBuilder {
     if (is_migrate && last.event.find("> MIGRATE ") != std::string::npos) {
       return update_row(position);
     }
-    const char* const kind = stream <= protocol::kReplies       ? "gossip"
-                             : stream == protocol::kReplication ? "sync"
-                                                                : "data";
+    const bool is_gossip = stream <= protocol::kReplies;  // either stream of the cluster bus
+    const char* kind = is_gossip ? "gossip" : "data";
+    if (stream == protocol::kReplication) kind = "sync";
     // Deliveries of one kind to different nodes share a row, unless one of them is decisive.
-    if (last.kind != kind || receivers_.empty() || last.is_decisive || position == decisive_ ||
-        std::ranges::count(receivers_, event.label.to) > 0) {
-      add_row(position, kind, "");
-    }
+    const bool is_same_kind = last.kind == kind && !receivers_.empty();
+    const bool is_new_receiver = std::ranges::count(receivers_, event.label.to) == 0;
+    const bool is_decisive = last.is_decisive || position == decisive_;
+    if (!is_same_kind || !is_new_receiver || is_decisive) add_row(position, kind, "");
     if (std::ranges::count(senders_, event.label.from) == 0) senders_.push_back(event.label.from);
     receivers_.push_back(event.label.to);
     table_.rows.back().event =
-        fmt::format("{} {}{} from {}", join_with_and(receivers_),
-                    stream <= protocol::kReplies ? "hear" : "receive",
+        fmt::format("{} {}{} from {}", join_with_and(receivers_), is_gossip ? "hear" : "receive",
                     receivers_.size() == 1 ? "s" : "", join_with_and(senders_));
     if (receivers_.size() > 1 && std::ranges::is_permutation(receivers_, senders_)) {
       table_.rows.back().event = join_with_and(receivers_) + " hear from each other";
@@ -276,7 +266,7 @@ class RunTableBuilder {
 }  // namespace
 
 RunTable make_run_table(const RunHistory& history, std::size_t decisive) {
-  if (history.target().roles->slots.count() == 0) return {};
+  if (!history.has_slots()) return {};
   return RunTableBuilder(history, decisive).build();
 }
 

@@ -64,9 +64,9 @@ unsigned count_workers(const ToolTestOptions& options, std::span<const TestRun> 
   double waited = 0;
   for (const TestRun& run : baselines)
     waited += static_cast<double>(run.outcome.real_wait_us) / 1e6;
-  const double factor = std::min(waited / (2 * std::max(cpu_seconds, 0.01)), kMaxWorkersPerThread);
-  return std::max(options.threads,
-                  static_cast<unsigned>(std::min(factor * options.threads, kMaxWorkers)));
+  const double runs_per_core = waited / (2 * std::max(cpu_seconds, 0.01));
+  const double workers = std::min(runs_per_core, kMaxWorkersPerThread) * options.threads;
+  return std::max(options.threads, static_cast<unsigned>(std::min(workers, kMaxWorkers)));
 }
 
 class Campaign {
@@ -131,10 +131,8 @@ bool Campaign::run_baselines() {
   std::uint64_t cost = 0;
   for (unsigned i = 0; i < count && cost <= budget() / 4; ++i) {
     const TestRun& run = result_.baselines.emplace_back(run_baseline(options_.seed + i));
-    if (run.outcome.compute_status(options_.fail_on) == Status::failed || run.outcome.timed_out ||
-        run.commands.size() >= kMaxRunCommands) {
-      return false;
-    }
+    if (run.outcome.compute_status(options_.fail_on) == Status::failed) return false;
+    if (run.outcome.timed_out || run.commands.size() >= kMaxRunCommands) return false;
     cost += kRunOverhead + run.commands.size();
   }
   return true;
@@ -145,13 +143,13 @@ RunResults Campaign::run_batch(std::span<const PlannedRun> batch) {
                              .ranks = context_.communicator,
                              .is_pinned = true,
                              .threads_per_rank = true};
-  // Each thread creates one runner, whose cluster serves all its runs.
-  return sim::run_batch(workers, batch.size(),
-                        [&, runner = std::shared_ptr<TestRunner>()](std::size_t i) mutable {
-                          if (options_.is_interrupted()) return std::vector<TestRun>();
-                          if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
-                          return run_one(*runner, batch[i].request);
-                        });
+  // Each thread gets a copy of the lambda, and so its own runner, which serves all its runs.
+  std::shared_ptr<TestRunner> runner;
+  return sim::run_batch(workers, batch.size(), [this, batch, runner](std::size_t i) mutable {
+    if (options_.is_interrupted()) return std::vector<TestRun>();
+    if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
+    return run_one(*runner, batch[i].request);
+  });
 }
 
 // Works in batches, because only the calling thread may report progress. Ranks may have different

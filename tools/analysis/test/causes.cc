@@ -25,14 +25,14 @@ bool is_executed(std::span<const ToolCommand> commands, const ToolCommand& comma
 std::string describe_command(const TestRun& run, std::uint64_t number) {
   if (number == 0) return "";
   const ToolCommand& command = run.commands.at(number - 1);
-  if (!equals_ignore_case(command.args[0], "EXEC")) return command.describe();
+  if (!command.is("EXEC")) return command.describe();
   constexpr std::uint64_t kMaxTransactionShown = 6;
   std::string text = command.text();
   for (std::uint64_t n = number - 1; n > 0 && number - n <= kMaxTransactionShown; --n) {
     const ToolCommand& earlier = run.commands[n - 1];
     if (earlier.node != command.node) continue;
     text = earlier.text() + ", " + text;
-    if (equals_ignore_case(earlier.args[0], "MULTI")) break;
+    if (earlier.is("MULTI")) break;
   }
   return command.node + ": " + text;
 }
@@ -50,6 +50,7 @@ std::uint64_t find_resolving_command(const TestViolation& violation, const TestR
   return 0;
 }
 
+// The `trigger` command starts the violation, and the `resolver` command should end it.
 std::string describe_cause(const TestViolation& violation, const TestRun& run,
                            const TestRun& baseline) {
   if (violation.kind == TestViolation::Kind::promoted_without_slot)
@@ -67,9 +68,9 @@ std::string describe_cause(const TestViolation& violation, const TestRun& run,
   }
   if (number == 0 || resolver == trigger)
     return violation.property + " is violated after " + trigger;
-  return is_executed(run.commands, baseline.commands[number - 1], violation.since)
-             ? fmt::format("{} was executed before {}", trigger, resolver)
-             : fmt::format("{} was executed, but {} did not follow", trigger, resolver);
+  const bool is_late = is_executed(run.commands, baseline.commands[number - 1], violation.since);
+  if (is_late) return fmt::format("{} was executed before {}", trigger, resolver);
+  return fmt::format("{} was executed, but {} did not follow", trigger, resolver);
 }
 
 // Describes the first mutating command that was never executed, although the program continued.
@@ -132,10 +133,8 @@ std::optional<std::string> find_omitted_change(std::span<const ToolCommand> comm
   std::set<protocol::Args> sent;
   for (const ToolCommand& command : commands) sent.insert(command.args);
   for (const ToolCommand& command : baseline.first_commands()) {
-    if (command.is_mutating && equals_ignore_case(command.args[0], "CLUSTER") &&
-        !sent.contains(command.args)) {
-      return "it never sent " + command.text();
-    }
+    if (!command.is_mutating || !command.is("CLUSTER")) continue;
+    if (!sent.contains(command.args)) return "it never sent " + command.text();
   }
   return std::nullopt;
 }
@@ -178,8 +177,7 @@ std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline
     add(fmt::format("{} failed: {}", last->describe(), last->error));
   }
   const auto last_change =
-      std::find_if(run.commands.rbegin(), run.commands.rend(),
-                   [](const ToolCommand& command) { return command.is_mutating; });
+      std::ranges::find_if(run.commands.rbegin(), run.commands.rend(), &ToolCommand::is_mutating);
   if (last_change == run.commands.rend()) {
     add("the program sent only read-only commands");
   } else if (out.empty()) {

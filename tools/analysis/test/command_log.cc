@@ -59,8 +59,7 @@ bool is_unmodelled(const ToolCommand& command) {
 }
 
 bool is_unmodelled_write(const ToolCommand& command) {
-  return is_unmodelled(command) &&
-         (command.is_mutating || equals_ignore_case(command.args[0], "CONFIG"));
+  return is_unmodelled(command) && (command.is_mutating || command.is("CONFIG"));
 }
 
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args) {

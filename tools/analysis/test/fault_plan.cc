@@ -1,7 +1,5 @@
 #include "tools/analysis/test/fault_plan.h"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <map>
 
@@ -60,7 +58,7 @@ std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t
 std::string describe_shape(const ToolCommand& command) {
   std::string shape = command.node + ": " + command.args[0];
   if (command.is_migrate() && command.args.size() > 1) return shape + " " + command.args[1];
-  if (!equals_ignore_case(command.args[0], "CLUSTER")) return shape;
+  if (!command.is("CLUSTER")) return shape;
   for (const std::string& arg : std::span(command.args).subspan(1)) {
     if (!read_number<std::uint64_t>(arg)) shape += " " + arg;
   }
@@ -69,14 +67,14 @@ std::string describe_shape(const ToolCommand& command) {
 
 // Whether the reply lists nodes. Their order depends on the seed, and may affect the program.
 bool lists_nodes(const ToolCommand& command) {
-  if (command.args.size() < 2 || !equals_ignore_case(command.args[0], "CLUSTER")) return false;
+  if (command.args.size() < 2 || !command.is("CLUSTER")) return false;
   const std::string name = to_lower(command.args[1]);
   return name == "nodes" || name == "shards" || name == "slots" || name == "replicas" ||
          name == "slaves";
 }
 
 struct FaultPoint {
-  std::uint32_t parent = 0;
+  std::uint32_t parent = 0;   // the index of the run to which the fault is added
   std::uint32_t command = 0;  // 1-based
   std::uint32_t fault = 0;    // index into list_faults()
   std::uint32_t group = 0;
@@ -88,13 +86,12 @@ enum Priority : std::uint8_t { kDuringViolation, kAtMutation, kAtRead, kRepeated
 
 Priority prioritize_command(const TestRun& run, std::uint32_t number) {
   // A fault here can make a transient violation permanent.
-  const bool is_violated = std::ranges::any_of(run.resolved, [&](const TestViolation& violation) {
-    const bool is_invariant =
-        properties::find_property(violation.property)->modality == sim::Modality::always;
-    return is_invariant && violation.origin == TestViolation::Origin::command &&
-           violation.since <= number && number <= std::max(violation.since + 1, violation.until);
-  });
-  if (is_violated) return kDuringViolation;
+  for (const TestViolation& violation : run.resolved) {
+    if (violation.origin != TestViolation::Origin::command) continue;
+    if (properties::find_property(violation.property)->modality != sim::Modality::always) continue;
+    const std::uint64_t last = std::max(violation.since + 1, violation.until);
+    if (violation.since <= number && number <= last) return kDuringViolation;
+  }
   return run.commands[number - 1].is_mutating ? kAtMutation : kAtRead;
 }
 

@@ -1,6 +1,7 @@
 // Selects the runs with faults. A fault point is one fault at one command. Two points are in the
 // same group if they have the same fault, and their commands and the two mutating commands before
-// them differ only in slots, keys and numbers.
+// them differ only in slots, keys and numbers. For example, if a program migrates 100 slots from A
+// to B, "A crashes before SETSLOT NODE on B" is one group of about 100 points.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,7 @@
 #include "tools/analysis/test/invariant_monitor.h"
 
+#include "models/protocol/slot_ranges.h"
+
 namespace slotlab::test {
 
 std::vector<scenario::CheckSpec> list_named_checks(const scenario::Scenario& scenario) {
@@ -28,9 +30,7 @@ InvariantMonitor::InvariantMonitor(const std::vector<scenario::CheckSpec>& check
 }
 
 void InvariantMonitor::observe(const ClusterSnapshot& members, RunPosition position) {
-  const bool has_all_slots =
-      slots_.size() == 1 && slots_.front() == protocol::SlotRange{0, protocol::kSlots - 1};
-  if (!has_all_slots) slots_ = add_assigned_slots(std::move(slots_), members);
+  if (slots_ != protocol::kEverySlot) slots_ = add_assigned_slots(std::move(slots_), members);
   if (slots_.empty()) return;
   const auto results = properties::evaluate_properties(properties_, members, slots_);
   for (std::size_t i = 0; i < properties_.size(); ++i) {

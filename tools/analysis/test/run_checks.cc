@@ -34,8 +34,8 @@ std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status < sim::Status::down || !node.view) continue;
     for (const NodeSnapshot& peer : members.nodes) {
-      if (peer.status == sim::Status::up && peer.view &&
-          peer.view->find_node(node.view->myself().id))
+      if (peer.status != sim::Status::up || !peer.view) continue;
+      if (peer.view->find_node(node.view->myself().id))
         return Violation{.property = properties::kMembersRunning, .nodes = {node.name, peer.name}};
     }
   }
@@ -135,8 +135,8 @@ void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
     const std::size_t old_master = server_.cluster().find_fault_target(name);
     if (baseline_ == nullptr || !follows_fault || masters[old_master] != successor) continue;
     const std::size_t new_master = server_.cluster().find_fault_target(successor);
-    if (baseline_->final_masters[old_master] == successor || !exchanged.insert(name).second)
-      continue;
+    if (baseline_->final_masters[old_master] == successor) continue;
+    if (!exchanged.insert(name).second) continue;
     std::swap(snapshot.nodes[old_master].name, snapshot.nodes[new_master].name);
   }
 }
@@ -181,12 +181,12 @@ void RunChecks::check_owners() {
 // A violation in the initial state is for the program to repair, and the slots of a new cluster are
 // for it to assign. Both count as unfinished work, not as damage that it has done.
 properties::LossFacts RunChecks::describe_task(const std::string& property) const {
-  const auto known = invariants_.active().find(property);
+  const auto& active = invariants_.active();
   const bool is_initial =
-      known != invariants_.active().end() && known->second.origin == Origin::initial_state;
-  return {.is_unfinished =
-              is_initial || starts_without_slots_ || property == properties::kReplicasHaveMaster,
-          .was_interrupted = !must_be_complete_};
+      active.contains(property) && active.at(property).origin == Origin::initial_state;
+  const bool is_task =
+      is_initial || starts_without_slots_ || property == properties::kReplicasHaveMaster;
+  return {.is_unfinished = is_task, .was_interrupted = !must_be_complete_};
 }
 
 // Adds the position at which the property was last seen to become false, and the names of nodes.
@@ -235,10 +235,10 @@ void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
   };
   const auto has_moved = [&](protocol::Slot slot) {
     const std::string from = find_claimant(initial_, slot), to = find_claimant(snapshot, slot);
-    return !from.empty() && !to.empty() && from != to &&
-           std::ranges::none_of(monitor_.history().failovers(), [&](const auto& failover) {
-             return failover.master == from && failover.successor == to;
-           });
+    for (const cluster::Failover& failover : monitor_.history().failovers()) {
+      if (failover.master == from && failover.successor == to) return false;
+    }
+    return !from.empty() && !to.empty() && from != to;
   };
   if (std::ranges::any_of(traffic_.key_slots(), has_moved)) return;
   for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot) {

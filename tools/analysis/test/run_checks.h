@@ -3,7 +3,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "tools/analysis/test/command_log.h"
 #include "tools/analysis/test/traffic.h"

@@ -35,15 +35,20 @@ bool is_step(const ToolCommand& command) {
 // Returns nullopt for other commands.
 std::optional<oper::MigrateKeys> parse_migrate(const std::string& from, const Args& args) {
   if (!equals_ignore_case(args[0], "MIGRATE") || args.size() < 5) return std::nullopt;
-  const auto matches = [](std::string_view arg) {
-    return [arg](const std::string& each) { return equals_ignore_case(each, arg); };
-  };
-  const auto keys = std::ranges::find_if(args, matches("KEYS"));
-  const std::string& key = args[2].empty() && args.end() - keys > 1 ? *(keys + 1) : args[2];
+  // The key is args[2] or, if that is empty, the argument after KEYS.
+  const auto keys = std::ranges::find(args, "KEYS", to_upper);
+  const bool has_key_list = args[2].empty() && args.end() - keys > 1;
+  const std::string& key = has_key_list ? *std::next(keys) : args[2];
   return oper::MigrateKeys{.slot = {.value = protocol::key_slot(key), .at = {}},
                            .from = {.value = from, .at = {}},
                            .to = {.value = args[1], .at = {}},
-                           .replace = std::ranges::any_of(args, matches("REPLACE"))};
+                           .replace = std::ranges::count(args, "REPLACE", to_upper) > 0};
+}
+
+// Whether both steps migrate keys of one slot between the same nodes, and so can be merged.
+bool continues_migration(const oper::Step& step, const oper::Step& previous) {
+  const auto &a = step.move, &b = previous.move;
+  return a && b && a->slot == b->slot && a->from == b->from && a->to == b->to;
 }
 
 oper::Plan make_steps(const TestRun& test_run) {
@@ -59,11 +64,8 @@ oper::Plan make_steps(const TestRun& test_run) {
     step.label.value = std::to_string(i + 1);
     step.to.value = command.node;
     step.move = parse_migrate(command.node, args);
-    // Merge consecutive batches of one slot into one step.
-    auto* last = steps.empty() || !steps.back().move ? nullptr : &*steps.back().move;
-    if (step.move && last != nullptr && last->slot == step.move->slot &&
-        last->from == step.move->from && last->to == step.move->to) {
-      last->replace = last->replace || step.move->replace;
+    if (!steps.empty() && continues_migration(step, steps.back())) {
+      if (step.move->replace) steps.back().move->replace = true;
       continue;
     }
     if (!step.move) {

@@ -145,9 +145,8 @@ void Supervisor::record_faults(std::uint64_t command) {
     for (const serve::FaultTrigger& trigger : fault.triggers) {
       const auto* action = std::get_if<serve::InjectFault>(&trigger.action);
       if (action == nullptr || action->fault.actor.empty() || action->fault.recovery) continue;
-      const sim::Fault& injected = action->fault;
       checks_.record_fault();
-      recoveries_.push_back(injected);
+      recoveries_.push_back(action->fault);
       recoveries_.back().recovery = true;
     }
   }
@@ -184,6 +183,7 @@ void Supervisor::wait(sim::Duration time, bool is_real) {
     if (!checks_.sample()) break;
   }
   if (now().time < end) server_.advance(end - now().time);
+  // The clock of model nodes stops early if they have no pending timer.
   if (now().time < end) skipped_time_ = skipped_time_ + (end - now().time);
   stop_if_done();
 }
@@ -238,11 +238,9 @@ std::optional<Ending> Supervisor::find_ending() const {
     return Ending::goal_reached;
   }
   // A program with real timers may be waiting for one, however much cluster time has passed.
-  const bool can_stall = must_progress() && !run_.outcome.used_real_time();
-  if (can_stall && !keeps_goal() &&
-      has_elapsed(last_progress_, kStallPeriod + options_.node_timeouts(10))) {
-    return Ending::stalled;
-  }
+  if (!must_progress() || run_.outcome.used_real_time() || keeps_goal()) return std::nullopt;
+  const sim::Duration limit = kStallPeriod + options_.node_timeouts(10);
+  if (has_elapsed(last_progress_, limit)) return Ending::stalled;
   return std::nullopt;
 }
 

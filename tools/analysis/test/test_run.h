@@ -1,4 +1,5 @@
-// The faults, commands and outcome of one run of a program under test.
+// The faults, commands and outcome of one run of a program under test. Commands are numbered from
+// 1. Each members() lists the fields that are serialized when MPI ranks exchange their results.
 #pragma once
 
 #include <algorithm>
@@ -41,7 +42,8 @@ struct ToolCommand {
   bool is_same_request(const ToolCommand& other) const {
     return node == other.node && args == other.args;
   }
-  bool is_migrate() const { return equals_ignore_case(args.front(), "MIGRATE"); }
+  bool is(std::string_view name) const { return equals_ignore_case(args.front(), name); }
+  bool is_migrate() const { return is("MIGRATE"); }
   auto members() { return std::tie(node, args, error, executed, is_mutating, is_truncated); }
 };
 
@@ -56,11 +58,6 @@ struct TestViolation : properties::Violation {
   bool follows_success = false;   // the program exited with status 0 despite the violation
   std::string skipped_work = {};  // what the program had left undone at that exit, if anything
 
-  TestViolation rated(const properties::Rating& rating) const {
-    TestViolation copy = *this;
-    copy.rate(rating);
-    return copy;
-  }
   auto members() {
     return std::tuple_cat(Violation::members(),
                           std::tie(origin, since, until, follows_success, skipped_work));

@@ -95,37 +95,37 @@ void TestRunner::check_reported_success(const std::optional<std::string>& reason
   violation.report_as(properties::kGoal);
   violation.follows_success = true;
   violation.skipped_work = reason.value_or("");
-  run_.outcome.add(
-      violation.rated(properties::classify({.is_unfinished = true, .was_interrupted = !reason})));
+  violation.rate(properties::classify({.is_unfinished = true, .was_interrupted = !reason}));
+  run_.outcome.add(violation);
 }
 
 // Runs a program that exits, and lets the nodes recover. With `rerun`, then runs it a second time.
 void TestRunner::run_tool(const TestRun* baseline) {
   Invocation invocation = invoke();
   run_.first_command_count = server().command_count();
-  settle();
+  checks_->settle();
   if (run_.request.faults.empty()) {
     check_success(invocation);
     checks_->check_end_state(is_conclusive(invocation));
     if (!options_.rerun || run_.outcome.compute_status(options_.fail_on) != Status::passed) return;
   }
-  if (!options_.rerun) checks_->check_failovers();
-  const bool reports_success = !options_.rerun && has_succeeded(invocation);
-  const auto incomplete_work = reports_success ? find_incomplete_work(*baseline) : std::nullopt;
-  if (supervisor_->recover_nodes()) settle();
   if (options_.rerun) {
+    if (supervisor_->recover_nodes()) checks_->settle();
     checks_->check_owners();
     invocation = invoke();
     supervisor_->recover_nodes();
-    settle();
-  } else if (reports_success) {
-    check_reported_success(incomplete_work);
+    checks_->settle();
+  } else {
+    checks_->check_failovers();
+    const auto skipped = has_succeeded(invocation) ? find_incomplete_work(*baseline) : std::nullopt;
+    if (supervisor_->recover_nodes()) checks_->settle();
+    if (has_succeeded(invocation)) check_reported_success(skipped);
   }
   if (invocation.ending == Ending::stalled) {
-    const TestViolation violation{
+    TestViolation stall{
         {.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_wait}};
-    run_.outcome.add(violation.rated(
-        properties::classify({.is_unfinished = true, .was_interrupted = !options_.rerun})));
+    stall.rate(properties::classify({.is_unfinished = true, .was_interrupted = !options_.rerun}));
+    run_.outcome.add(stall);
   }
   checks_->check_end_state(options_.rerun && is_conclusive(invocation));
 }
@@ -142,8 +142,8 @@ void TestRunner::run_controller() {
   if (run_.request.faults.empty()) check_success(invocation);
   for (unsigned i = 0; i < kMaxControllerRestarts && !run_.request.faults.empty(); ++i) {
     if (invocation.ending != Ending::exited && invocation.ending != Ending::killed) break;
-    settle();
-    if (supervisor_->recover_nodes()) settle();
+    checks_->settle();
+    if (supervisor_->recover_nodes()) checks_->settle();
     if (has_succeeded(invocation) && checks_->observe_goal()) break;
     invocation = invoke();
   }
@@ -153,7 +153,7 @@ void TestRunner::run_controller() {
                        .values = {*options_.goal}}});
   }
   supervisor_->recover_nodes();
-  settle();
+  checks_->settle();
   checks_->check_end_state(is_conclusive(invocation));
 }
 

@@ -26,7 +26,6 @@ class TestRunner {
  private:
   serve::ClusterServer& server() const { return frontend_->server(); }
   void prepare_cluster(std::uint64_t seed);
-  void settle() { checks_->settle(); }
   Invocation invoke();
   void run_tool(const TestRun* baseline);
   void run_controller();

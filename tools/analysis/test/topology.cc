@@ -3,23 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <span>
 
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
 
 namespace slotlab::test {
 namespace {
 
-std::vector<protocol::SlotRange> merge_ranges(std::vector<protocol::SlotRange> ranges) {
-  std::ranges::sort(ranges, {}, &protocol::SlotRange::first);
-  std::vector<protocol::SlotRange> merged;
-  for (const protocol::SlotRange range : ranges) {
-    if (merged.empty() || range.first > merged.back().last + 1) merged.push_back(range);
-    merged.back().last = std::max(merged.back().last, range.last);
-  }
-  return merged;
+// Returns the same slots as ascending ranges that neither overlap nor touch.
+protocol::SlotRanges merge_ranges(const protocol::SlotRanges& ranges) {
+  return intersect_ranges(protocol::kEverySlot, ranges);
 }
 
 // Returns the first slot of `owner` that no running node claims, or nullopt if none is certain.
@@ -61,7 +56,7 @@ std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRa
       std::ranges::copy(line.slots, std::back_inserter(slots));
     }
   }
-  return merge_ranges(std::move(slots));
+  return merge_ranges(slots);
 }
 
 std::vector<std::string> list_masters(const ClusterSnapshot& snapshot) {
@@ -90,9 +85,8 @@ std::string describe_roles(const ClusterSnapshot& snapshot) {
       text += node.view->nodes.size() == 1 ? " alone" : " without slots";
     } else {
       const std::vector<protocol::SlotRange> ranges = merge_ranges(node.view->myself().slots);
-      for (const auto [first, last] :
-           std::span(ranges).first(std::min(ranges.size(), kMaxRangesShown))) {
-        text += first == last ? fmt::format(" {}", first) : fmt::format(" {}-{}", first, last);
+      for (std::size_t shown = 0; shown < std::min(ranges.size(), kMaxRangesShown); ++shown) {
+        text += " " + protocol::format_slot_range(ranges[shown]);
       }
       if (ranges.size() > kMaxRangesShown) text += " ...";
     }

@@ -1,7 +1,6 @@
 // Queries about the slots, roles and members in a snapshot.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 

@@ -18,8 +18,9 @@ constexpr sim::Duration kReplyWait = sim::milliseconds(20);    // covers several
 constexpr sim::Duration kFinalReplyWait = sim::seconds(200);   // exceeds the client's timeouts
 constexpr std::size_t kDefaultKeysPerSlot = 4;
 
-// Returns the distance between keys in `args`: in SET and MSET, a value follows each key.
-std::size_t find_key_step(const protocol::Args& args) { return args[0].ends_with("SET") ? 2 : 1; }
+bool has_values(const protocol::Args& args) { return args[0].ends_with("SET"); }  // SET or MSET
+// Returns the distance between the keys in `args`.
+std::size_t find_key_step(const protocol::Args& args) { return has_values(args) ? 2 : 1; }
 
 // Returns another key of the same slot, or nullopt if the key's braces prevent that.
 std::optional<std::string> derive_new_key(const std::string& key) {
@@ -76,8 +77,7 @@ void Traffic::add_default_client() {
 }
 
 // Adds a GET of each key. For a write, also adds a PTTL of each key, and then the write itself.
-void Traffic::add_command(const protocol::Args& args) {
-  protocol::Args command = args;
+void Traffic::add_command(protocol::Args command) {
   command[0] = to_upper(command[0]);
   for (std::size_t i = 1; i < command.size(); i += find_key_step(command)) {
     values_.registers.try_emplace(command[i]);
@@ -103,7 +103,7 @@ void Traffic::run_round(std::optional<protocol::Slot> slot) {
 }
 
 void Traffic::send(protocol::Args args) {
-  for (std::size_t i = 2; args[0].ends_with("SET") && i < args.size(); i += 2) {
+  for (std::size_t i = 2; has_values(args) && i < args.size(); i += 2) {
     args[i] += fmt::format("#{}", ++sent_values_);  // makes the value unique
   }
   is_pending_ = true;
@@ -141,16 +141,16 @@ cluster::RoutingClient& Traffic::finish() {
 // Writes back the value just read, so client_.read() can safely retry the SET. A failed SET counts
 // only if a GET still works: otherwise the cluster is down, and another check reports why.
 void Traffic::check_writable() {
-  if (std::ranges::none_of(commands_, [](const auto& args) { return args[0].ends_with("SET"); }))
-    return;
+  if (std::ranges::none_of(commands_, has_values)) return;
   std::set<protocol::Slot> rewritten;
   for (const auto& [key, history] : values_.registers) {
     if (rewritten.contains(protocol::key_slot(key))) continue;
     const auto value = client_.read({"GET", key});
     if (!value || !history.possible_values().contains(value->text)) continue;
     rewritten.insert(protocol::key_slot(key));
-    if (client_.read({"SET", key, value->text}) || !client_.read({"GET", key})) continue;
-    outcome_.add({{.property = properties::kSlotsServed, .key = key}});
+    if (client_.read({"SET", key, value->text})) continue;
+    const bool is_readable = client_.read({"GET", key}).has_value();
+    if (is_readable) outcome_.add({{.property = properties::kSlotsServed, .key = key}});
   }
 }
 

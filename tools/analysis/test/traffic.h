@@ -38,7 +38,7 @@ class Traffic {
   std::uint64_t acknowledged_writes() const { return acknowledged_writes_; }
 
  private:
-  void add_command(const protocol::Args& args);
+  void add_command(protocol::Args command);
   void add_default_client();
   bool await_reply(sim::Duration limit);
   void send(protocol::Args args);

@@ -63,7 +63,7 @@ std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
 const sim::PropertyResult* find_undecided_property(const CheckResult& result) {
   const sim::PropertyResult* bounded = nullptr;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-    if (result.selected_property.value_or(i) != i) continue;
+    if (result.selected_property && *result.selected_property != i) continue;
     const sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict == sim::Verdict::inconclusive) return &property;
     if (property.verdict == sim::Verdict::bounded && bounded == nullptr) bounded = &property;
@@ -78,8 +78,8 @@ SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult 
   const BriefAnswer brief = make_brief_answer(result);
   std::string outcome = fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
   if (const sim::PropertyResult* const undecided = find_undecided_property(result)) {
-    verdict =
-        result.status == Status::inconclusive ? sim::Verdict::inconclusive : undecided->verdict;
+    verdict = undecided->verdict;
+    if (result.status == Status::inconclusive) verdict = sim::Verdict::inconclusive;
   } else if (result.selected_property) {
     const sim::PropertyResult& property = properties[*result.selected_property];
     const bool is_goal = property.modality == sim::Modality::sometimes;
@@ -100,11 +100,6 @@ SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult 
   return selected;
 }
 
-// Gives `target` the config epochs and node IDs with which the run was found.
-void adopt_order(const sim::Trace& trace, CheckTarget& target) {
-  if (trace.scenario_text != target.scenario_text) target = load_trace_target(trace, target.search);
-}
-
 }  // namespace
 
 SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::string>& property,
@@ -115,18 +110,20 @@ SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::str
   CheckResult result = check_pruned_target(target, search, context);
   result.selected_property = selected;
   const auto reported = find_reported_property(result);
-  if (!reported || !result.violations[*reported]) {
-    SelectedRun run = select_run_without_violation(target, std::move(result));
-    adopt_order(run.trace, target);
-    return run;
+  SelectedRun run;
+  if (reported && result.violations[*reported]) {
+    const sim::PropertyResult& violated = result.search.properties[*reported];
+    run = {.trace = *make_trace(target, result),
+           .origin = fmt::format("a counterexample for '{}'", violated.name),
+           .violation = violated.explanation,
+           .verdict = sim::Verdict::violated};
+  } else {
+    run = select_run_without_violation(target, std::move(result));
   }
-  sim::Trace trace = *make_trace(target, result);
-  adopt_order(trace, target);
-  const sim::PropertyResult& violated = result.search.properties[*reported];
-  return {.trace = std::move(trace),
-          .origin = fmt::format("a counterexample for '{}'", violated.name),
-          .violation = violated.explanation,
-          .verdict = sim::Verdict::violated};
+  // The check may have found the run with other config epochs or node IDs than those of `target`.
+  const bool is_variant = run.trace.scenario_text != target.scenario_text;
+  if (is_variant) target = load_trace_target(run.trace, target.search);
+  return run;
 }
 
 SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, std::uint64_t steps) {
@@ -182,9 +179,8 @@ std::optional<RunSummary> summarize_selected_run(const CheckTarget& target,
 EvaluatedRun evaluate_selected_run(const CheckTarget& target, const SelectedRun& run) {
   EvaluatedRun result =
       target.system ? evaluate_on_system(target, run.trace) : evaluate_on_space(target, run.trace);
-  result.verdict = any_violated(result.properties)
-                       ? sim::Verdict::violated
-                       : run.verdict.value_or(sim::Verdict::inconclusive);
+  if (run.verdict) result.verdict = *run.verdict;
+  if (any_violated(result.properties)) result.verdict = sim::Verdict::violated;
   return result;
 }
 

@@ -15,13 +15,6 @@ namespace slotlab::repair {
 
 namespace {
 
-struct RoutedCluster {
-  scenario::Scenario scenario;
-  std::string dialect;
-  Names cluster_down = {};                // nodes that report cluster_state:fail
-  std::vector<std::string> unknown = {};  // reasons why real nodes may not reply as the model does
-};
-
 std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
   std::vector<protocol::Slot> slots;
   for (const std::string& key : query) {
@@ -31,11 +24,11 @@ std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
   return slots;
 }
 
-// Returns the reasons why real nodes may not reply to a read of `slots` as the model does. An unmet
-// repair condition is one if it fails the diagnosis, and its node claims or is listed with slots.
+// Returns the reasons why real nodes may not reply to a read of `slots` as the model does.
 std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagnosis& diagnosis,
                                           const std::vector<protocol::SlotRange>& slots) {
   std::vector<std::string> reasons = diagnosis.list_unknown();
+  // An unhealthy node matters if it claims slots, or if it is listed with some.
   for (const UnmetCondition& unmet : diagnosis.unhealthy) {
     if (get_spec(unmet.condition).status != Status::failed) continue;
     const Member& member = diagnosis.topology.at(unmet.node);
@@ -57,27 +50,14 @@ std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagno
   return reasons;
 }
 
-RoutedCluster import_routed_cluster(const Evidence& evidence,
-                                    const std::vector<RouteQuery>& queries) {
-  const Diagnosis diagnosis = diagnose(evidence);
-  std::vector<protocol::SlotRange> queried;
-  for (const RouteQuery& query : queries) {
-    for (const protocol::Slot slot : list_distinct_slots(query)) queried.push_back({slot, slot});
-  }
-  return {.scenario = import_topology(diagnosis.topology, evidence.dialect, queried).scenario,
-          .dialect = evidence.dialect,
-          .cluster_down = diagnosis.impact.refusing,
-          .unknown = list_unconfirmed(evidence, diagnosis, queried)};
-}
-
-scenario::OperatorSpec make_query_operator(const RoutedCluster& cluster,
+scenario::OperatorSpec make_query_operator(const scenario::Scenario& setup,
                                            const std::vector<RouteQuery>& queries) {
   scenario::OperatorSpec op;
   op.name.value = "client";
   for (const RouteQuery& query : queries) {
     std::vector<oper::CommandArg> args = {query.size() > 1 ? "MGET" : "GET"};
     for (const std::string& key : query) args.push_back(oper::key_arg(key));
-    for (const scenario::NodeSpec& node : cluster.scenario.nodes) {
+    for (const scenario::NodeSpec& node : setup.nodes) {
       op.steps.push_back(oper::make_command_step(node.name.value, args));
       op.steps.back().error_policy = oper::kContinueOnFailure;
     }
@@ -100,15 +80,14 @@ std::string format_route_error(const protocol::Directory& directory, const sim::
 
 // Returns the replies ordered by query, then by node. Every node stores up to `stored_keys` keys
 // of each query.
-std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
+std::vector<std::string> simulate_queries(scenario::Scenario setup, const std::string& dialect,
                                           const std::vector<RouteQuery>& queries,
                                           std::size_t stored_keys) {
-  scenario::Scenario setup = cluster.scenario;
   setup.clients = {};
   setup.faults.clear();
   setup.checks.clear();
   setup.expects.clear();
-  setup.operators = {make_query_operator(cluster, queries)};
+  setup.operators = {make_query_operator(setup, queries)};
   for (scenario::NodeSpec& node : setup.nodes) {
     node.keys.clear();
     for (const RouteQuery& query : queries) {
@@ -118,7 +97,7 @@ std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
       }
     }
   }
-  const scenario::CompiledScenario compiled = scenario::build(setup, {.dialect = cluster.dialect});
+  const scenario::CompiledScenario compiled = scenario::build(setup, {.dialect = dialect});
   const sim::ActorId client = compiled.roles->operators.front();
   sim::World world(compiled.system);
   std::vector<std::string> out;
@@ -136,27 +115,6 @@ std::vector<std::string> simulate_queries(const RoutedCluster& cluster,
   return out;
 }
 
-RoutingResult collect_replies(const RoutedCluster& cluster,
-                              const std::vector<RouteQuery>& queries) {
-  const std::vector<std::string> none = simulate_queries(cluster, queries, /*stored_keys=*/0);
-  const std::vector<std::string> first = simulate_queries(cluster, queries, /*stored_keys=*/1);
-  const std::vector<std::string> all = simulate_queries(cluster, queries, /*stored_keys=*/SIZE_MAX);
-  RoutingResult result{.routes = {}, .unknown = cluster.unknown};
-  for (const RouteQuery& query : queries) {
-    result.routes.push_back({query, list_distinct_slots(query), {}});
-  }
-  const std::size_t nodes = cluster.scenario.nodes.size();
-  for (std::size_t i = 0; i < none.size(); ++i) {
-    const std::string& node = cluster.scenario.nodes[i % nodes].name.value;
-    NodeReplies node_replies{node, none[i], first[i], all[i]};
-    if (std::ranges::count(cluster.cluster_down, node_replies.node) > 0) {
-      node_replies.none = node_replies.first = node_replies.all = "CLUSTERDOWN The cluster is down";
-    }
-    result.routes[i / nodes].replies.push_back(std::move(node_replies));
-  }
-  return result;
-}
-
 }  // namespace
 
 Status RoutingResult::status() const {
@@ -168,11 +126,38 @@ Status RoutingResult::status() const {
 
 RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& dialect,
                          const std::vector<RouteQuery>& queries) {
-  return collect_replies({.scenario = scenario, .dialect = dialect}, queries);
+  const auto none = simulate_queries(scenario, dialect, queries, /*stored_keys=*/0);
+  const auto first = simulate_queries(scenario, dialect, queries, /*stored_keys=*/1);
+  const auto all = simulate_queries(scenario, dialect, queries, /*stored_keys=*/SIZE_MAX);
+  RoutingResult result;
+  std::size_t reply = 0;
+  for (const RouteQuery& query : queries) {
+    Route& route = result.routes.emplace_back(Route{query, list_distinct_slots(query), {}});
+    for (const scenario::NodeSpec& node : scenario.nodes) {
+      route.replies.push_back({node.name.value, none[reply], first[reply], all[reply]});
+      ++reply;
+    }
+  }
+  return result;
 }
 
 RoutingResult route_keys(const Evidence& evidence, const std::vector<RouteQuery>& queries) {
-  return collect_replies(import_routed_cluster(evidence, queries), queries);
+  const Diagnosis diagnosis = diagnose(evidence);
+  std::vector<protocol::SlotRange> queried;
+  for (const RouteQuery& query : queries) {
+    for (const protocol::Slot slot : list_distinct_slots(query)) queried.push_back({slot, slot});
+  }
+  const auto imported = import_topology(diagnosis.topology, evidence.dialect, queried);
+  RoutingResult result = route_keys(imported.scenario, evidence.dialect, queries);
+  result.unknown = list_unconfirmed(evidence, diagnosis, queried);
+  // A real node that reports cluster_state:fail refuses every key, whatever the model replies.
+  for (Route& route : result.routes) {
+    for (NodeReplies& replies : route.replies) {
+      if (std::ranges::count(diagnosis.impact.refusing, replies.node) == 0) continue;
+      replies.none = replies.first = replies.all = "CLUSTERDOWN The cluster is down";
+    }
+  }
+  return result;
 }
 
 }  // namespace slotlab::repair

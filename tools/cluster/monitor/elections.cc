@@ -18,9 +18,8 @@ void Elections::record(const NodeEvent& event, Cluster& cluster) {
   const protocol::Epoch epoch = candidacies_.at(event.node);
   const std::string& id = view->myself().id;
   const auto [winner, is_first] = winners_.try_emplace(epoch, Winner{event.node, id});
-  const auto masters = static_cast<std::size_t>(std::ranges::count_if(
-      view->nodes,
-      [](const protocol::NodeLine& line) { return line.master && !line.slots.empty(); }));
+  const auto can_vote = [](const auto& line) { return line.master && !line.slots.empty(); };
+  const auto masters = static_cast<std::size_t>(std::ranges::count_if(view->nodes, can_vote));
   const std::size_t votes = voters_[{epoch, id}].size();
   // The earlier winner counts only if this node knows it: separate clusters have their own epochs.
   if (!is_first && view->find_node(winner->second.id) != nullptr) {

@@ -1,12 +1,14 @@
 // A risk is a KeyContent that a crash or a failover may have destroyed. The on_* and record_*
 // functions add risks, and observe() marks those whose content has survived. The rate_* functions
-// accept an unmarked risk as the excuse for a loss.
+// accept an unmarked risk as the excuse for a loss. For example, if A1 replaces the crashed A
+// without the value "x", then "x" is at risk, until a healthy owner is seen to have it.
 #include "tools/cluster/monitor/history.h"
 
 #include <algorithm>
 
 #include "models/client/program.h"
 #include "models/protocol/key_slot.h"
+#include "models/protocol/slot_ranges.h"
 #include "sim/base/text.h"
 #include "tools/cluster/workload/workload.h"
 
@@ -15,16 +17,6 @@ namespace {
 
 bool claims_slot(const properties::LocalView& view, protocol::Slot slot) {
   return view.find_owner(slot) == &view.myself();
-}
-
-std::optional<protocol::Slot> find_common_slot(const protocol::NodeLine& a,
-                                               const protocol::NodeLine& b) {
-  for (const protocol::SlotRange x : a.slots) {
-    for (const protocol::SlotRange y : b.slots) {
-      if (x.first <= y.last && y.first <= x.last) return std::max(x.first, y.first);
-    }
-  }
-  return std::nullopt;
 }
 
 std::set<std::string> list_value_elements(const protocol::Reply& value) {
@@ -54,9 +46,8 @@ bool History::NodeRecord::owns(const std::string& key) const {
 }
 
 bool History::NodeRecord::serves(const std::string& key) const {
-  return owns(key) || (is_master && view &&
-                       std::ranges::count(view->myself().importing, protocol::key_slot(key),
-                                          &protocol::OpenSlot::slot) > 0);
+  if (!is_master || !view) return false;
+  return owns(key) || contains_slot(view->myself().importing, protocol::key_slot(key));
 }
 
 // Returns what would be lost with this node. If it does not serve the key, clients already cannot
@@ -177,8 +168,8 @@ bool History::is_healthy_owner(const std::string& name, const std::string& key) 
   const auto is_rival = [&](const auto& entry) {
     return entry.first != name && !entry.second.is_stale() && entry.second.serves(key);
   };
-  return record.owns(key) && !record.is_stale() &&
-         !(cluster_.is_partitioned(name) && std::ranges::any_of(nodes_, is_rival));
+  if (!record.owns(key) || record.is_stale()) return false;
+  return !cluster_.is_partitioned(name) || std::ranges::none_of(nodes_, is_rival);
 }
 
 // Rereads each key with an unmarked risk on the owners that last held the content of that risk.
@@ -186,10 +177,12 @@ void History::observe_keys_at_risk() {
   for (const auto& [name, record] : nodes_) {
     std::vector<std::string> keys;
     for (const auto& [key, risks] : risks_) {
-      const auto is_held = [&node = record, &id = key](const auto& risk) {
-        return !risk.second.was_served_later && node.holds(id, risk.first);
-      };
-      if (record.owns(key) && std::ranges::any_of(risks, is_held)) keys.push_back(key);
+      if (!record.owns(key)) continue;
+      for (const auto& [content, facts] : risks) {
+        if (facts.was_served_later || !record.holds(key, content)) continue;
+        keys.push_back(key);
+        break;
+      }
     }
     if (!keys.empty() && !record.is_stale()) observe(name, keys);
   }
@@ -210,13 +203,6 @@ void History::observe_persistence(const std::string& name) {
     record.has_aof = *value == "yes";
     record.syncs_aof = query_setting(cluster_, name, "appendfsync").value_or("always") == "always";
   }
-}
-
-void History::on_crash(const std::string& name, bool is_power_loss) {
-  const NodeRecord& record = nodes_.at(name);
-  const bool is_durable =
-      record.has_saved || (record.has_aof && (record.syncs_aof || !is_power_loss));
-  if (!is_durable) add_unsaved_risks(name);
 }
 
 // What a master has not written to disk is at risk. With an AOF, a restart ignores the last SAVE.
@@ -249,10 +235,13 @@ void History::on_fault(const sim::Fault& fault) {
     record.had_fault = true;
     if (record.is_stale()) record.replacement->facts.holder_failed = true;
   }
-  if (fault.kind != sim::FaultKind::crash && fault.kind != sim::FaultKind::pause) return;
+  if (!is_process_fault(fault.kind)) return;
   observe(fault.actor, keys_);
   observe_persistence(fault.actor);
-  if (fault.kind == sim::FaultKind::crash) on_crash(fault.actor, fault.power_loss);
+  const NodeRecord& record = nodes_.at(fault.actor);
+  const bool keeps_aof = record.has_aof && (record.syncs_aof || !fault.power_loss);
+  const bool is_durable = record.has_saved || keeps_aof;
+  if (fault.kind == sim::FaultKind::crash && !is_durable) add_unsaved_risks(fault.actor);
 }
 
 // Adds a risk for each content that the old master `name` has and its `successor` lacks.
@@ -273,12 +262,11 @@ void History::record_failover(const std::string& name, const std::string& succes
       .holder_failed = cluster_.status(name) != sim::Status::up || was_flagged,
       .failover_was_forced = promoted.is_forcing_failover,
       .was_unreplicated = true};
+  const bool excuses_loss = !properties::classify(facts).excuse.empty();
   for (const std::string& key : keys_) {
-    if (promoted.unreadable.contains(key)) continue;
+    if (!excuses_loss || promoted.unreadable.contains(key)) continue;
     for (const KeyContent& content : master.list_contents(key)) {
-      if (!promoted.holds(key, content) && !properties::classify(facts).excuse.empty()) {
-        add_risk(key, content, facts);
-      }
+      if (!promoted.holds(key, content)) add_risk(key, content, facts);
     }
   }
   // A partition keeps the master from learning of even a coordinated failover.
@@ -296,8 +284,8 @@ void History::on_promotion(const std::string& name) {
   if (!promoted.view) return;
   for (const auto& [other, record] : nodes_) {
     if (other == name || !record.view || record.is_stale()) continue;
-    const auto slot = find_common_slot(record.view->myself(), promoted.view->myself());
-    if (slot) record_failover(other, name, *slot);
+    const auto taken = intersect_ranges(record.view->myself().slots, promoted.view->myself().slots);
+    if (!taken.empty()) record_failover(other, name, taken.front().first);
   }
   for (const std::string& key : keys_) mark_survivors(name, key);
   promoted.is_forcing_failover = false;

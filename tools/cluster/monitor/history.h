@@ -7,7 +7,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "models/properties/violation.h"
@@ -92,11 +91,11 @@ class History final : private ClusterListener {
 
   void on_fault(const sim::Fault& fault) override;
   void on_event(const NodeEvent& event) override;
-  void on_crash(const std::string& name, bool is_power_loss);
   void on_promotion(const std::string& name);
   void on_demotion(const std::string& name);
   void record_failover(const std::string& name, const std::string& successor, protocol::Slot slot);
 
+  // To observe a node is to query it and update its NodeRecord. `name` is that of a node.
   void observe(const std::string& name, const std::vector<std::string>& keys);
   void observe_keys_at_risk();
   void mark_survivors(const std::string& name, const std::string& key);
@@ -114,7 +113,7 @@ class History final : private ClusterListener {
   std::map<std::string, protocol::Args> read_commands_;  // by key, the command that reads it
   std::map<std::string, Elements> elements_;             // by the digest of a value
   std::map<std::string, Exchange> last_reads_;           // by key, the last GET or MGET
-  // What a failover or a crash may have destroyed, by key.
+  // By key, the risks: each content that a failover or a crash may have destroyed, and how.
   std::map<std::string, std::map<KeyContent, properties::LossFacts>> risks_;
   std::vector<Failover> failovers_;
   std::optional<properties::Violation> undone_failover_;  // the first that an old master undid

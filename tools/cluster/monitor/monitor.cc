@@ -9,7 +9,6 @@
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/script.h"
-#include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
@@ -17,6 +16,8 @@ namespace slotlab::cluster {
 namespace {
 
 using properties::ClusterSnapshot;
+using properties::kNoOpenSlots, properties::kSlotHasOwner, properties::kViewsAgree;
+using properties::kStateOk;
 using properties::NodeSnapshot;
 using properties::SnapshotResult;
 
@@ -32,6 +33,8 @@ bool is_unknown_subcommand(const protocol::Reply& error) {
   return to_lower(error.text).starts_with("err unknown subcommand");
 }
 
+bool is_satisfied(const SnapshotResult& result) { return result.verdict == sim::Verdict::holds; }
+bool is_violated(const SnapshotResult& result) { return result.verdict == sim::Verdict::violated; }
 bool is_down(const NodeSnapshot& node) { return node.status >= sim::Status::down; }
 
 bool is_member(const std::string& name, const ClusterSnapshot& members) {
@@ -59,7 +62,7 @@ SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRange
     if (!node.view || !node.view->myself().master) continue;
     for (const auto& [slot, keys] : node.keys) {
       if (keys.empty() || node.view->find_owner(slot) == &node.view->myself()) continue;
-      if (std::ranges::count(ignored, protocol::SlotRange{slot, slot}) > 0) continue;
+      if (contains_slot(ignored, slot)) continue;
       return {sim::Verdict::violated,
               {.property = properties::kNoOrphanedKeys,
                .kind = Violation::Kind::listed_orphan,
@@ -143,7 +146,7 @@ void Monitor::record_command(const std::string& node, const protocol::Args& args
   if (command == "CLUSTER FORGET") has_forgotten_node_ = true;
   if (command.starts_with("CLUSTER ADDSLOTS")) {
     for (const Endpoint& each : cluster_.endpoints()) {
-      if (cluster_.status(each.name) >= sim::Status::down) recovered_.insert(each.name);
+      if (cluster_.status(each.name) >= sim::Status::down) down_at_addslots_.insert(each.name);
     }
   }
   if (command == "CONFIG SET") {
@@ -267,14 +270,14 @@ SnapshotResult Monitor::find_lost_key(const ClusterSnapshot& members) const {
     for (const scenario::KeysInSlot& slot : node.keys) {
       for (const auto& key : slot.names) {
         const std::optional<bool> exists = has_copy(key.value, members);
-        is_known = is_known && exists.has_value();
-        if (exists != false) continue;
+        if (!exists.has_value()) is_known = false;
+        if (exists.value_or(true)) continue;
         Violation lost{.property = properties::kNoKeyLoss,
                        .kind = Violation::Kind::unlisted_key,
                        .key = key.value};
         lost.rate(history_.rate_loss(key.value, kKeyExists, is_final()));
         if (lost.excuse.empty()) return {sim::Verdict::violated, lost};
-        if (worst.verdict == sim::Verdict::holds) worst = {sim::Verdict::violated, lost};
+        if (is_satisfied(worst)) worst = {sim::Verdict::violated, lost};
       }
     }
   }
@@ -296,11 +299,9 @@ SnapshotResult Monitor::evaluate_slots(const std::string& property, const Cluste
     for (const auto& range : node.slots) foreign.push_back(range.value);
   }
   const SlotRanges checked = subtract_ranges(slots, foreign);
-  if (checked.empty() &&
-      (property == properties::kNoOpenSlots || property == properties::kSlotHasOwner ||
-       property == properties::kViewsAgree)) {
-    return {sim::Verdict::holds};
-  }
+  const bool is_per_slot =
+      property == kNoOpenSlots || property == kSlotHasOwner || property == kViewsAgree;
+  if (is_per_slot && checked.empty()) return {sim::Verdict::holds};
   return properties::evaluate_property(property, members, checked);
 }
 
@@ -312,11 +313,11 @@ SnapshotResult Monitor::evaluate(const std::string& property,
     return participants_->evaluate(row, members);
   const SlotRanges slots = participants_->list_slots(members);
   SnapshotResult result = evaluate_slots(property, members, slots);
-  if (property != properties::kNoOpenSlots || result.verdict != sim::Verdict::violated)
-    return result;
+  if (property != kNoOpenSlots || !is_violated(result)) return result;
+  // An interrupted migration may leave its slot open, so look for another open slot first.
   const SlotRanges finished = subtract_ranges(slots, participants_->list_interrupted_slots());
   const SnapshotResult unexcused = evaluate_slots(property, members, finished);
-  if (unexcused.verdict == sim::Verdict::violated) return unexcused;
+  if (is_violated(unexcused)) return unexcused;
   result.violation.rate(properties::classify({.is_unfinished = true, .was_interrupted = true}));
   return result;
 }
@@ -329,8 +330,8 @@ SnapshotResult Monitor::evaluate_check(const scenario::CheckSpec& check,
   if (check.modality != sim::Modality::leads_to) return evaluate(check.property.value, members);
   const SnapshotResult consequent = evaluate(check.then, members);
   const bool has_premise_held = awaited_.contains(check.name());
-  if (consequent.verdict != sim::Verdict::violated || has_premise_held) return consequent;
-  if (evaluate(check.property.value, members).verdict == sim::Verdict::holds) return consequent;
+  if (!is_violated(consequent) || has_premise_held) return consequent;
+  if (is_satisfied(evaluate(check.property.value, members))) return consequent;
   // sample_premises() cannot miss a P about the actors, because only steps and faults change them.
   if (properties::find_property(check.property.value)->input == properties::Input::actors) {
     return {sim::Verdict::holds};
@@ -340,14 +341,12 @@ SnapshotResult Monitor::evaluate_check(const scenario::CheckSpec& check,
 
 void Monitor::sample_premises() {
   for (const scenario::CheckSpec& check : checks_) {
+    if (check.modality != sim::Modality::leads_to) continue;
     // A finished procedure stays finished, so the final state suffices.
-    if (check.modality != sim::Modality::leads_to ||
-        check.property.value == properties::kProcedureDone)
-      continue;
+    if (check.property.value == properties::kProcedureDone) continue;
     const ClusterSnapshot members = take_members();
-    if (evaluate(check.property.value, members).verdict == sim::Verdict::holds)
-      awaited_.insert(check.name());
-    if (evaluate(check.then, members).verdict == sim::Verdict::holds) awaited_.erase(check.name());
+    if (is_satisfied(evaluate(check.property.value, members))) awaited_.insert(check.name());
+    if (is_satisfied(evaluate(check.then, members))) awaited_.erase(check.name());
   }
 }
 
@@ -360,14 +359,13 @@ SlotRanges Monitor::list_lost_slots(const NodeSnapshot& owner,
   const bool is_forgotten = std::ranges::any_of(members.nodes, [&](const NodeSnapshot& node) {
     return node.view && !is_down(node) && node.view->find_node(line.id) == nullptr;
   });
-  if (!reassigned.empty() && (is_forgotten || recovered_.contains(owner.name))) return {};
+  if (!reassigned.empty() && (is_forgotten || down_at_addslots_.contains(owner.name))) return {};
   return subtract_ranges(line.slots, reassigned);
 }
 
 // Looks for an excuse for the violation. Permanently down masters excuse it if the property holds
 // without their slots. Otherwise an unfinished task or a partition may excuse it.
 properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
-  using properties::kSlotHasOwner, properties::kStateOk, properties::kViewsAgree;
   const std::string& property = violation.row();
   if (property == properties::kNoKeyLoss || !violation.excuse.empty())
     return {violation.severity, violation.excuse};
@@ -390,9 +388,8 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
     unexcused = subtract_ranges(std::move(unexcused), owned);
     if (property == kStateOk) {
       // One slot without an owner can take the whole cluster down.
-      if (evaluate_slots(kSlotHasOwner, members, owned).verdict == sim::Verdict::violated)
-        return rating;
-    } else if (evaluate_slots(property, members, unexcused).verdict == sim::Verdict::holds) {
+      if (is_violated(evaluate_slots(kSlotHasOwner, members, owned))) return rating;
+    } else if (is_satisfied(evaluate_slots(property, members, unexcused))) {
       return excuses.begin()->second;
     }
   }
@@ -406,17 +403,16 @@ properties::Rating Monitor::rate_by_task(const std::string& property,
   const auto is_cut_off = [&](const NodeSnapshot& node) {
     return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
   };
-  task.is_partitioned =
-      property != properties::kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
+  task.is_partitioned = property != kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
   // Open slots mean that the task is unfinished. They also explain differing views, because a node
   // ignores gossip about a slot that it is importing.
   const SlotRanges open = list_open_ranges(members);
-  bool is_only_in_open_slots = property == properties::kNoOpenSlots;
-  if (property == properties::kViewsAgree) {
+  bool is_only_in_open_slots = property == kNoOpenSlots;
+  if (property == kViewsAgree) {
     const SnapshotResult rest = evaluate_slots(property, members, subtract_ranges(slots, open));
-    is_only_in_open_slots = rest.verdict == sim::Verdict::holds;
+    is_only_in_open_slots = is_satisfied(rest);
   } else if (property == properties::kNoOrphanedKeys) {
-    is_only_in_open_slots = find_orphaned_key(members, open).verdict == sim::Verdict::holds;
+    is_only_in_open_slots = is_satisfied(find_orphaned_key(members, open));
   }
   if (is_only_in_open_slots) task.is_unfinished = true;
   return properties::classify(task);
@@ -428,7 +424,7 @@ Judgement Monitor::judge(const scenario::CheckSpec& check, const ClusterSnapshot
   }
   Judgement result;
   SnapshotResult found = evaluate_check(check, members);
-  if (found.verdict == sim::Verdict::violated) {
+  if (is_violated(found)) {
     found.violation.rate(rate(found.violation, members));
     result.violations.push_back(std::move(found.violation));
   } else if (found.verdict == sim::Verdict::inconclusive) {
@@ -441,8 +437,7 @@ Judgement Monitor::judge(const scenario::CheckSpec& check, const ClusterSnapshot
 // it would otherwise hide. Scripts and initial views may do such damage on purpose, and are exempt.
 void Monitor::prefer_unchecked_damage(Violation& violation, const ClusterSnapshot& members) {
   if (violation.excuse.empty() || scenario_.script || !scenario_.views.empty()) return;
-  for (const char* name :
-       {properties::kNoLostWrites, properties::kSlotHasOwner, properties::kViewsAgree}) {
+  for (const char* name : {properties::kNoLostWrites, kSlotHasOwner, kViewsAgree}) {
     if (is_checked(name)) continue;
     for (const Violation& damage : judge({.property = {name}, .then = {}}, members).violations) {
       if (damage.severity > violation.severity) violation = damage;
@@ -472,17 +467,18 @@ bool Monitor::should_serve(const ClusterSnapshot& members) {
   const bool needs_all_slots =
       query_setting(cluster_, running.nodes.front().name, "cluster-require-full-coverage")
           .value_or(scenario_.servers.require_full_coverage ? "yes" : "no") == "yes";
-  const SlotRanges required = needs_all_slots ? SlotRanges{{0, protocol::kSlots - 1}} : slots;
+  const SlotRanges required = needs_all_slots ? protocol::kEverySlot : slots;
+  std::set<std::string> running_ids;
   for (const NodeSnapshot& node : running.nodes) {
     if (!node.view || cluster_.is_partitioned(node.name)) return false;
+    running_ids.insert(node.view->myself().id);
+  }
+  for (const NodeSnapshot& node : running.nodes) {
     for (const protocol::NodeLine& line : node.view->nodes) {
-      const auto is_owner = [&](const NodeSnapshot& peer) {
-        return peer.view && peer.view->myself().id == line.id;
-      };
-      if (!line.slots.empty() && std::ranges::none_of(running.nodes, is_owner)) return false;
+      if (!line.slots.empty() && !running_ids.contains(line.id)) return false;
     }
   }
-  return evaluate_slots(properties::kViewsAgree, running, required).verdict == sim::Verdict::holds;
+  return is_satisfied(evaluate_slots(kViewsAgree, running, required));
 }
 
 void Monitor::check_replica(const std::string& replica, const std::string& master,
@@ -503,8 +499,8 @@ void Monitor::check_replica(const std::string& replica, const std::string& maste
 }
 
 void Monitor::check_service(const ClusterSnapshot& members, Judgement& result) {
-  SnapshotResult state = evaluate_slots(properties::kStateOk, members, {{0, protocol::kSlots - 1}});
-  if (state.verdict != sim::Verdict::violated || !should_serve(members)) return;
+  SnapshotResult state = evaluate_slots(kStateOk, members, protocol::kEverySlot);
+  if (!is_violated(state) || !should_serve(members)) return;
   state.violation.kind = Violation::Kind::needless_outage;
   add(result, state.violation);
 }
@@ -569,7 +565,7 @@ bool Monitor::is_healthy() {
   for (const scenario::CheckSpec& check : checks_) {
     const SnapshotResult found = evaluate_check(check, members);
     // What has an excuse at this point, such as a lost key, does not end with time.
-    if (found.verdict == sim::Verdict::violated && found.violation.excuse.empty()) return false;
+    if (is_violated(found) && found.violation.excuse.empty()) return false;
   }
   Judgement result = check_topology(members);
   check_service(members, result);

@@ -145,8 +145,8 @@ class Monitor {
   std::set<std::string> unjoined_, removed_, incomplete_logs_;  // node names
   std::vector<std::vector<std::string>> links_;                 // see record_link()
   std::vector<properties::NodeSnapshot> old_identities_;
-  std::set<std::string> recovered_;  // the nodes that were down when ADDSLOTS was sent
-  bool has_forgotten_node_ = false;  // CLUSTER FORGET or del-node has been used
+  std::set<std::string> down_at_addslots_;  // the nodes that were down when ADDSLOTS was sent
+  bool has_forgotten_node_ = false;         // CLUSTER FORGET or del-node has been used
 };
 
 }  // namespace slotlab::cluster

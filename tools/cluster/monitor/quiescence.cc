@@ -22,6 +22,16 @@ struct AgreedEntry {
   bool operator==(const AgreedEntry&) const = default;
 };
 
+std::map<std::string, AgreedEntry> make_agreed_view(const properties::LocalView& view) {
+  std::map<std::string, AgreedEntry> entries;
+  for (const protocol::NodeLine& line : view.nodes) {
+    if (line.handshake) continue;
+    const protocol::Epoch epoch = line.slots.empty() ? 0 : line.epoch;
+    entries[line.id] = {line.master_id, epoch, line.pfail, line.fail, line.slots};
+  }
+  return entries;
+}
+
 struct Observation {
   std::vector<std::map<std::string, AgreedEntry>> views;  // of the running nodes, by node ID
   bool is_complete = true;                                // the view of every running node is known
@@ -39,40 +49,39 @@ bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line)
   });
 }
 
+// Whether the view of a running node may still change without a further command or fault.
+bool expects_change(const Cluster& cluster, const properties::NodeSnapshot& node) {
+  bool lacks_owner = false;  // In this view, a node that is down or paused owns slots.
+  for (const protocol::NodeLine& line : node.view->nodes) {
+    if (line.handshake) return true;
+    const bool is_away = is_unavailable_peer(cluster, line);
+    // Failure detection has ended when PFAIL is clear and FAIL matches the peer's real status.
+    if (!line.no_addr && (line.pfail || line.fail != is_away)) return true;
+    if (is_away && !line.slots.empty()) lacks_owner = true;
+  }
+  const bool is_syncing = node.view->myself().replica && node.in_sync != true;
+  const bool may_become_ok = !node.view->state_ok && !lacks_owner;
+  return is_syncing || may_become_ok || cluster.is_partitioned(node.name);
+}
+
 Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
   Observation result;
   const properties::ClusterSnapshot all = cluster.snapshot();
-  const auto members = select_members(all, options.unjoined, options.removed);
-  // A node outside the cluster that still knows a member may rejoin, so the outcome is pending.
+  const auto members = select_members(all, options.unjoined, options.removed).nodes;
   for (const properties::NodeSnapshot& node : all.nodes) {
-    if (node.status != sim::Status::up || !node.view) continue;
+    if (node.status != sim::Status::up) continue;
     const auto is_known = [&](const properties::NodeSnapshot& member) {
       return member.view && node.view->find_node(member.view->myself().id) != nullptr;
     };
-    if (std::ranges::count(members.nodes, node.name, &properties::NodeSnapshot::name) > 0) continue;
-    if (std::ranges::any_of(members.nodes, is_known)) result.is_pending = true;
-  }
-  for (const properties::NodeSnapshot& node : members.nodes) {
-    if (node.status != sim::Status::up) continue;
-    if (!node.view) {
+    if (std::ranges::count(members, node.name, &properties::NodeSnapshot::name) == 0) {
+      // A node outside the cluster that still knows a member may rejoin.
+      if (node.view && std::ranges::any_of(members, is_known)) result.is_pending = true;
+    } else if (node.view) {
+      result.views.push_back(make_agreed_view(*node.view));
+      if (expects_change(cluster, node)) result.is_pending = true;
+    } else {
       result.is_complete = false;
-      continue;
     }
-    bool lacks_owner = false;  // in this view, a node that is down or paused owns slots
-    auto& view = result.views.emplace_back();
-    for (const protocol::NodeLine& line : node.view->nodes) {
-      result.is_pending = result.is_pending || line.handshake;
-      if (line.handshake) continue;
-      view[line.id] = {line.master_id, line.slots.empty() ? 0 : line.epoch, line.pfail, line.fail,
-                       line.slots};
-      const bool is_away = is_unavailable_peer(cluster, line);
-      // Failure detection has ended when PFAIL is clear and FAIL matches the peer's real status.
-      if (!line.no_addr && (line.pfail || line.fail != is_away)) result.is_pending = true;
-      if (is_away && !line.slots.empty()) lacks_owner = true;
-    }
-    const bool is_syncing = node.view->myself().replica && node.in_sync != true;
-    const bool may_recover = !node.view->state_ok && !lacks_owner;  // the state may become ok
-    if (is_syncing || may_recover || cluster.is_partitioned(node.name)) result.is_pending = true;
   }
   return result;
 }
@@ -145,6 +154,7 @@ Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options) 
   if (!advance(kFirstPoll)) return Quiescence::unknown;
   Observation previous = observe_views(cluster, options);
   for (sim::Duration elapsed, unchanged; elapsed < limit;) {
+    // The longer nothing changes, the rarer the polls, but one falls on the end of the long period.
     const sim::Duration backoff = std::max(short_period, sim::Duration{unchanged.us / 2});
     const sim::Duration interval = std::min(backoff, sim::Duration{long_period.us - unchanged.us});
     if (!advance(interval)) return Quiescence::unknown;

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
@@ -18,8 +16,8 @@ using protocol::Reply;
 std::string remove_line_number(std::string text) {
   const std::size_t suffix = text.find(".c:");
   if (suffix == std::string::npos) return text;
-  const std::size_t end = std::min(text.find_first_not_of("0123456789", suffix + 3), text.size());
-  return text.erase(suffix + 2, end - suffix - 2);
+  const std::size_t colon = text.find(':', suffix);
+  return text.erase(colon, text.find_first_not_of("0123456789", colon + 1) - colon);
 }
 
 // Returns true if the node serves some of the keys and redirects others with ASK.
@@ -49,7 +47,9 @@ std::string format_reported_ranges(const ReportedRanges& ranges) {
   std::string text;
   for (auto range = ranges.begin(); range != ranges.end();) {
     auto [first, last] = *range;
-    while (++range != ranges.end() && range->first > last && range->first - 1 == last) {
+    for (++range; range != ranges.end(); ++range) {
+      const bool is_adjacent = range->first > last && range->first - 1 == last;  // cannot overflow
+      if (!is_adjacent) break;
       last = range->second;
     }
     text += fmt::format("{}{}-{}", text.empty() ? "" : ",", first, last);
@@ -185,11 +185,9 @@ std::optional<Violation> check_redirection(Cluster& cluster, const Exchange& exc
   if (protocol::key_slot(keys->items.front().text) != redirection->slot) {
     return make_violation(redirection_for_other_slot);
   }
-  if (redirection->is_ask && keys->items.size() > 1 &&
-      has_only_some_keys(cluster, exchange.node, keys->items)) {
-    return make_violation(ask_for_some_keys);
-  }
-  return std::nullopt;
+  if (!redirection->is_ask || keys->items.size() == 1) return std::nullopt;
+  if (!has_only_some_keys(cluster, exchange.node, keys->items)) return std::nullopt;
+  return make_violation(ask_for_some_keys);
 }
 
 std::optional<Violation> check_slots_reply(const properties::NodeSnapshot& node,
@@ -233,10 +231,8 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
 std::optional<Violation> check_own_address(Cluster& cluster, const properties::NodeSnapshot& node) {
   const std::string& listed = node.view->myself().ip;
   const Endpoint& actual = get_endpoint(cluster, node.name);
-  if (listed.empty() || listed == actual.ip ||
-      query_setting(cluster, node.name, "cluster-announce-ip") == listed) {
-    return std::nullopt;
-  }
+  if (listed.empty() || listed == actual.ip) return std::nullopt;
+  if (query_setting(cluster, node.name, "cluster-announce-ip") == listed) return std::nullopt;
   Violation violation{.property = properties::kTopologyRepliesAgree,
                       .kind = Violation::Kind::old_address,
                       .nodes = {node.name},

@@ -44,7 +44,8 @@ bool EventLoop::run(sim::Duration time, const std::function<bool()>& until) {
     if (has_complete_call()) {
       deliver_replies();
     } else if (!timers_.empty() && timers_.begin()->first <= now) {
-      timers_.extract(timers_.begin()).mapped()();
+      const std::function<void()> task = std::move(timers_.extract(timers_.begin()).mapped());
+      task();
     } else if (now >= end) {
       return false;
     } else {

@@ -1,6 +1,5 @@
 #include "tools/cluster/workload/routing_client.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "models/protocol/key_slot.h"
@@ -25,12 +24,11 @@ void RoutingClient::execute(protocol::Args args, ExchangeHandler on_done) {
   const auto owner = owners_.find(protocol::key_slot(args_.at(1)));
   if (owner != owners_.end()) return send_to(owner->second);
   // Ask a seed node that is known to be in this cluster. Each failure selects the next node.
-  std::size_t seed = failures_;
-  while (seed < failures_ + nodes.size() &&
-         loop_.foreign_nodes.contains(nodes[seed % nodes.size()].name)) {
-    ++seed;
+  for (std::size_t skipped = 0; skipped < nodes.size(); ++skipped) {
+    const std::string& seed = nodes[(failures_ + skipped) % nodes.size()].name;
+    if (!loop_.foreign_nodes.contains(seed)) return send_to(seed);
   }
-  send_to(nodes[seed % nodes.size()].name);
+  send_to(nodes[failures_ % nodes.size()].name);
 }
 
 void RoutingClient::send_to(const std::string& node) {
@@ -39,18 +37,15 @@ void RoutingClient::send_to(const std::string& node) {
 }
 
 bool RoutingClient::follow(const protocol::Redirection& redirection) {
-  const std::vector<Endpoint>& nodes = loop_.cluster().endpoints();
-  const auto alias = aliases_.find(redirection.address);
-  const auto target = alias != aliases_.end()
-                          ? std::ranges::find(nodes, alias->second, &Endpoint::name)
-                          : std::ranges::find(nodes, redirection.address, &Endpoint::address);
-  if (target == nodes.end() || ++redirections_ > kMaxClientRedirections) return false;
+  std::string target = loop_.cluster().find_name(redirection.address);
+  if (aliases_.contains(redirection.address)) target = aliases_.at(redirection.address);
+  if (target.empty() || ++redirections_ > kMaxClientRedirections) return false;
   if (redirection.is_ask) {
-    loop_.call(target->name, {"ASKING"}, connection_, kClientTimeout,
-               [this, node = target->name](const auto&) { send_to(node); });
+    const auto resend = [this, target](const auto&) { send_to(target); };
+    loop_.call(target, {"ASKING"}, connection_, kClientTimeout, resend);
   } else {
-    owners_[redirection.slot] = target->name;
-    send_to(target->name);
+    owners_[redirection.slot] = target;
+    send_to(target);
   }
   return true;
 }

@@ -3,7 +3,6 @@
 // that was rejected or never sent. This is the method of Jepsen's set checker.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <set>

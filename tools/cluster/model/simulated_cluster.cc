@@ -122,8 +122,6 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
       compile_cluster(scenario, options, std::make_shared<const ExternalClient>(events_),
                       [this] { return driver_ ? driver_->now() : sim::Instant{}; });
   roles_ = compiled.roles;
-  nodes_ = compiled.roles->nodes;
-  operators_ = compiled.roles->operators;
   // The extra actor of compile_cluster() comes last.
   external_client_ = sim::ActorId{static_cast<std::uint8_t>(compiled.system->actor_count() - 1)};
   world_ = std::make_unique<sim::World>(std::move(compiled.system));
@@ -133,7 +131,7 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
                                  .latency_max = sim::milliseconds(1),
                                  .max_events = UINT64_MAX,
                                  .auto_recover = false});
-  for (const sim::ActorId actor : nodes_) {
+  for (const sim::ActorId actor : nodes()) {
     const protocol::Identity& identity = roles_->directory[get_node(*world_, actor).me()];
     endpoints_.push_back({world_->system().name(actor), identity.ip, identity.port});
   }
@@ -210,10 +208,10 @@ void SimulatedCluster::set_listener(ClusterListener* listener) {
 }
 
 void SimulatedCluster::report_role_changes() {
-  for (std::size_t i = 0; listener_ != nullptr && i < nodes_.size(); ++i) {
-    const node::DurableState& config = get_node(*world_, nodes_[i]).state().config;
+  for (std::size_t i = 0; listener_ != nullptr && i < nodes().size(); ++i) {
+    const node::DurableState& config = get_node(*world_, nodes()[i]).state().config;
     const bool is_replica = config.nodes.at(config.me).replica;
-    if (i == is_replica_.size()) is_replica_.push_back(is_replica);
+    if (i == is_replica_.size()) is_replica_.push_back(is_replica);  // the first observation
     if (is_replica_[i] == is_replica) continue;
     is_replica_[i] = is_replica;
     listener_->on_event(
@@ -223,7 +221,7 @@ void SimulatedCluster::report_role_changes() {
 
 bool SimulatedCluster::is_partitioned(const std::string& node) const {
   const sim::ActorId actor = find_actor(node);
-  return std::ranges::any_of(nodes_, [&](sim::ActorId peer) {
+  return std::ranges::any_of(nodes(), [&](sim::ActorId peer) {
     return peer != actor && !world_->system().is_open(world_->environment(), actor, peer);
   });
 }
@@ -242,7 +240,7 @@ bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& 
 }
 
 bool SimulatedCluster::wait_until_stable(sim::Duration limit) {
-  const bool stable = cluster::wait_until_stable(*world_, *driver_, nodes_, limit, observer_);
+  const bool stable = cluster::wait_until_stable(*world_, *driver_, nodes(), limit, observer_);
   if (stable) advance(kDrainTime);
   return stable;
 }
@@ -251,10 +249,12 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
   if (!sim::is_modelled(fault.kind)) {
     throw FaultError(scenario::fault_keyword(fault) + " needs server binaries; add --server");
   }
-  reject_fault_options(fault);
-  const sim::ActorId target = nodes_[find_fault_target(fault.actor)];
+  if (fault.power_loss) throw FaultError("this backend does not support power loss");
+  if (fault.one_way) throw FaultError("this backend does not support one-way faults");
+  if (!fault.binary.empty()) throw FaultError("this backend cannot change a node's binary");
+  const sim::ActorId target = nodes()[find_fault_target(fault.actor)];
   if (fault.kind == sim::FaultKind::partition) {
-    const sim::ActorId peer = nodes_[find_fault_target(fault.peer)];
+    const sim::ActorId peer = nodes()[find_fault_target(fault.peer)];
     check_partition(fault, world_->system().is_open(world_->environment(), target, peer));
   } else {
     check_process_fault(fault, world_->environment().status[index(target)]);
@@ -265,14 +265,14 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
   report_role_changes();
   if (listener_ != nullptr) listener_->on_fault(fault);
   driver_->take(*action);
-  if (listener_ != nullptr && fault.kind == sim::FaultKind::crash && fault.recovery) {
-    listener_->on_event({NodeEvent::Kind::start, fault.actor});
+  if (fault.kind != sim::FaultKind::crash) return;
+  if (fault.recovery) {
+    if (listener_ != nullptr) listener_->on_event({NodeEvent::Kind::start, fault.actor});
+  } else {
+    advance(kDrainTime);  // The peers of the crashed node detect the closed connections.
+    collect_replies();
+    calls_.fail_node(fault.actor);
   }
-  if (fault.kind != sim::FaultKind::crash || fault.recovery) return;
-  // Let the peers of a crashed node detect the closed connections.
-  advance(kDrainTime);
-  collect_replies();
-  calls_.fail_node(fault.actor);
 }
 
 bool SimulatedCluster::step_operator(sim::ActorId oper) {

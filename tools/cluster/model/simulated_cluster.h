@@ -89,12 +89,12 @@ class SimulatedCluster final : public Cluster {
 
   // Makes the operator send its next command. Returns false if it is blocked or has ended.
   bool step_operator(sim::ActorId oper);
-  const std::vector<sim::ActorId>& operators() const { return operators_; }
+  const std::vector<sim::ActorId>& operators() const { return roles_->operators; }
 
   sim::Status status(const std::string& node) const override;
   const node::Node& node(const std::string& name) const;
   const sim::World& world() const { return *world_; }
-  const NodeActors& nodes() const { return nodes_; }
+  const NodeActors& nodes() const { return roles_->nodes; }
   const properties::ActorRolesPtr& roles() const { return roles_; }
   sim::ActorId find_actor(const std::string& name) const;  // REQUIRES: the actor exists
   // Returns the actor that represents all external clients in the simulated system.
@@ -110,8 +110,6 @@ class SimulatedCluster final : public Cluster {
   ClusterListener* listener_ = nullptr;
   std::vector<bool> is_replica_;  // of each node, as last reported
   properties::ActorRolesPtr roles_;
-  NodeActors nodes_;
-  std::vector<sim::ActorId> operators_;
   sim::ActorId external_client_ = sim::kNoActor;
   std::shared_ptr<std::vector<ClientEvent>> events_;
   std::size_t collected_events_ = 0;  // how many of `events_` have been applied to `calls_`

@@ -1,8 +1,6 @@
 #include "tools/cluster/model/stability.h"
 
-#include <algorithm>
 #include <map>
-#include <set>
 
 #include "sim/base/assert.h"
 #include "tools/cluster/cluster.h"
@@ -28,43 +26,9 @@ ViewSignature make_signature(const Node& node) {
   return {node.state().config, out.str()};
 }
 
-// Tracks the time of the last change to any node's view.
-class ChangeTracker {
- public:
-  ChangeTracker(const sim::World& world, const NodeActors& nodes, sim::Instant now)
-      : now_(now), last_change_(now) {
-    for (const sim::ActorId actor : nodes)
-      signatures_[actor] = make_signature(get_node(world, actor));
-  }
-  void observe(const sim::World& world, const sim::RunStep& step) {
-    now_ = step.at;
-    for (const sim::ActorId actor : step.event.touched) {
-      const auto entry = signatures_.find(actor);
-      if (entry == signatures_.end()) continue;
-      ViewSignature current = make_signature(get_node(world, actor));
-      if (current == entry->second) continue;
-      entry->second = std::move(current);
-      last_change_ = now_;
-    }
-  }
-  sim::Duration idle_time_at(sim::Instant now) const { return now - last_change_; }
-  sim::Duration idle_time() const { return now_ - last_change_; }
-
- private:
-  std::map<sim::ActorId, ViewSignature> signatures_;
-  sim::Instant now_, last_change_;
-};
-
-// Returns false if the owner of `id` has discarded it in a hard reset. Such an ID never replies.
-bool is_current_id(const sim::World& world, const Node& observer, NodeId id) {
-  const sim::ActorId actor = observer.settings().directory[id].actor;
-  return get_node(world, actor).me() == id;
-}
-
 // Returns true if no failure detection, handshake or synchronization is visibly in progress.
 bool is_quiescent(const sim::World& world, const NodeActors& nodes) {
-  // Per unavailable node: the values of its FAIL flag across observers, which must agree.
-  std::map<sim::ActorId, std::set<bool>> fail_flags;
+  std::map<sim::ActorId, bool> fail_flags;  // by unavailable node; all views must agree on FAIL
   for (const sim::ActorId actor : nodes) {
     if (!is_live(world, actor)) continue;
     const Node& observer = get_node(world, actor);
@@ -72,23 +36,20 @@ bool is_quiescent(const sim::World& world, const NodeActors& nodes) {
       if (id == observer.me()) continue;
       const bool failing = record.fail || record.pfail;
       const sim::ActorId peer = observer.settings().directory[id].actor;
+      const bool is_old_id = get_node(world, peer).me() != id;  // A hard reset has discarded it.
       if (!is_live(world, peer)) {
-        if (!failing) return false;
-        fail_flags[peer].insert(record.fail);
-      } else if (failing || record.handshake || record.no_addr ||
-                 !is_current_id(world, observer, id)) {
+        fail_flags.try_emplace(peer, record.fail);
+        if (!failing || fail_flags.at(peer) != record.fail) return false;
+      } else if (failing || record.handshake || record.no_addr || is_old_id) {
         return false;
       }
     }
     const NodeRecord& myself = observer.state().config.nodes.at(observer.me());
-    const bool has_master = myself.replica && myself.master != protocol::kNoNode;
-    if (has_master && is_live(world, observer.settings().directory[myself.master].actor) &&
-        !is_in_sync(world, observer)) {
-      return false;
-    }
+    if (!myself.replica || myself.master == protocol::kNoNode) continue;
+    const sim::ActorId master = observer.settings().directory[myself.master].actor;
+    if (is_live(world, master) && !is_in_sync(world, observer)) return false;
   }
-  return std::all_of(fail_flags.begin(), fail_flags.end(),
-                     [](const auto& entry) { return entry.second.size() == 1; });
+  return true;
 }
 
 }  // namespace
@@ -103,29 +64,37 @@ bool is_in_sync(const sim::World& world, const Node& replica) {
   const NodeRecord& record = replica.state().config.nodes.at(replica.me());
   if (!record.replica || record.master == protocol::kNoNode) return false;
   const Node& master = get_node(world, replica.settings().directory[record.master].actor);
-  return master.me() == record.master && !master.state().config.nodes.at(master.me()).replica &&
-         replica.state().memory.replicating_from == record.master &&
-         master.state().memory.attached.contains(replica.me()) &&
-         replica.state().memory.offset >= master.state().memory.offset;
+  if (master.me() != record.master) return false;  // The master has a new ID.
+  if (master.state().config.nodes.at(master.me()).replica) return false;
+  const bool is_attached = replica.state().memory.replicating_from == record.master &&
+                           master.state().memory.attached.contains(replica.me());
+  return is_attached && replica.state().memory.offset >= master.state().memory.offset;
 }
 
 bool wait_until_stable(const sim::World& world, sim::TimedDriver& driver, const NodeActors& nodes,
                        sim::Duration limit, const sim::StepObserver& observer) {
-  ChangeTracker changes(world, nodes, driver.now());
-  const auto is_stable = [&](const sim::World& state, sim::Duration idle_time) {
-    return idle_time >= kFallbackStablePeriod ||
-           (idle_time >= kStablePeriod && is_quiescent(state, nodes));
+  std::map<sim::ActorId, ViewSignature> views;
+  for (const sim::ActorId actor : nodes) views[actor] = make_signature(get_node(world, actor));
+  sim::Instant last_event = driver.now(), last_change = driver.now();
+  const auto is_stable_at = [&](sim::Instant now) {
+    if (now - last_change >= kFallbackStablePeriod) return true;
+    return now - last_change >= kStablePeriod && is_quiescent(world, nodes);
   };
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = {}};
-  record.observer = [&](const sim::World& state, const sim::RunStep& step) {
-    changes.observe(state, step);
-    if (observer) observer(state, step);
+  record.observer = [&](const sim::World&, const sim::RunStep& step) {
+    last_event = step.at;
+    for (const sim::ActorId actor : step.event.touched) {
+      if (!views.contains(actor)) continue;  // It is a client or an operator.
+      ViewSignature view = make_signature(get_node(world, actor));
+      if (view != views[actor]) last_change = step.at;
+      views[actor] = std::move(view);
+    }
+    if (observer) observer(world, step);
   };
-  record.until = [&](const sim::World& state) { return is_stable(state, changes.idle_time()); };
+  record.until = [&](const sim::World&) { return is_stable_at(last_event); };
   const sim::RunResult run = driver.run(limit, record);
   return run.stop_reason == sim::StopReason::condition_met ||
-         run.stop_reason == sim::StopReason::no_enabled_action ||
-         is_stable(world, changes.idle_time_at(run.end));
+         run.stop_reason == sim::StopReason::no_enabled_action || is_stable_at(run.end);
 }
 
 }  // namespace slotlab::cluster

@@ -7,9 +7,7 @@
 namespace slotlab::cluster {
 namespace {
 
-using BlockingSend =
-    std::function<std::optional<protocol::Reply>(sim::ActorId, const protocol::Command&)>;
-
+// Queues the steps and commands of an actor, and runs them one after another.
 class BlockingHost final : public ActorHost {
  public:
   BlockingHost(const std::function<bool()>& before_step, const BlockingSend& send)
@@ -50,7 +48,7 @@ bool ActorDriver::is_guard_met(sim::ActorId actor, const sim::EnabledStep& step)
   const bool reachable = actors_.contains(step.peer) || host_.is_reachable(actor, step.peer);
   const bool needs_unreachable =
       step.guard == sim::Guard::unreachable || step.guard == sim::Guard::unresponsive;
-  return reachable != needs_unreachable;
+  return needs_unreachable ? !reachable : reachable;
 }
 
 void ActorDriver::schedule_enabled_steps() {
@@ -76,8 +74,9 @@ void ActorDriver::take_step(StepKey key, std::uint64_t timer) {
   if (entry == scheduled_.end() || entry->second != timer) return;  // disabled in the meantime
   scheduled_.erase(entry);
   sim::Effects effects(/*record_notes=*/false);
-  actors_.at(key.first)->take(key.second, effects);
-  dispatch(key.first, effects);
+  const auto [actor, step] = key;
+  actors_.at(actor)->take(step, effects);
+  dispatch(actor, effects);
   schedule_enabled_steps();
 }
 
@@ -103,7 +102,7 @@ void ActorDriver::call_node(sim::ActorId actor, sim::ActorId node,
       protocol::ReplyMessage message;
       message.reply = *reply;
       message.connection = command.connection;
-      actors_.at(actor)->receive(node, 0, message, effects);
+      actors_.at(actor)->receive(node, /*stream=*/0, message, effects);
     } else {
       actors_.at(actor)->on_call_failed(node, command, effects);
     }

@@ -56,10 +56,12 @@ class ActorDriver {
   std::size_t outstanding_ = 0;    // commands to nodes that await a reply
 };
 
-// Runs one actor with blocking calls until it has no enabled step. `before_step` runs before each
-// step; it may wait, and returns false to stop. `send` returns nullopt if there is no reply.
+// Sends a command to a node and waits. Returns nullopt if there is no reply.
+using BlockingSend =
+    std::function<std::optional<protocol::Reply>(sim::ActorId, const protocol::Command&)>;
+
+// Runs one actor until it has no enabled step. `before_step` may wait, and returns false to stop.
 void run_actor(sim::Process& actor, const std::function<bool()>& before_step,
-               const std::function<std::optional<protocol::Reply>(sim::ActorId,
-                                                                  const protocol::Command&)>& send);
+               const BlockingSend& send);
 
 }  // namespace slotlab::cluster

@@ -14,14 +14,14 @@ CallId CallTable::add(const ConnectionKey& connection) {
 void CallTable::complete_oldest(const ConnectionKey& connection, protocol::Reply reply) {
   std::set<CallId>& pending = connections_[connection].pending;
   if (pending.empty()) return;
-  calls_.at(*pending.begin()).result = {true, std::move(reply)};
+  calls_.at(*pending.begin()).result = {.complete = true, .reply = std::move(reply)};
   pending.erase(pending.begin());
 }
 
 void CallTable::complete_all(const ConnectionKey& connection,
                              const std::optional<protocol::Reply>& reply) {
   std::set<CallId>& pending = connections_[connection].pending;
-  for (const CallId call : pending) calls_.at(call).result = {true, reply};
+  for (const CallId call : pending) calls_.at(call).result = {.complete = true, .reply = reply};
   pending.clear();
 }
 
@@ -33,8 +33,7 @@ void CallTable::fail_node(const std::string& node) {
 
 CallResult CallTable::poll(CallId call) {
   Call& entry = calls_.at(call);
-  if (entry.result.complete && !std::exchange(entry.returned, true))
-    connections_.at(entry.connection).returned.push_back(call);
+  if (entry.result.complete) connections_.at(entry.connection).returned.insert(call);
   return entry.result;
 }
 

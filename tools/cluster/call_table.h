@@ -5,7 +5,6 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "tools/cluster/cluster.h"
 
@@ -29,12 +28,11 @@ class CallTable {
   struct Call {
     ConnectionKey connection;
     CallResult result = {};
-    bool returned = false;  // poll() has returned the complete result
   };
   // The calls of one connection, so that completing or forgetting them needs no scan of `calls_`.
   struct ConnectionIndex {
     std::set<CallId> pending;
-    std::vector<CallId> returned;
+    std::set<CallId> returned;  // poll() has returned their complete results
   };
   std::map<CallId, Call> calls_;
   std::map<ConnectionKey, ConnectionIndex> connections_;

@@ -33,17 +33,10 @@ std::string format_status(sim::Status status) {
   return status == sim::Status::paused ? "paused" : "down";
 }
 
-void reject_fault_options(const sim::Fault& fault) {
-  if (fault.power_loss) throw FaultError("this backend does not support power loss");
-  if (fault.one_way) throw FaultError("this backend does not support one-way faults");
-  if (!fault.binary.empty()) throw FaultError("this backend cannot change a node's binary");
-}
-
 void check_partition(const sim::Fault& fault, bool is_open) {
   if (fault.actor == fault.peer) throw FaultError("expected two different nodes");
-  const bool applies = fault.recovery ? !is_open : is_open;
-  if (applies) return;
-  throw FaultError(is_open ? "the nodes are not partitioned" : "the nodes are already partitioned");
+  if (fault.recovery && is_open) throw FaultError("the nodes are not partitioned");
+  if (!fault.recovery && !is_open) throw FaultError("the nodes are already partitioned");
 }
 
 void check_process_fault(const sim::Fault& fault, sim::Status status) {

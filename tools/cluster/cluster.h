@@ -181,9 +181,6 @@ class Cluster {
 // Returns "up", "paused" or "down".
 std::string format_status(sim::Status status);
 
-// ERRORS: throws FaultError for a power loss, a one-way fault or a change of binary.
-void reject_fault_options(const sim::Fault& fault);
-
 // Whether faults of this kind change the status of a node.
 inline bool is_process_fault(sim::FaultKind kind) {
   return kind == sim::FaultKind::crash || kind == sim::FaultKind::pause;

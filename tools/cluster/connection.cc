@@ -12,7 +12,6 @@
 #include <boost/asio/write.hpp>
 
 #include "models/protocol/resp.h"
-#include "sim/base/text.h"
 
 namespace slotlab::cluster {
 
@@ -111,7 +110,7 @@ class Connection::Stream {
   }
 
   // Sends `bytes`. All reads until the next write share one deadline: the timeout plus `grace`.
-  void write(const std::string& bytes, os::Milliseconds grace = 0) {
+  void write(const std::string& bytes, os::Milliseconds grace) {
     restart_deadline();
     if (tls_) {
       asio::async_write(*tls_, asio::buffer(bytes), Completion{this});
@@ -123,8 +122,8 @@ class Connection::Stream {
     deadline_ += grace;
   }
 
-  // Appends at least one byte to `out`.
-  void read(std::string& out) {
+  // Returns at least one byte.
+  std::string read() {
     std::array<char, 65536> chunk;
     if (tls_) {
       tls_->async_read_some(asio::buffer(chunk), Completion{this});
@@ -137,7 +136,7 @@ class Connection::Stream {
       throw ConnectionError("the server closed the connection");
     }
     throw_if_failed(error, "cannot read the reply");
-    out.append(chunk.data(), transferred_);
+    return std::string(chunk.data(), transferred_);
   }
 
  private:
@@ -186,26 +185,18 @@ Connection::Connection(const std::string& host, std::uint16_t port, os::Millisec
 
 Connection::~Connection() = default;
 
-void Connection::reset_limits() {
-  bytes_ = 0;
-  first_value_ = reader_.value_count();
-}
-
-void Connection::fill_buffer() {
-  if (bytes_ > kMaxReplyBytes) throw ConnectionError("the reply is too large");
-  std::string chunk;
-  stream_->read(chunk);
-  bytes_ += chunk.size();
-  reader_.feed(chunk);
-}
-
-std::optional<Reply> Connection::parse_reply() {
+Reply Connection::read_reply() {
   try {
-    std::optional<Reply> reply = reader_.next();
-    if (reader_.value_count() - first_value_ > kMaxReplyValues) {
-      throw ConnectionError("the reply is too large");
+    while (true) {
+      std::optional<Reply> reply = reader_.next();
+      const std::size_t values = reader_.value_count() - first_value_;
+      if (values > kMaxReplyValues) throw ConnectionError("the reply is too large");
+      if (reply) return std::move(*reply);
+      if (bytes_ > kMaxReplyBytes) throw ConnectionError("the reply is too large");
+      const std::string chunk = stream_->read();
+      bytes_ += chunk.size();
+      reader_.feed(chunk);
     }
-    return reply;
   } catch (const protocol::ProtocolError& error) {
     throw ConnectionError(error.what());
   }
@@ -217,20 +208,14 @@ std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::strin
                                         os::Milliseconds grace) {
   std::vector<Reply> replies;
   replies.reserve(commands.size());
-  std::string bytes;
-  reset_limits();
-  for (std::size_t i = 0; i < commands.size(); ++i) {
-    protocol::append_request(bytes, commands[i]);
-    if ((i + 1) % kPipelineDepth != 0 && i + 1 < commands.size()) continue;
-    stream_->write(bytes, grace);
-    bytes.clear();
-    while (replies.size() <= i) {
-      if (std::optional<Reply> reply = parse_reply()) {
-        replies.push_back(std::move(*reply));
-      } else {
-        fill_buffer();
-      }
-    }
+  bytes_ = 0;
+  first_value_ = reader_.value_count();
+  for (std::size_t first = 0; first < commands.size(); first += kPipelineDepth) {
+    const std::size_t end = std::min(first + kPipelineDepth, commands.size());
+    std::string batch;
+    for (std::size_t i = first; i < end; ++i) protocol::append_request(batch, commands[i]);
+    stream_->write(batch, grace);
+    while (replies.size() < end) replies.push_back(read_reply());
   }
   return replies;
 }

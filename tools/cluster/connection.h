@@ -51,9 +51,7 @@ class Connection {
  private:
   class Stream;  // keeps Asio and OpenSSL out of this header
 
-  void reset_limits();
-  void fill_buffer();
-  std::optional<protocol::Reply> parse_reply();
+  protocol::Reply read_reply();
 
   std::unique_ptr<Stream> stream_;
   protocol::ReplyReader reader_;

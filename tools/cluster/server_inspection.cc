@@ -37,6 +37,16 @@ properties::LocalView parse_local_view(const std::string& text, const std::strin
   return {.nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)};
 }
 
+properties::LocalView query_local_view(const ServerQuery& query, const std::string& node) {
+  const std::string nodes = query_checked(query, node, {"CLUSTER", "NODES"}).text;
+  const std::string info = query_checked(query, node, {"CLUSTER", "INFO"}).text;
+  properties::LocalView view = parse_local_view(nodes, "CLUSTER NODES");
+  view.current_epoch = parse_info_number(info, "cluster_current_epoch");
+  view.config_epoch = parse_info_number(info, "cluster_my_epoch");
+  view.state_ok = find_info_field(info, "cluster_state") == "ok";
+  return view;
+}
+
 std::vector<std::string> query_keys(const ServerQuery& query, const std::string& node,
                                     protocol::Slot slot) {
   const std::string number = std::to_string(slot);
@@ -131,14 +141,6 @@ std::optional<std::string> encode_views(const Cluster& cluster,
 
 }  // namespace
 
-properties::LocalView parse_server_view(const std::string& nodes, const std::string& info) {
-  properties::LocalView view = parse_local_view(nodes, "CLUSTER NODES");
-  view.current_epoch = parse_info_number(info, "cluster_current_epoch");
-  view.config_epoch = parse_info_number(info, "cluster_my_epoch");
-  view.state_ok = find_info_field(info, "cluster_state") == "ok";
-  return view;
-}
-
 properties::NodeSnapshot ServerInspector::snapshot_node(
     const std::string& node, sim::Status status,
     const std::vector<protocol::Slot>& key_slots) const {
@@ -152,8 +154,7 @@ properties::NodeSnapshot ServerInspector::snapshot_node(
       result.view->config_epoch = result.view->compute_config_epoch();
     } else {
       for (const protocol::Slot slot : key_slots) result.keys[slot] = query_keys(query, node, slot);
-      const std::string nodes = query_checked(query, node, {"CLUSTER", "NODES"}).text;
-      result.view = parse_server_view(nodes, query_checked(query, node, {"CLUSTER", "INFO"}).text);
+      result.view = query_local_view(query, node);
       result.in_sync = query_in_sync(*this, node, *result.view);
     }
   } catch (const InputError& error) {

@@ -14,9 +14,6 @@ namespace slotlab::cluster {
 using ServerQuery =
     std::function<std::optional<protocol::Reply>(const std::string& node, const protocol::Args&)>;
 
-// Parses the replies to CLUSTER NODES and CLUSTER INFO. ERRORS: throws InputError.
-properties::LocalView parse_server_view(const std::string& nodes, const std::string& info);
-
 struct ServerInspector {
   const std::vector<Endpoint>& endpoints;
   ServerQuery query;

@@ -28,15 +28,15 @@ constexpr std::uint64_t kScenariosPerWorker = 32;  // in one batch
 
 struct ViolatingRun {
   std::string property = {};
-  sim::Modality modality = sim::Modality::always;  // a property can have several checks
+  std::size_t property_index = 0;  // into CheckTarget::properties
   sim::Severity severity = sim::Severity::permanent;
   sim::Run run = {};
   std::uint64_t seed = 0;      // of the generated scenario, or else of the runs
   bool has_fault = false;      // the generated scenario allows a fault
   std::string mechanism = {};  // the kind of cause, if known; only for a generated scenario
   auto members() {
-    return std::tie(property, modality, severity, run.actions, run.cycle_start, seed, has_fault,
-                    mechanism);
+    return std::tie(property, property_index, severity, run.actions, run.cycle_start, seed,
+                    has_fault, mechanism);
   }
 };
 
@@ -99,11 +99,12 @@ Sample summarize_walks(const CheckTarget& target, const CheckResult& walked,
     if (property.modality == sim::Modality::sometimes) continue;
     if (!walked.gaps[i].empty()) sample.unchecked = walked.gaps[i];
     if (!property.severity || !property.run) continue;
+    const std::size_t index = options.property.value_or(i);
     if (property.severity < options.fail_on) {
-      sample.tolerated.push_back(summarize_outcome(target, options.property.value_or(i), property));
+      sample.tolerated.push_back(summarize_outcome(target, index, property));
     } else {
       sample.failures.push_back(
-          {property.name, property.modality, *property.severity, *property.run, options.seed});
+          {property.name, index, *property.severity, *property.run, options.seed});
     }
   }
   if (!walked.unchecked().empty()) sample.unchecked = walked.unchecked();
@@ -153,13 +154,12 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
     sim::PropertyResult& verdict = result.search.properties.emplace_back();
     verdict.name = property.name;
     verdict.modality = property.modality;
-    if (property.name != failure.property || property.modality != failure.modality) continue;
-    verdict.verdict = sim::Verdict::violated;
-    verdict.run = failure.run;
-    verdict.found_by = sim::SearchStage::walk;
-    result.selected_property = result.search.properties.size() - 1;
   }
-  const std::size_t index = result.selected_property.value();
+  const std::size_t index = failure.property_index;
+  result.selected_property = index;
+  result.search.properties[index].verdict = sim::Verdict::violated;
+  result.search.properties[index].run = failure.run;
+  result.search.properties[index].found_by = sim::SearchStage::walk;
   const sim::Budget budget{.interrupt = options.budget.interrupt};
   summarize_violations(target, budget, result);
   explain_violations(target, budget, result);
@@ -199,8 +199,8 @@ Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
     RunOptions rest = options;
     rest.seed = 1;
     rest.threads = 1;
-    while (rest.runs > 0 && sample.failures.size() < kMaxFailuresPerScenario &&
-           !sample.stopped_by) {
+    while (rest.runs > 0 && !sample.stopped_by) {
+      if (sample.failures.size() >= kMaxFailuresPerScenario) break;
       const Sample found = summarize_walks(target, search_walks(target, rest, {}), rest);
       rest.seed += found.statistics.runs;
       rest.runs -= found.statistics.runs;
@@ -209,17 +209,14 @@ Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
     for (ViolatingRun& failure : sample.failures) {
       failure.seed = seed;
       failure.has_fault = has_fault;
-      const auto property = std::ranges::find_if(target.properties, [&](const auto& each) {
-        return each.name == failure.property && each.modality == failure.modality;
-      });
-      failure.mechanism = name_mechanism(
-          target, static_cast<std::size_t>(property - target.properties.begin()), failure.run);
+      failure.mechanism = name_mechanism(target, failure.property_index, failure.run);
     }
   }
   sample.statistics.scenarios = sample.statistics.runs > 0 ? 1 : 0;
   return sample;
 }
 
+// Groups the failures by whether they need a fault, by property and by mechanism.
 std::vector<std::vector<ViolatingRun>> group_failures(const std::vector<ViolatingRun>& failures) {
   std::map<std::tuple<bool, std::string, std::string>, std::vector<ViolatingRun>> by_kind;
   std::map<std::string, std::string> first_property;  // One mechanism can violate several.
@@ -245,7 +242,7 @@ Finding make_group_finding(const std::vector<ViolatingRun>& group, const std::st
   Finding finding = make_finding(make_target(scenario), example, options);
   for (const ViolatingRun& each : group) {
     finding.occurrences[each.seed] =
-        describe_procedure_kinds(generate_scenario(each.seed, dialect, false));
+        describe_procedure_kinds(generate_scenario(each.seed, dialect, /*with_fault=*/false));
   }
   scenario.checks = {scenario.checks[*finding.result.selected_property]};
   scenario.expects = {{.check = scenario.checks.front().property,
@@ -283,8 +280,9 @@ FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
                          const AnalysisContext& context) {
   SIM_ASSERT(target.scenario.has_value());
   const auto is_goal = [](const auto& each) { return each.modality == sim::Modality::sometimes; };
-  if (options.property ? is_goal(target.properties[*options.property])
-                       : std::ranges::all_of(target.properties, is_goal)) {
+  const bool has_only_goals = options.property ? is_goal(target.properties[*options.property])
+                                               : std::ranges::all_of(target.properties, is_goal);
+  if (has_only_goals) {
     throw InputError(
         fmt::format("'{}': no selected property can be violated by a run, expected an "
                     "'always', 'eventually-always' or 'leads-to' check",

@@ -7,8 +7,8 @@
 #include <set>
 
 #include "models/scenario/default_checks.h"
-#include "sim/random/random.h"
 #include "tools/analysis/crash_points/tools.h"
+#include "tools/analysis/fuzz/server/sampling.h"
 
 namespace slotlab::fuzz {
 namespace {
@@ -27,11 +27,6 @@ constexpr const char* kNewMaster = "N";  // A master that starts without slots.
 
 bool migrates_slot(ProcedureKind kind) {
   return kind != ProcedureKind::failover && kind != ProcedureKind::takeover;
-}
-
-template <class T>
-const T& pick_random(const std::vector<T>& choices, sim::Random& random) {
-  return choices[random.below(choices.size())];
 }
 
 std::vector<ProcedureKind> list_supported_kinds(const protocol::Dialect& dialect) {
@@ -53,32 +48,31 @@ class ScenarioGenerator {
   ScenarioGenerator(sim::Random& random, const protocol::Dialect& dialect)
       : random_(random), kinds_(list_supported_kinds(dialect)) {}
 
-  GeneratedProcedure next_procedure() {
+  GeneratedProcedure next_procedure(bool is_first) {
+    const std::size_t used_slots = initial_owners_.size();
     GeneratedProcedure procedure{
-        .kind = pick_random(kinds_, random_), .slot_index = used_slots_, .from = {}, .to = {}};
-    procedure.waits_for_previous = has_previous_ && random_.bernoulli(1, 3);
-    has_previous_ = true;
+        .kind = server::sample(random_, kinds_), .slot_index = used_slots, .from = {}, .to = {}};
+    procedure.waits_for_previous = !is_first && random_.bernoulli(1, 3);
     if (!migrates_slot(procedure.kind)) {
-      procedure.from = pick_random(kMasters, random_);
+      procedure.from = server::sample(random_, kMasters);
       procedure.to = procedure.from + "1";  // The replica of A is A1.
       return procedure;
     }
     // Reuse slots often: real tools pick the lowest slots of the source, so they tend to collide.
     const bool reuse_slot =
-        used_slots_ > 0 && procedure.kind != ProcedureKind::fix && random_.bernoulli(1, 3);
+        used_slots > 0 && procedure.kind != ProcedureKind::fix && random_.bernoulli(1, 3);
     if (reuse_slot) {
-      procedure.slot_index = random_.below(used_slots_);
+      procedure.slot_index = random_.below(used_slots);
     } else {
-      initial_owners_.push_back(pick_random(kMasters, random_));
+      initial_owners_.push_back(server::sample(random_, kMasters));
       final_owners_.push_back(initial_owners_.back());
-      ++used_slots_;
     }
     const auto& owners = procedure.waits_for_previous ? final_owners_ : initial_owners_;
     procedure.from = owners[procedure.slot_index];
     std::vector<std::string> others = kMasters;
     std::erase(others, procedure.from);
     if (procedure.from != kNewMaster) others.emplace_back(kNewMaster);
-    procedure.to = pick_random(others, random_);
+    procedure.to = server::sample(random_, others);
     const bool changes_owner =
         procedure.kind == ProcedureKind::migration || procedure.kind == ProcedureKind::reshard;
     if (changes_owner) final_owners_[procedure.slot_index] = procedure.to;
@@ -89,8 +83,6 @@ class ScenarioGenerator {
   sim::Random& random_;
   std::vector<ProcedureKind> kinds_;
   std::vector<std::string> initial_owners_, final_owners_;  // Indexed like kTaggedSlots.
-  std::size_t used_slots_ = 0;
-  bool has_previous_ = false;
 };
 
 // Valkey starts and cancels an atomic migration at the source, Redis at the destination.
@@ -265,13 +257,13 @@ GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& diale
   }
   ScenarioGenerator generator(random, *protocol::find_dialect(dialect));
   const std::size_t count = random.bernoulli(1, 4) ? 3 : 2;
-  while (generated.procedures.size() < count)
-    generated.procedures.push_back(generator.next_procedure());
+  for (std::size_t i = 0; i < count; ++i)
+    generated.procedures.push_back(generator.next_procedure(/*is_first=*/i == 0));
   generated.has_client = random.bernoulli(1, 3);
   if (with_fault) {
     using enum sim::FaultKind;
     generated.fault =
-        pick_random<sim::FaultKind>({crash, partition, pause, drop_reply, abort}, fault_random);
+        server::sample<sim::FaultKind>(fault_random, {crash, partition, pause, drop_reply, abort});
   }
   return generated;
 }

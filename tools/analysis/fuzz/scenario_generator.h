@@ -28,7 +28,6 @@ struct GeneratedProcedure {
   std::size_t slot_index = 0;       // Selects one of three slots; 0 to 2.
   std::string from, to;             // Node names. For a failover, the master and its replica.
   bool waits_for_previous = false;  // Starts only after the previous procedure has finished.
-  bool operator==(const GeneratedProcedure&) const = default;
 };
 
 // The random choices that define a scenario.
@@ -38,7 +37,6 @@ struct GeneratedScenario {
   std::vector<GeneratedProcedure> procedures;         // One to three.
   bool has_client = false;  // A client reads and writes a key in the first migrated slot.
   std::optional<sim::FaultKind> fault;  // Injected at most once, at any target.
-  bool operator==(const GeneratedScenario&) const = default;
 };
 
 // `with_fault` does not affect the other choices.

@@ -52,14 +52,13 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
   std::uint32_t& connection = member.connections[command.connection];
   if (connection == 0) connection = context_.loop.allocate_connection();
   const auto on_result = [this, &member, name, on_reply](const auto& reply) {
-    if (member.replies_to_drop > 0 || context_.is_partitioned(member.name, name)) {
-      if (member.replies_to_drop > 0) --member.replies_to_drop;
+    const bool is_lost = member.replies_to_drop > 0 || context_.is_partitioned(member.name, name);
+    if (member.replies_to_drop > 0) --member.replies_to_drop;
+    if (is_lost) {
       context_.record({sim::EventKind::drop_reply, member.name, name},
                       member.name + " does not receive this reply");
-      on_reply(std::nullopt);
-    } else {
-      on_reply(reply);
     }
+    on_reply(is_lost ? std::nullopt : reply);
     on_reply_();
   };
   context_.call(member.name, name, command.args, connection, on_result);

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "models/scenario/script.h"
 #include "models/scenario/server_options.h"
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
@@ -14,7 +13,6 @@
 #include "tools/analysis/fuzz/server/generator.h"
 #include "tools/analysis/fuzz/server/origin.h"
 #include "tools/analysis/fuzz/server/reduction.h"
-#include "tools/analysis/fuzz/server/run_violation.h"
 #include "tools/analysis/fuzz/server/scope.h"
 
 namespace slotlab::fuzz::server {
@@ -76,6 +74,13 @@ struct ShrunkRun {
   auto members() { return std::tie(original, reduction, signature); }
 };
 
+// Returns the counter of `text`, or that of `overflow` if there are too many distinct texts.
+Occurrences& find_counter(std::map<std::string, Occurrences>& counters, const std::string& text,
+                          const std::string& overflow) {
+  const bool fits = counters.size() < kMaxUncheckedReasons || counters.contains(text);
+  return counters[fits ? text : overflow];
+}
+
 // Rejects an unknown binary name up front, because a run would only skip the restart that uses it.
 void require_bound_binaries(const scenario::Scenario& scenario,
                             const cluster::ServerBinaries& binaries) {
@@ -125,6 +130,10 @@ class Campaign {
     }
   };
 
+  // REQUIRES: options_.runs > 0. The seeds do not wrap around.
+  std::uint64_t last_seed() const {
+    return options_.seed + std::min(options_.runs - 1, UINT64_MAX - options_.seed);
+  }
   bool is_interrupted() const { return result_.stopped_by == sim::StopCause::interrupt; }
   scenario::Scenario make_scenario(std::uint64_t seed) const {
     return options_.scenario ? *options_.scenario : generate_scenario(seed, options_.binaries);
@@ -146,12 +155,10 @@ class Campaign {
       if (!covered_.contains(goal)) return "no run " + goal;
     }
     if (is_generated) return find_migration_gap();
-    if (runs_without_verdict_ == 0) {
-      return describe_unexpected_goal(*options_.scenario, options_.binaries.at("").dialect,
-                                      covered_);
-    }
-    return format_count(runs_without_verdict_, "run") +
-           " did not reach the final state or a verdict";
+    if (runs_without_verdict_ > 0)
+      return format_count(runs_without_verdict_, "run") +
+             " did not reach the final state or a verdict";
+    return describe_unexpected_goal(*options_.scenario, options_.binaries.at("").dialect, covered_);
   }
 
   std::string find_migration_gap() const {
@@ -264,27 +271,25 @@ class Campaign {
     throw InputError(fmt::format("run with seed {}: {}", seed, error.what()));
   }
 
-  void find_origins(RunSummary& run, OriginTest& test) const {
-    for (FailingRun& failure : run.failures) {
-      if (options_.old_binaries.empty() || !is_reportable(failure)) continue;
-      failure.origin = test.find_origin(make_scenario(run.seed), make_request(run.seed),
-                                        failure.violation, failure.signature);
-    }
-  }
-
   void run_group(std::uint64_t group, std::vector<RunSummary>& runs) const {
     options_.budget.check();
     std::uint64_t seed = std::max(options_.seed, group * kSeedsPerGroup);
     Runner runner(make_scenario(seed), options_.binaries, group, options_.budget.interrupt);
     OriginTest origins{options_.binaries, options_.old_binaries, options_.budget,
                        options_.scenario.has_value()};
-    for (; seed / kSeedsPerGroup == group && seed - options_.seed < options_.runs; ++seed) {
+    for (; seed / kSeedsPerGroup == group && seed <= last_seed(); ++seed) {
       options_.budget.check();
       RunSummary run = run_seed(runner, seed);
-      find_origins(run, origins);
+      bool has_new_failure = false;
+      for (FailingRun& failure : run.failures) {
+        if (!options_.old_binaries.empty() && is_reportable(failure)) {
+          failure.origin = origins.find_origin(make_scenario(seed), make_request(seed),
+                                               failure.violation, failure.signature);
+        }
+        if (is_reportable(failure)) has_new_failure = true;  // depends on the origin
+      }
       runs.push_back(std::move(run));
-      const auto reportable = [&](const FailingRun& failure) { return is_reportable(failure); };
-      if (options_.scenario && std::ranges::any_of(runs.back().failures, reportable)) return;
+      if (options_.scenario && has_new_failure) return;
     }
   }
 
@@ -293,44 +298,38 @@ class Campaign {
     if (!run.has_verdict) ++runs_without_verdict_;
     result_.virtual_time = result_.virtual_time + run.duration;
     for (const std::string& kind : run.operations) ++result_.operations[kind];
-    for (const std::string& reason : run.unchecked) {
-      auto& reasons = result_.unchecked;
-      const bool fits = reasons.size() < kMaxUncheckedReasons || reasons.contains(reason);
-      reasons[fits ? reason : "further checks"].add(run.seed);
-    }
-    for (const std::string& error : run.errors) {
-      const bool fits =
-          result_.errors.size() < kMaxUncheckedReasons || result_.errors.contains(error);
-      result_.errors[fits ? error : "other errors"].add(run.seed);
-    }
+    for (const std::string& reason : run.unchecked)
+      find_counter(result_.unchecked, reason, "further checks").add(run.seed);
+    for (const std::string& error : run.errors)
+      find_counter(result_.errors, error, "other errors").add(run.seed);
     covered_.insert(run.covered.begin(), run.covered.end());
     for (const StepError& error : run.ignored_errors)
       ignored_errors_.emplace(error.index, error.text);
-    for (const FailingRun& failure : run.failures) {
-      const Signature& signature = failure.signature;
-      if (is_reportable(failure)) {
-        failures_[signature].add(failure);
-      } else if (failure.origin == Origin::old_binary) {
-        result_.known[{signature.check, signature.severity, signature.detail, {}}].add(run.seed);
-      } else if (failure.origin == Origin::unknown) {
-        has_unknown_origin_ = true;
-        result_.unchecked["whether the old binary also violates " + signature.check].add(run.seed);
-      } else {
-        result_.tolerated[signature].add(run.seed);
-        auto& example =
-            result_.tolerated_outcomes.try_emplace(signature, failure.violation).first->second;
-        if (failure.violation.is_documented_loss() && !example.is_documented_loss())
-          example = failure.violation;
-      }
+    for (const FailingRun& failure : run.failures) add_failure(failure, run.seed);
+  }
+
+  void add_failure(const FailingRun& failure, std::uint64_t seed) {
+    const Signature& signature = failure.signature;
+    if (is_reportable(failure)) {
+      failures_[signature].add(failure);
+    } else if (failure.origin == Origin::old_binary) {
+      result_.known[{signature.check, signature.severity, signature.detail, {}}].add(seed);
+    } else if (failure.origin == Origin::unknown) {
+      has_unknown_origin_ = true;
+      result_.unchecked["whether the old binary also violates " + signature.check].add(seed);
+    } else {
+      result_.tolerated[signature].add(seed);
+      result_.tolerated_outcomes.try_emplace(signature, failure.violation);
+      properties::Violation& example = result_.tolerated_outcomes.at(signature);
+      if (failure.violation.is_documented_loss() && !example.is_documented_loss())
+        example = failure.violation;
     }
   }
 
   // Runs the seeds in batches. A worker's task is a group: consecutive seeds that share one Runner.
   void search() {
     const std::uint64_t first_group = options_.seed / kSeedsPerGroup;
-    const std::uint64_t last_seed =
-        options_.seed + std::min(options_.runs - 1, UINT64_MAX - options_.seed);
-    const std::uint64_t groups = last_seed / kSeedsPerGroup - first_group + 1;
+    const std::uint64_t groups = last_seed() / kSeedsPerGroup - first_group + 1;
     const std::uint64_t workers = workers_.count();
     for (std::uint64_t done = 0; done < groups && !result_.stopped_by;) {
       context_.on_progress(fmt::format("{}, {} before shrinking", format_count(result_.runs, "run"),
@@ -415,7 +414,7 @@ class Campaign {
     std::vector<const FailingRun*> round;
     for (const auto& entry : failures_) {
       const FailingRun& failure = entry.second.examples.front();
-      if (is_explained(failure.signature)) continue;
+      if (find_explanation(failure.signature)) continue;
       // failures_ is sorted by signature, so failures with the same violation are adjacent.
       if (round.empty() || !round.back()->violation.is_like(failure.violation)) {
         round.push_back(&failure);
@@ -435,12 +434,12 @@ class Campaign {
     return true;
   }
 
-  std::vector<ShrunkRun>::const_iterator find_explanation(const Signature& signature) const {
-    const auto covers = [&](const ShrunkRun& each) { return each.signature.covers(signature); };
-    return std::ranges::find_if(shrunk_runs_, covers);
-  }
-  bool is_explained(const Signature& signature) const {
-    return find_explanation(signature) != shrunk_runs_.end();
+  // Returns the index of the first shrunk run that explains the failure.
+  std::optional<std::size_t> find_explanation(const Signature& signature) const {
+    for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
+      if (shrunk_runs_[i].signature.covers(signature)) return i;
+    }
+    return std::nullopt;
   }
 
   // Sorts the shrunk runs, and removes those that a simpler one explains.
@@ -452,7 +451,7 @@ class Campaign {
                         each.signature.check, each.signature.operations.size());
     });
     for (ShrunkRun& each : std::exchange(shrunk_runs_, {})) {
-      if (!is_explained(each.signature)) shrunk_runs_.push_back(std::move(each));
+      if (!find_explanation(each.signature)) shrunk_runs_.push_back(std::move(each));
     }
   }
 
@@ -497,11 +496,11 @@ class Campaign {
     result_.findings = sim::run_local_batch(workers_, shrunk_runs_.size(),
                                             [&](std::size_t i) { return record(shrunk_runs_[i]); });
     for (const auto& [signature, failure] : failures_) {
-      auto position = static_cast<std::size_t>(find_explanation(signature) - shrunk_runs_.cbegin());
+      std::optional<std::size_t> position = find_explanation(signature);
       for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
         if (shrunk_runs_[i].original.signature == signature) position = i;
       }
-      result_.findings[position].occurrences.runs += failure.runs;
+      result_.findings[position.value()].occurrences.runs += failure.runs;
     }
   }
 

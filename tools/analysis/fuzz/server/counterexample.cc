@@ -69,7 +69,8 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
                   result.label.text(), found.node, found.field, found.model, found.server);
   // The binary avoids the violation only if it differs from the model within the counterexample. A
   // difference in the initial state (event 0) or afterwards, or a failed process, proves nothing.
-  if (result.event == 0 || result.event > run.actions.size() || found.field.ends_with("process")) {
+  const bool differs_in_counterexample = result.event >= 1 && result.event <= run.actions.size();
+  if (!differs_in_counterexample || found.field.ends_with("process")) {
     return {Status::inconclusive,
             fmt::format("the replay of the model's counterexample of {} does not tell whether the "
                         "binary recovers: {}",
@@ -83,23 +84,21 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
 CounterexampleTest test_counterexamples(const CampaignOptions& options,
                                         const cluster::ServerBinaries& binaries,
                                         const AnalysisContext& context) {
-  const auto violations =
-      std::ranges::count(options.scenario->expects, scenario::Expectation::violated,
-                         &scenario::ExpectSpec::expectation);
-  if (violations == 0) return {};
-  if (!can_replay(*options.scenario)) {
-    for (const scenario::CheckSpec& check : options.scenario->checks) {
-      if (find_expectation(*options.scenario, check, binaries.at("").dialect) ==
-          scenario::Expectation::violated) {
-        return {Status::inconclusive, "nothing, because the model cannot run this scenario"};
-      }
+  const scenario::Scenario& scenario = *options.scenario;
+  constexpr auto kViolated = scenario::Expectation::violated;
+  if (!std::ranges::count(scenario.expects, kViolated, &scenario::ExpectSpec::expectation))
+    return {};
+  if (!can_replay(scenario)) {
+    for (const scenario::CheckSpec& check : scenario.checks) {
+      if (find_expectation(scenario, check, binaries.at("").dialect) != kViolated) continue;
+      return {Status::inconclusive, "nothing, because the model cannot run this scenario"};
     }
     return {};
   }
   const std::atomic<bool>* interrupt = options.budget.interrupt;
   context.on_progress("measuring the rules of " + binaries.at("").description());
   CheckTarget target =
-      make_target(*options.scenario, replay::measure_dialect(binaries.at(""), interrupt).name);
+      make_target(scenario, replay::measure_dialect(binaries.at(""), interrupt).name);
   prune_bystanders(target);
   SearchOptions search;
   search.threads = options.threads;
@@ -121,11 +120,11 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
     if (property.verdict != sim::Verdict::violated || severity < options.fail_on) continue;
     CounterexampleTest replayed = replay_counterexample(find_run_target(target, checked, i),
                                                         *property.run, binaries, interrupt);
-    if (replayed.status == Status::passed && test.status != Status::passed) continue;
-    test = std::move(replayed);
+    const bool is_outweighed = replayed.status == Status::passed && test.status != Status::passed;
+    if (!is_outweighed) test = std::move(replayed);
     if (test.status != Status::failed) continue;
     test.finding.signature = {property.name, severity, "counterexample of the model", {}};
-    test.finding.scenario = *options.scenario;
+    test.finding.scenario = scenario;
     explain_violations(target, options.budget, checked);
     if (const std::optional<ViolationSummary>& summary = checked.violations[i]) {
       test.finding.violation = summary->violation;

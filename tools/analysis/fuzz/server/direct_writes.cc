@@ -55,10 +55,11 @@ void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_p
                                  Digests& changed) {
   const protocol::Args& args = exchange.args;
   const std::string command = to_upper(args[0]);
-  if (command != "MSET" && (command != "SET" || args.size() != 3)) return;
+  const bool is_plain_set = command == "SET" && args.size() == 3;
+  if (!is_plain_set && command != "MSET") return;
   if (exchange.reply && exchange.reply->is_error()) return;
-  for (std::size_t i = 2; i < args.size(); i += 2) {
-    const std::string &key = args[i - 1], &value = args[i];
+  for (std::size_t i = 1; i + 1 < args.size(); i += 2) {
+    const std::string &key = args[i], &value = args[i + 1];
     if (client_keys_.contains(key)) continue;
     if (needs_proof && !has_value(exchange.node, key, value)) continue;
     changed.erase(key);

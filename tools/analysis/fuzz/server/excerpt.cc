@@ -28,11 +28,11 @@ std::string select_view_lines(const std::string& text, const oper::Condition& co
 std::size_t find_similar_text(std::string_view text, std::string_view pattern) {
   constexpr std::size_t kMinLength = 4, kMaxLength = 64, kMaxTextBytes = 1 << 16;
   if (const std::size_t position = text.find(pattern); position != text.npos) return position;
-  const std::size_t skipped = text.size() - std::min(text.size(), kMaxTextBytes);
+  const std::size_t tail_start = text.size() > kMaxTextBytes ? text.size() - kMaxTextBytes : 0;
   pattern = pattern.substr(0, kMaxLength);
   for (std::size_t length = pattern.size(); length >= kMinLength; --length) {
     for (std::size_t start = 0; start + length <= pattern.size(); ++start) {
-      const std::size_t position = text.find(pattern.substr(start, length), skipped);
+      const std::size_t position = text.find(pattern.substr(start, length), tail_start);
       if (position != text.npos) return position;
     }
   }
@@ -49,10 +49,11 @@ std::string select_excerpt(const std::string& text, const oper::Condition& condi
   }
   const std::size_t position = find_similar_text(text, condition.text);
   if (position == text.npos || condition.text.empty()) return text;
-  const std::size_t line = position == 0 ? 0 : text.rfind('\n', position - 1) + 1;
-  const std::size_t start = std::max(line, position - std::min(position, kContextBytes));
-  const std::size_t end = std::min(text.find_first_of("\r\n", position), text.size());
-  return (start > line ? "..." : "") + text.substr(start, end - start);
+  const std::size_t previous_newline = text.substr(0, position).rfind('\n');
+  const std::size_t line_start = previous_newline == text.npos ? 0 : previous_newline + 1;
+  const std::string up_to_line_end = text.substr(0, text.find_first_of("\r\n", position));
+  if (position - line_start <= kContextBytes) return up_to_line_end.substr(line_start);
+  return "..." + up_to_line_end.substr(position - kContextBytes);
 }
 
 bool contains_pattern(std::string_view line, std::string_view pattern) {

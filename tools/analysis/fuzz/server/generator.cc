@@ -26,14 +26,11 @@ bool has_atomic_migration(const cluster::ServerBinary& binary) {
   return binary.product == "valkey" ? binary.is_at_least(9, 0) : binary.is_at_least(8, 4);
 }
 
-// Returns the options that make `--cluster reshard` migrate atomically, if it can.
+// Whether `--cluster reshard` can migrate atomically.
 // SOURCE: valkey-io/valkey#2755 and redis/redis#15338.
-std::optional<std::vector<std::string>> find_atomic_options(const cluster::ServerBinary& binary) {
-  const bool is_valkey = binary.product == "valkey";
-  const bool is_recent = is_valkey ? binary.is_at_least(9, 1) : binary.is_at_least(8, 10);
-  if (binary.cli_path.empty() || !is_recent) return std::nullopt;
-  if (!is_valkey) return std::vector<std::string>();  // redis-cli needs no option
-  return std::vector<std::string>{"--cluster-use-atomic-slot-migration"};
+bool has_atomic_reshard(const cluster::ServerBinary& binary) {
+  if (binary.cli_path.empty()) return false;
+  return binary.product == "valkey" ? binary.is_at_least(9, 1) : binary.is_at_least(8, 10);
 }
 
 scenario::NodeSpec make_master(std::size_t index, std::size_t count, protocol::Epoch epoch) {
@@ -127,23 +124,25 @@ class ScriptGenerator {
                                   std::holds_alternative<scenario::CliAction>(action);
       script.steps.push_back({action, wait, /*background=*/true, ignores_errors});
     }
-    // At most one node crashes permanently, and only if the cluster should survive that: either a
-    // majority remains for a failover, or the node is a replica and no FAILOVER changes its role.
-    const Shard& shard = sample_shard();
-    if (shard.size() > 1 && random_.bernoulli(1, 8)) {
-      const bool has_quorum = shards_.size() - (scenario_.node(kEmptyMaster) ? 1 : 0) >= 3;
-      const bool has_same_roles = std::ranges::count(makers, &ScriptGenerator::make_failover) == 0;
-      if ((has_quorum || has_same_roles) && !has_changed_members_) {
-        const sim::Fault crash{.actor = has_quorum ? sample(random_, shard) : shard.back()};
-        script.steps.push_back(
-            {scenario::FaultAction{crash}, sample_fault_duration(), /*background=*/true});
-      }
-    }
+    const bool has_failovers = std::ranges::count(makers, &ScriptGenerator::make_failover) > 0;
+    add_permanent_crash(script, has_failovers);
     return script;
   }
 
  private:
   using Maker = Action (ScriptGenerator::*)();
+
+  // Sometimes crashes one node permanently, but only if the cluster should survive that: either a
+  // majority remains for a failover, or the node is a replica and no FAILOVER changes its role.
+  void add_permanent_crash(scenario::Script& script, bool has_failovers) {
+    const Shard& shard = sample_shard();
+    if (shard.size() == 1 || !random_.bernoulli(1, 8) || has_changed_members_) return;
+    const bool has_quorum = shards_.size() - (scenario_.node(kEmptyMaster) ? 1 : 0) >= 3;
+    if (!has_quorum && has_failovers) return;
+    const sim::Fault crash{.actor = has_quorum ? sample(random_, shard) : shard.back()};
+    script.steps.push_back(
+        {scenario::FaultAction{crash}, sample_fault_duration(), /*background=*/true});
+  }
 
   // Returns the enabled kinds of operation. A kind is repeated according to its weight.
   std::vector<Maker> sample_makers() {
@@ -153,11 +152,9 @@ class ScriptGenerator {
     const bool can_migrate = shards_.size() > 1 && !(has_replicas && random_.bernoulli(1, 3));
     const bool is_atomic = can_migrate && has_atomic_migration(binary_) && random_.bernoulli(3, 4);
     const bool has_cli = !binary_.cli_path.empty();
+    const auto runs_default_binary = [](const auto& node) { return node.binary.value.empty(); };
     const bool has_atomic_cli =
-        find_atomic_options(binary_) &&
-        std::ranges::all_of(scenario_.nodes, [](const scenario::NodeSpec& node) {
-          return node.binary.value.empty();
-        });
+        has_atomic_reshard(binary_) && std::ranges::all_of(scenario_.nodes, runs_default_binary);
     // Without persistence, most restarts only show the documented loss of all keys.
     const bool persists = scenario_.servers.persist_keys;
     std::vector<Maker> makers;
@@ -249,8 +246,7 @@ class ScriptGenerator {
     scenario::CliAction cli{{"reshard", source, "--cluster-from", "<" + source + ".id>",
                              "--cluster-to", "<" + migrate.to + ".id>", "--cluster-slots",
                              std::to_string(std::max(count, 1))}};
-    const std::vector<std::string> options = *find_atomic_options(binary_);
-    cli.args.insert(cli.args.end(), options.begin(), options.end());
+    if (binary_.product == "valkey") cli.args.emplace_back("--cluster-use-atomic-slot-migration");
     return cli;
   }
   Action make_cancel() {
@@ -279,7 +275,8 @@ class ScriptGenerator {
 
   scenario::FaultAction sample_restart(const std::string& node) {
     const std::uint64_t way = random_.below(6);  // 0: power loss, 1 to 3: crash, 4 and 5: SIGTERM
-    return {{.actor = node, .power_loss = way == 0}, sample_fault_duration(), way >= 4};
+    return {
+        {.actor = node, .power_loss = way == 0}, sample_fault_duration(), /*is_graceful=*/way >= 4};
   }
   Action make_restart() { return sample_restart(sample_node()); }
   // Only one member changes its address: two that do so at once may never find each other again.
@@ -352,9 +349,10 @@ class ScriptGenerator {
                        {"CLUSTER", sample<const char*>(random_, {"SHARDS", "SLOTS", "LINKS"})});
     }
     const std::string node = sample_node();
-    return make_send({node}, sample<Args>(random_, {Args{"CLUSTER", "BUMPEPOCH"}, Args{"BGSAVE"},
-                                                    Args{"BGREWRITEAOF"},
-                                                    Args{"CLIENT", "PAUSE", "300", "WRITE"}}));
+    const std::vector<Args> commands = {Args{"CLUSTER", "BUMPEPOCH"}, Args{"BGSAVE"},
+                                        Args{"BGREWRITEAOF"},
+                                        Args{"CLIENT", "PAUSE", "300", "WRITE"}};
+    return make_send({node}, sample(random_, commands));
   }
 
   Action make_workload() {

@@ -54,9 +54,8 @@ oper::Plan make_documented_plan(const RunContext& context, const scenario::Migra
   return plan;
 }
 
-bool is_slot_open(const properties::LocalView& view, protocol::Slot slot) {
-  return std::ranges::count(view.myself().migrating, slot, &protocol::OpenSlot::slot) > 0 ||
-         std::ranges::count(view.myself().importing, slot, &protocol::OpenSlot::slot) > 0;
+bool is_slot_open(const protocol::NodeLine& node, protocol::Slot slot) {
+  return contains_slot(node.migrating, slot) || contains_slot(node.importing, slot);
 }
 
 }  // namespace
@@ -81,7 +80,7 @@ oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction
     if (!context.is_up(from)) return {{}, "the source is unavailable"};
     for (const std::string& name : context.scenario.node_names()) {
       const std::optional<properties::LocalView> other = query_view(context, name);
-      if (other && is_slot_open(*other, migrate.slots.first))
+      if (other && is_slot_open(other->myself(), migrate.slots.first))
         return {{}, "the slot is open on " + name};
     }
     plan = make_documented_plan(context, migrate, *view, from, to);

@@ -6,14 +6,16 @@
 namespace slotlab::fuzz::server {
 
 bool has_violation(const RunOutcome& outcome, const RunViolation& violation, bool includes_others) {
-  return std::ranges::any_of(outcome.violations, [&](const RunViolation& each) {
+  for (const RunViolation& each : outcome.violations) {
+    if (!each.is_like(violation)) continue;
+    if (!includes_others) return true;
     const auto is_listed = [&](const std::string& check) {
       return std::ranges::count(each.other_checks, check) > 0;
     };
-    if (!each.is_like(violation)) return false;
-    return !includes_others || (std::ranges::all_of(violation.other_checks, is_listed) &&
-                                std::ranges::includes(each.damaged_keys, violation.damaged_keys));
-  });
+    const bool damages_same_keys = std::ranges::includes(each.damaged_keys, violation.damaged_keys);
+    if (damages_same_keys && std::ranges::all_of(violation.other_checks, is_listed)) return true;
+  }
+  return false;
 }
 
 Origin OriginTest::find_origin(const scenario::Scenario& scenario, RunRequest request,

@@ -69,22 +69,24 @@ PropertyChecks::PropertyChecks(RunContext& context, const ActorGroup& actors)
   rate_wrong_reads();
 }
 
-// Returns the scenario's slots, except those of permanently down nodes in ActorRoles::anchor_owner.
-// If the scenario names no slots, returns those for which a member has ever listed an owner,
-// or all if the cluster is down for lack of the others.
-cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) const {
-  if (roles_.slots.count() == 0) {
-    protocol::SlotRanges never_owned = protocol::kEverySlot;
-    for (const Timeline::Node& node : context_.timeline.nodes()) {
-      if (std::ranges::count(members.nodes, node.name, &NodeSnapshot::name) == 0) continue;
-      never_owned = intersect_ranges(never_owned, node.never_owned);
-    }
-    const protocol::SlotRanges owned = subtract_ranges(protocol::kEverySlot, never_owned);
-    const auto is_ok = [](const NodeSnapshot& node) { return node.view && node.view->state_ok; };
-    const bool needs_all = context_.scenario.servers.require_full_coverage && !owned.empty() &&
-                           std::ranges::none_of(members.nodes, is_ok);
-    return needs_all ? protocol::kEverySlot : owned;
+// Returns the slots for which a member has ever listed an owner, or all slots if the cluster is
+// down for lack of the others.
+cluster::SlotRanges PropertyChecks::list_assigned_slots(const ClusterSnapshot& members) const {
+  protocol::SlotRanges never_owned = protocol::kEverySlot;
+  for (const Timeline::Node& node : context_.timeline.nodes()) {
+    if (std::ranges::count(members.nodes, node.name, &NodeSnapshot::name) == 0) continue;
+    never_owned = intersect_ranges(never_owned, node.never_owned);
   }
+  const protocol::SlotRanges owned = subtract_ranges(protocol::kEverySlot, never_owned);
+  const auto is_ok = [](const NodeSnapshot& node) { return node.view && node.view->state_ok; };
+  const bool needs_all = context_.scenario.servers.require_full_coverage && !owned.empty() &&
+                         std::ranges::none_of(members.nodes, is_ok);
+  return needs_all ? protocol::kEverySlot : owned;
+}
+
+// Returns the scenario's slots, except those of permanently down nodes in ActorRoles::anchor_owner.
+cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) const {
+  if (roles_.slots.count() == 0) return list_assigned_slots(members);
   std::set<sim::ActorId> lost;
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !context_.is_node(node.name)) continue;
@@ -102,11 +104,10 @@ properties::LossFacts PropertyChecks::describe_task(const std::string& property)
     return monitor_.evaluate(goal, {}).verdict == Verdict::holds;
   };
   const bool has_aborted = holds(properties::kOperatorAborted);
-  if (property == properties::kSlotsMoved)
-    return {.is_unfinished = true,
-            .was_interrupted =
-                has_aborted || holds(properties::kCommandRefused) || context_.last_fault};
-  return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
+  if (property != properties::kSlotsMoved)
+    return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
+  const bool has_stopped = has_aborted || holds(properties::kCommandRefused);
+  return {.is_unfinished = true, .was_interrupted = has_stopped || context_.last_fault};
 }
 
 bool PropertyChecks::delays_messages() const {
@@ -319,8 +320,8 @@ void PropertyChecks::check_end_state() {
                                  .is_provisional = context_.request.is_provisional});
   if (context_.must_stop()) return;
   // A cluster that keeps changing can fail a check, but cannot pass one.
-  if (state == cluster::Quiescence::unknown ||
-      (state == cluster::Quiescence::changing && monitor_.is_healthy())) {
+  const bool would_pass_too_early = state == cluster::Quiescence::changing && monitor_.is_healthy();
+  if (state == cluster::Quiescence::unknown || would_pass_too_early) {
     context_.outcome.unchecked.insert("the final state: the cluster did not become quiescent");
     return;
   }

@@ -41,6 +41,7 @@ class PropertyChecks final : private cluster::Participants {
   cluster::SlotRanges list_interrupted_slots() const override { return context_.interrupted_slots; }
   bool delays_messages() const override;
 
+  cluster::SlotRanges list_assigned_slots(const properties::ClusterSnapshot& members) const;
   void sample_goals();
   bool has_redirection_loop() const;
   void record_coverage(const cluster::FinalJudgement& result);

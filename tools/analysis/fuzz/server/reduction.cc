@@ -21,7 +21,7 @@ class Reducer {
         fails_(fails),
         fixed_(options.keeps_script ? scenario::script_steps(scenario).size() : 0),
         options_(options),
-        earlier_work_(options.count_work ? options.count_work() : 0),
+        earlier_work_(options.count_work()),
         best_(make_identity_reduction(scenario, seed)) {}
 
   Reduction reduce() {
@@ -32,7 +32,7 @@ class Reducer {
       if (has_progress || removable() <= kSmallReduction) continue;
       // Removing a step shifts all later latencies, so a race may need another seed. Two steps may
       // also cancel each other, like a migration and its reverse.
-      has_progress = remove_chunks(1, kSeedsPerGroup / kProfilesPerGroup) || remove_pair();
+      has_progress = remove_chunks(1, /*changes_seed=*/true) || remove_pair();
     }
     shorten_waits();
     return best_;
@@ -42,8 +42,7 @@ class Reducer {
   std::size_t removable() const { return best_.operations.size() - fixed_; }
 
   bool has_budget() const {
-    return runs_ < options_.max_runs &&
-           (!options_.count_work || options_.count_work() - earlier_work_ < options_.max_work);
+    return runs_ < options_.max_runs && options_.count_work() - earlier_work_ < options_.max_work;
   }
 
   // Adds the wait of the removed operation to the next one, so later steps keep their start times.
@@ -55,28 +54,35 @@ class Reducer {
     next->after = std::min(next->after + wait, scenario::kMaxScriptDuration);
   }
 
-  bool try_candidate(Reduction candidate, std::uint64_t seed_count = 1) {
-    const scenario::Scenario reduced = apply_reduction(scenario_, candidate);
+  // Runs the candidate, and makes it the best one if it still fails.
+  bool try_candidate(const Reduction& candidate) {
+    if (!has_budget()) return false;
+    ++runs_;
+    if (!fails_(apply_reduction(scenario_, candidate), candidate.seed)) return false;
+    best_ = candidate;
+    return true;
+  }
+
+  // Tries the other seeds of the group that have the same latency profile.
+  void try_other_seeds(Reduction candidate) {
     const std::uint64_t group_start = best_.seed / kSeedsPerGroup * kSeedsPerGroup;
-    // These seeds all have the same latency profile. If there are several, the current one (i = 0)
-    // is skipped, because the previous pass has already tried it.
-    for (std::uint64_t i = seed_count > 1 ? 1 : 0; i < seed_count && has_budget(); ++i) {
-      ++runs_;
-      candidate.seed = group_start + (best_.seed + i * kProfilesPerGroup) % kSeedsPerGroup;
-      if (!fails_(reduced, candidate.seed)) continue;
-      best_ = std::move(candidate);
-      return true;
+    for (auto offset = kProfilesPerGroup; offset < kSeedsPerGroup; offset += kProfilesPerGroup) {
+      candidate.seed = group_start + (best_.seed + offset) % kSeedsPerGroup;
+      if (try_candidate(candidate)) return;
     }
-    return false;
   }
 
   // Starts at the end, where a removal does not disturb the earlier part of the run.
-  bool remove_chunks(std::size_t length, std::uint64_t seed_count = 1) {
+  bool remove_chunks(std::size_t length, bool changes_seed = false) {
     const std::size_t before = removable();
     for (std::size_t end = before; end >= length; end -= length) {
       Reduction candidate = best_;
       for (std::size_t i = 0; i < length; ++i) remove_operation(candidate, fixed_ + end - length);
-      try_candidate(std::move(candidate), seed_count);
+      if (changes_seed) {
+        try_other_seeds(candidate);
+      } else {
+        try_candidate(candidate);
+      }
     }
     return removable() < before;
   }
@@ -87,7 +93,7 @@ class Reducer {
       if (best_.operations[i].after <= sim::seconds(1)) continue;
       Reduction candidate = best_;
       candidate.operations[i].after = sim::milliseconds(200);
-      try_candidate(std::move(candidate));
+      try_candidate(candidate);
     }
   }
 
@@ -97,7 +103,7 @@ class Reducer {
         Reduction candidate = best_;
         remove_operation(candidate, second);
         remove_operation(candidate, first);
-        if (try_candidate(std::move(candidate))) return true;
+        if (try_candidate(candidate)) return true;
       }
     }
     return false;
@@ -132,8 +138,8 @@ scenario::Scenario apply_reduction(scenario::Scenario scenario, const Reduction&
       script->steps.emplace_back(steps[index]).after = after;
       if (auto* log = std::get_if<scenario::LogAction>(&script->steps.back().action)) {
         // `since` is a 1-based step number. It now names the last remaining step up to that one.
-        log->since = static_cast<std::size_t>(std::ranges::count_if(
-            reduction.operations, [&](const auto& each) { return each.index < log->since; }));
+        const auto precedes = [&](const auto& each) { return each.index < log->since; };
+        log->since = std::size_t(std::ranges::count_if(reduction.operations, precedes));
       }
     } else {
       scenario.faults.push_back(faults[index - steps.size()]);

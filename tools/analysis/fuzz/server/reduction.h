@@ -31,8 +31,8 @@ struct ReductionOptions {
   std::uint64_t max_runs = 0;
   // Optional. Returns the number of simulation events so far; see Runner::count_work(). A few runs
   // cost far more than most, so the reduction also ends once it has used `max_work` events.
-  std::function<std::uint64_t()> count_work = {};
-  std::uint64_t max_work = 0;
+  std::function<std::uint64_t()> count_work = [] { return std::uint64_t{0}; };
+  std::uint64_t max_work = UINT64_MAX;
 };
 
 // Returns a reduction for which `fails` holds, possibly with another seed that has the same latency

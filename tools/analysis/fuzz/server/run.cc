@@ -52,15 +52,15 @@ sim::process::LatencyProfile sample_latency(sim::Random& random) {
 // Whether a master with several replicas may hand one to a master that has none.
 // SOURCE: Redis 8.8.0, clusterHandleSlaveMigration, with the default cluster-migration-barrier.
 bool may_migrate_replica(const scenario::Scenario& scenario) {
-  bool has_orphan = false, has_spare = false;
-  for (const scenario::NodeSpec& master : scenario.nodes) {
-    const auto replicas = std::ranges::count_if(scenario.nodes, [&](const auto& node) {
-      return node.replica_of && node.replica_of->value == master.name.value;
-    });
-    has_orphan = has_orphan || (replicas == 0 && !master.slots.empty());
-    has_spare = has_spare || replicas > 1;
+  std::multiset<std::string> masters;  // has one entry for each replica
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    if (node.replica_of) masters.insert(node.replica_of->value);
   }
-  return has_orphan && has_spare;
+  const auto is_orphan = [&](const auto& node) {
+    return !node.slots.empty() && !masters.contains(node.name.value);
+  };
+  const auto has_spare = [&](const std::string& master) { return masters.count(master) > 1; };
+  return std::ranges::any_of(scenario.nodes, is_orphan) && std::ranges::any_of(masters, has_spare);
 }
 
 bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster) {
@@ -149,12 +149,12 @@ class Execution {
       const auto& actor = dynamic_cast<const oper::Operator&>(actors_.actor(id));
       const std::string& name = context_.compiled.system->name(id);
       if (actor.is_done()) context_.outcome.covered.insert(make_operator_goal(name));
-      if (actor.is_done()) continue;
+      if (actor.is_done() || actor.is_aborted()) continue;
       std::string text = name + (actor.is_running() ? " keeps waiting" : " stopped");
       if (actor.phase() < actor.plan().size())
         text += " at step " + actor.plan()[actor.phase()].label.value;
       if (actor.is_refused()) text += ": " + context_.summarize(actor.format_error());
-      if (!actor.is_aborted()) context_.outcome.errors.insert(text);
+      context_.outcome.errors.insert(text);
     }
   }
 

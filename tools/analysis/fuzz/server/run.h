@@ -8,12 +8,10 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "models/scenario/build.h"
 #include "models/scenario/script.h"
-#include "sim/property/severity.h"
 #include "sim/trace/trace.h"
 #include "tools/analysis/fuzz/server/run_violation.h"
 #include "tools/analysis/replay/replay.h"

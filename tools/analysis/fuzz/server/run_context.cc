@@ -6,7 +6,6 @@
 
 #include "models/properties/names.h"
 #include "models/properties/violation_kinds.h"
-#include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/scenario/fault_syntax.h"
 #include "sim/base/printable.h"
@@ -30,11 +29,6 @@ bool ends_fault(const sim::Fault& fault, const sim::Fault& active) {
   const bool is_reverse = fault.actor == active.peer && fault.peer == active.actor;
   if (fault.kind == sim::FaultKind::crash) return is_same && cluster::is_process_fault(active.kind);
   return fault.recovery && fault.kind == active.kind && (is_same || (is_reverse && !fault.one_way));
-}
-
-// Whether `args` is the two-word command `name`, with at least `min_operands` further arguments.
-bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands) {
-  return args.size() >= 2 + min_operands && to_upper(args[0] + " " + args[1]) == name;
 }
 
 std::string describe_injection(const sim::Fault& fault) {
@@ -68,20 +62,17 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
     const std::string& name = node.name.value;
     binding.nodes.identities[index(binding.nodes.by_name(name))].id = cluster.initial_id(name);
     if (has_cluster && !node.joined) loop.foreign_nodes.insert(name);
+    for (const auto& option : node.options) observe_option(option.name.value, option.value);
   }
   for (const auto& option : scenario.servers.options) {
     observe_option(option.name.value, option.value);
   }
-  for (const auto& node : scenario.nodes) {
-    for (const auto& option : node.options) observe_option(option.name.value, option.value);
-  }
 }
 
 void RunContext::observe_option(const std::string& name, const std::string& value) {
-  if (name == "cluster-node-timeout") {
-    const std::uint32_t ms = read_number<std::uint32_t>(value).value_or(0);
-    node_timeout_ = std::max(node_timeout_, sim::milliseconds(ms));
-  }
+  if (name != "cluster-node-timeout") return;
+  const std::uint32_t ms = read_number<std::uint32_t>(value).value_or(0);
+  node_timeout_ = std::max(node_timeout_, sim::milliseconds(ms));
 }
 
 sim::Random RunContext::make_random(std::string_view purpose) const {
@@ -107,9 +98,8 @@ void RunContext::observe() {
     if (change.kind == Change::Kind::gain || change.kind == Change::Kind::promotion) {
       observe_terminating_nodes();
     }
-    if (const std::string text = request.records ? describe_change(change) : ""; !text.empty()) {
-      record({.kind = sim::EventKind::step, .actor = change.node}, summarize(text));
-    }
+    const std::string text = request.records ? describe_change(change) : "";
+    if (!text.empty()) record({sim::EventKind::step, change.node}, summarize(text));
     if (change.kind == Change::Kind::merge && change.reason != Change::Reason::command) {
       report({{.property = properties::kNoAccidentalMerge, .nodes = {change.node, change.peer}}});
     }
@@ -160,10 +150,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
         timeline.record_write(node, key, /*element=*/"");
       }
     } else if (may_write) {
-      // In another cluster, only note whether the write has left keys; see note_merged_keys().
-      const std::int64_t keys_after = count_keys(node);
-      if (keys_after > keys_before) foreign_writers_.insert(node);
-      if (reply && keys_after == 0) foreign_writers_.erase(node);
+      observe_foreign_write(node, keys_before, reply.has_value());
     }
     on_reply(reply);
   };
@@ -175,6 +162,14 @@ void RunContext::call(const std::string& caller, const std::string& node,
     std::erase_if(left_open, [&](const LeftOpenSlot& open) { return open.slot == *slot; });
   }
   loop.call(node, args, connection, kCommandTimeout, on_result);
+}
+
+// In another cluster, it only matters whether a write has left keys; see note_merged_keys().
+void RunContext::observe_foreign_write(const std::string& node, std::int64_t keys_before,
+                                       bool has_reply) {
+  const std::int64_t keys_after = count_keys(node);
+  if (keys_after > keys_before) foreign_writers_.insert(node);
+  if (has_reply && keys_after == 0) foreign_writers_.erase(node);
 }
 
 std::int64_t RunContext::count_keys(const std::string& node) {
@@ -292,8 +287,8 @@ void RunContext::delete_files(const std::string& node, scenario::DeletedFiles fi
 
 bool RunContext::apply(const sim::Fault& fault) {
   // Operators are not hosts of the simulation. Their partitions exist only in active_faults_.
-  const bool involves_operator =
-      !is_node(fault.actor) || !(fault.peer.empty() || is_node(fault.peer));
+  const bool is_peer_operator = !fault.peer.empty() && !is_node(fault.peer);
+  const bool involves_operator = !is_node(fault.actor) || is_peer_operator;
   if (involves_operator && fault.kind != sim::FaultKind::partition) return false;
   try {
     if (!involves_operator) cluster.inject(fault);
@@ -307,11 +302,11 @@ bool RunContext::apply(const sim::Fault& fault) {
 }
 
 bool RunContext::inject(const sim::Fault& fault) {
-  const bool affects_all_peers = is_network_fault(fault) && fault.peer.empty();
+  std::vector<std::string> peers = {fault.peer};
+  if (is_network_fault(fault) && fault.peer.empty()) peers = scenario.node_names();
   bool applied = false;
   sim::Fault single = fault;
-  for (const std::string& peer :
-       affects_all_peers ? scenario.node_names() : std::vector<std::string>{fault.peer}) {
+  for (const std::string& peer : peers) {
     single.peer = peer;
     if (peer != fault.actor && apply(single)) applied = true;
   }
@@ -320,7 +315,8 @@ bool RunContext::inject(const sim::Fault& fault) {
   record({.kind = sim::EventKind::control,
           .args = {scenario::fault_keyword(fault), fault.actor, fault.peer}},
          describe_injection(fault));
-  if (fault.power_loss && !fault.recovery) timeline.record_file_change(fault.actor, true);
+  if (fault.power_loss && !fault.recovery)
+    timeline.record_file_change(fault.actor, /*is_power_loss=*/true);
   on_fault();
   return true;
 }
@@ -350,12 +346,8 @@ void RunContext::record(sim::EventId id, const std::string& label) {
   request.breakpoint->on_stop(printable(label), targets);
 }
 
-bool RunContext::is_skipped(const std::string& check) const {
-  return std::ranges::count(scenario.skipped_checks, check) > 0;
-}
-
 void RunContext::report(RunViolation violation) {
-  if (is_skipped(violation.property)) return;
+  if (std::ranges::count(scenario.skipped_checks, violation.property) > 0) return;
   const auto is_alike = [&](const RunViolation& other) { return other.is_like(violation); };
   if (std::ranges::any_of(outcome.violations, is_alike)) return;
   violation.rename_nodes([&](const std::string& id) { return binding.replace_ids_with_names(id); });
@@ -369,8 +361,8 @@ std::string RunContext::summarize(const std::string& text) const {
   }
   replace_all(line, "\r", "");
   replace_all(line, "\n", " ");
-  return printable(line.size() > kMaxSummaryBytes ? line.substr(0, kMaxSummaryBytes) + "..."
-                                                  : line);
+  if (line.size() > kMaxSummaryBytes) line = line.substr(0, kMaxSummaryBytes) + "...";
+  return printable(line);
 }
 
 }  // namespace slotlab::fuzz::server

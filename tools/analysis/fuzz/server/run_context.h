@@ -61,7 +61,6 @@ class RunContext {
   // Adds the causes of the violations. REQUIRES: the run has ended.
   void explain_violations();
   void record(sim::EventId id, const std::string& label);  // if request.records, adds an event
-  bool is_skipped(const std::string& check) const;  // whether the scenario disables this check
   void report(RunViolation violation);  // adds it, unless it is skipped or like an earlier one
   // Replaces node IDs and addresses with names, and makes the text one short printable line.
   std::string summarize(const std::string& text) const;
@@ -96,6 +95,7 @@ class RunContext {
  private:
   std::int64_t count_keys(const std::string& node);  // 0 if it does not reply
   bool is_member(const std::string& node);           // false while it is outside the tested cluster
+  void observe_foreign_write(const std::string& node, std::int64_t keys_before, bool has_reply);
   void observe_command(const std::string& node, const protocol::Args& args);
   void observe_option(const std::string& name, const std::string& value);
   void update_id(const std::string& node);

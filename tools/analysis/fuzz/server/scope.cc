@@ -12,6 +12,42 @@
 #include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::fuzz::server {
+namespace {
+
+// Adds the assumptions that apply only to a scenario from a file.
+void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::Assumption>& list) {
+  list.push_back(
+      {"model-settings-ignored", "the model's rules and bounds do not apply to random runs"});
+  const bool has_keys = std::ranges::any_of(
+      options.scenario->nodes, [](const scenario::NodeSpec& node) { return !node.keys.empty(); });
+  const std::vector<std::string> checks = list_checks(*options.scenario, /*is_generated=*/false);
+  const auto has = [&](const char* check) { return std::ranges::count(checks, check) > 0; };
+  if (has(properties::kNoKeyLoss) && has_keys)
+    list.push_back({"untracked-keys", "no-key-loss covers only the initial keys"});
+  if (has(properties::kNoKeyLoss) && !has_keys)
+    list.push_back({"no-keys", "no-key-loss covers only the initial keys, and there are none"});
+  if (options.scenario->script) {
+    const char* const scope =
+        "no-lost-writes covers a new key of the script only after a plain SET or MSET in "
+        "database 0";
+    list.push_back({"untracked-writes",
+                    has(properties::kNoLostWrites) ? scope : "no-lost-writes is not checked"});
+  }
+  if (options.scenario->clients.sessions.empty() && has(properties::kLinearizable)) {
+    list.push_back({"no-clients", "no clients exist"});
+  }
+  const auto used =
+      scenario::list_binary_names(scenario::replace_dialects_with_binaries(*options.scenario));
+  for (const auto& [name, binary] : options.binaries) {
+    if (name.empty() || std::ranges::count(used, name, &Sourced<std::string>::value)) continue;
+    list.push_back({"unused-" + name, "NO NODE RUNS the binary " + name});
+  }
+  for (const std::string& check : options.scenario->skipped_checks) {
+    list.push_back({"skipped-" + check, check + " skipped by the scenario"});
+  }
+}
+
+}  // namespace
 
 std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated) {
   const std::vector<std::string> defaults =
@@ -57,36 +93,7 @@ std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& option
         {"outages-ignored", "an outage that ends is reported only with --fail-on transient"});
   }
   if (options.scenario) {
-    list.push_back(
-        {"model-settings-ignored", "the model's rules and bounds do not apply to random runs"});
-    const bool has_keys = std::ranges::any_of(
-        options.scenario->nodes, [](const scenario::NodeSpec& node) { return !node.keys.empty(); });
-    const std::vector<std::string> checks = list_checks(*options.scenario, /*is_generated=*/false);
-    const auto has = [&](const char* check) { return std::ranges::count(checks, check) > 0; };
-    if (has(properties::kNoKeyLoss)) {
-      list.push_back({has_keys ? "untracked-keys" : "no-keys",
-                      fmt::format("no-key-loss covers only the initial keys{}",
-                                  has_keys ? "" : ", and there are none")});
-    }
-    if (options.scenario->script) {
-      const char* const scope =
-          "no-lost-writes covers a new key of the script only after a plain SET or MSET in "
-          "database 0";
-      list.push_back({"untracked-writes",
-                      has(properties::kNoLostWrites) ? scope : "no-lost-writes is not checked"});
-    }
-    if (options.scenario->clients.sessions.empty() && has(properties::kLinearizable)) {
-      list.push_back({"no-clients", "no clients exist"});
-    }
-    const auto used =
-        scenario::list_binary_names(scenario::replace_dialects_with_binaries(*options.scenario));
-    for (const auto& [name, binary] : options.binaries) {
-      if (name.empty() || std::ranges::count(used, name, &Sourced<std::string>::value)) continue;
-      list.push_back({"unused-" + name, "NO NODE RUNS the binary " + name});
-    }
-    for (const std::string& check : options.scenario->skipped_checks) {
-      list.push_back({"skipped-" + check, check + " skipped by the scenario"});
-    }
+    add_file_assumptions(options, list);
   } else if (options.binaries.at("").cli_path.empty()) {  // "" names the default binary
     list.push_back({"no-cli", "no fix or del-node, because there is no CLI beside the server"});
   }

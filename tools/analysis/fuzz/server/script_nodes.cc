@@ -107,8 +107,7 @@ void ScriptRunner::execute(Task& task, const scenario::EditAction& edit) {
   replace_all(text, old_text, expand_placeholders(edit.new_text));
   simulation.write_file(host, "nodes.conf", text);
   count("edit");
-  context_.record({sim::EventKind::step, task.name},
-                  task.name + " edits nodes.conf of " + edit.node);
+  record(task, "edits nodes.conf of " + edit.node);
   context_.timeline.record_file_change(edit.node, /*is_power_loss=*/false);
   context_.observe();
   finish_part(task);
@@ -125,8 +124,8 @@ std::map<std::string, std::size_t> ScriptRunner::measure_logs() const {
 void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
   if (list_patterns(log.assertion.text).empty()) return skip(task, kNoOldId);
   for (const std::string& node : log.nodes) {
-    if (log.assertion.test == oper::Condition::Test::lacks &&
-        context_.monitor.has_incomplete_log(node)) {
+    const bool expects_absence = log.assertion.test == oper::Condition::Test::lacks;
+    if (expects_absence && context_.monitor.has_incomplete_log(node)) {
       return skip(task, fmt::format("the log level of {} may hide the line", node));
     }
   }
@@ -148,17 +147,18 @@ void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const 
   condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
   const std::vector<std::string> patterns = list_patterns(log.assertion.text);
   std::optional<std::string> match;
-  for (std::size_t end = 0; !match && (end = text.find('\n', next)) != text.npos; next = end + 1) {
+  while (!match) {
+    const std::size_t end = text.find('\n', next);
+    if (end == text.npos) break;
     const std::string_view line = std::string_view(text).substr(next, end - next);
     const auto is_found = [&](const std::string& each) { return contains_pattern(line, each); };
     if (std::ranges::any_of(patterns, is_found)) match = read(next, end);
+    next = end + 1;
   }
   const bool is_wanted = condition.test == oper::Condition::Test::contains;
   if (match && is_wanted) {
     log_positions_[task.index + 1][node] = next;  // by step number, which counts from 1
-    context_.record(
-        {sim::EventKind::step, task.name},
-        fmt::format("{} finds in the log of {}: {}", task.name, node, context_.summarize(*match)));
+    record(task, fmt::format("finds in the log of {}: {}", node, context_.summarize(*match)));
   }
   if (match.has_value() == is_wanted) return finish_part(task);  // `lacks` does not wait
   if (context_.cluster.now() < task.start + log.within) {

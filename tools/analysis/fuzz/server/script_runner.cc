@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "models/operator/operator.h"
 #include "models/properties/violation_kinds.h"
@@ -42,14 +41,15 @@ bool moves_slots(const std::string& subcommand) {
   return subcommand == "reshard" || subcommand == "rebalance" || subcommand == "fix";
 }
 
+bool contains_any(const std::string& text, const std::vector<std::string>& parts) {
+  return std::ranges::any_of(parts, [&](const auto& part) { return text.find(part) != text.npos; });
+}
+
 // Returns true if a server or a tool has rejected a command as malformed.
 bool is_syntax_error(const std::string& error) {
-  const std::string text = to_lower(error);
-  const auto is_part = [&](const char* part) { return text.find(part) != std::string::npos; };
-  return std::ranges::any_of(
-      std::array{"unknown command", "unknown subcommand", "unknown --cluster", "syntax error",
-                 "unrecognized option", "wrong number of arg", "invalid ", "not an integer"},
-      is_part);
+  return contains_any(to_lower(error),
+                      {"unknown command", "unknown subcommand", "unknown --cluster", "syntax error",
+                       "unrecognized option", "wrong number of arg", "invalid ", "not an integer"});
 }
 
 std::string find_last_line(const std::string& output) {
@@ -99,30 +99,33 @@ void ScriptRunner::finish_part(Task& task, const std::string& error) {
   context_.on_step();
   const scenario::ScriptStep& step = steps_[task.index];
   const auto* migrate = std::get_if<scenario::MigrateAction>(&step.action);
-  if (task.error.empty() && !std::holds_alternative<scenario::SleepAction>(step.action)) {
-    context_.outcome.covered.insert(kAnyStepGoal);
-  }
-  if (!is_syntax_error(task.error)) context_.outcome.covered.insert(make_syntax_goal(task.index));
-  if (migrate != nullptr && task.procedure) {
-    constexpr unsigned kClosingStep = 5;  // SETSLOT NODE on the source
-    if (migrate->atomic) {
-      if (task.error.empty()) operations_.push_back({&task, migrate->to, migrate->slots.first});
-    } else if (!task.error.empty() || migrate->last_step < kClosingStep) {
-      context_.interrupted_slots.push_back(migrate->slots);
-    }
-    if (task.error.empty() && !migrate->atomic)
-      context_.outcome.covered.insert(make_operation_goal("migration"));
-  }
-  if (task.error.empty()) context_.outcome.covered.insert(make_step_goal(task.index));
-  if (task.error.empty() || step.ignores_errors || step.background) {
-    if (!task.error.empty()) note_error(task, context_.summarize(task.error));
-    if (!step.background) schedule_step(task.index + 1);
+  if (migrate != nullptr && task.procedure) note_migration_end(task, *migrate);
+  std::set<std::string>& covered = context_.outcome.covered;
+  if (!is_syntax_error(task.error)) covered.insert(make_syntax_goal(task.index));
+  if (task.error.empty()) {
+    covered.insert(make_step_goal(task.index));
+    if (!std::holds_alternative<scenario::SleepAction>(step.action)) covered.insert(kAnyStepGoal);
+  } else if (step.ignores_errors || step.background) {
+    note_error(task, context_.summarize(task.error));
+  } else {
+    has_stopped_ = true;
+    context_.interrupted_slots = protocol::kEverySlot;
+    context_.outcome.errors.insert(
+        fmt::format("the script stopped at {}: {}", task.name, context_.summarize(task.error)));
     return;
   }
-  has_stopped_ = true;
-  context_.interrupted_slots = protocol::kEverySlot;
-  context_.outcome.errors.insert(
-      fmt::format("the script stopped at {}: {}", task.name, context_.summarize(task.error)));
+  if (!step.background) schedule_step(task.index + 1);
+}
+
+void ScriptRunner::note_migration_end(const Task& task, const scenario::MigrateAction& migrate) {
+  if (migrate.atomic) {
+    if (task.error.empty()) operations_.push_back({&task, migrate.to, migrate.slots.first});
+    return;
+  }
+  constexpr unsigned kClosingStep = 5;  // SETSLOT NODE on the source
+  const bool has_closed_slot = task.error.empty() && migrate.last_step >= kClosingStep;
+  if (!has_closed_slot) context_.interrupted_slots.push_back(migrate.slots);
+  if (task.error.empty()) context_.outcome.covered.insert(make_operation_goal("migration"));
 }
 
 // Records the failure of a step after which the script continues.
@@ -135,8 +138,12 @@ void ScriptRunner::note_error(const Task& task, const std::string& error) {
   }
 }
 
+void ScriptRunner::record(const Task& task, const std::string& text) {
+  context_.record({sim::EventKind::step, task.name}, task.name + " " + text);
+}
+
 void ScriptRunner::skip(Task& task, const std::string& reason) {
-  context_.record({sim::EventKind::step, task.name}, task.name + " has no effect: " + reason);
+  record(task, "has no effect: " + reason);
   finish_part(task, reason);
 }
 
@@ -155,7 +162,8 @@ std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) co
   constexpr std::size_t kMaxPatterns = 256;                      // further names stand only for IDs
   const protocol::Directory& nodes = context_.binding.nodes;
   std::vector<std::string> patterns = {""};
-  // A token is a word, "NODE.old" or one other character. Each of its forms extends every pattern.
+  // A token is a word, "NODE.old" or one other character. Each of its forms extends every pattern:
+  // "to B" becomes "to <ID of B>", "to 127.0.0.1:7001" and "to 127.0.0.1 7001".
   for (std::string rest = literal; !rest.empty();) {
     std::string token(rest.begin(), std::ranges::find_if_not(rest, is_name_character));
     const bool is_old_name = rest.starts_with(token + ".old") && context_.is_node(token);
@@ -190,11 +198,11 @@ void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const s
     arg = expand_placeholders(arg);
     if (arg.find(".old.id>") != std::string::npos) return skip(task, kNoOldId);
   }
-  context_.call(task.name, node, args, task.connection,
-                [this, &task, &send, node, args](const auto& reply) {
-                  if (reply && !reply->is_error()) add_operation(task, node, args);
-                  on_reply(task, send, node, reply);
-                });
+  const auto on_result = [this, &task, &send, node, args](const auto& reply) {
+    if (reply && !reply->is_error()) add_operation(task, node, args);
+    on_reply(task, send, node, reply);
+  };
+  context_.call(task.name, node, args, task.connection, on_result);
 }
 
 void ScriptRunner::add_operation(const Task& task, const std::string& node,
@@ -214,11 +222,9 @@ void ScriptRunner::add_operation(const Task& task, const std::string& node,
 
 void ScriptRunner::note_call(Task& task, const protocol::Args& command) {
   add_operation(task, /*node=*/"", command);
+  if (!is_call_of(command, "CLUSTER MEET", 2)) return;
   for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
-    if (command.size() > 3 && to_upper(command[0] + " " + command[1]) == "CLUSTER MEET" &&
-        command[2] + ":" + command[3] == node.address()) {
-      task.nodes.push_back(node.name);
-    }
+    if (node.address() == command[2] + ":" + command[3]) task.nodes.push_back(node.name);
   }
 }
 
@@ -236,8 +242,9 @@ std::optional<std::string> ScriptRunner::find_migration(protocol::Slot slot,
     if (!reply || !has_state(*reply)) continue;
     if (!errors) errors = "";
     const auto job = std::ranges::find_if(reply->items, has_state);
-    for (std::size_t i = 1; job != reply->items.end() && i < job->items.size(); i += 2) {
-      const std::string &field = job->items[i - 1].text, &value = job->items[i].text;
+    if (job == reply->items.end()) continue;
+    for (std::size_t i = 0; i + 1 < job->items.size(); i += 2) {
+      const std::string &field = job->items[i].text, &value = job->items[i + 1].text;
       if ((field == "message" || field == "last_error") && !value.empty())
         *errors += fmt::format("; {} reports: {}", node, context_.summarize(value));
     }
@@ -289,12 +296,11 @@ void ScriptRunner::note_operations() {
       error = "the migration was accepted, but did not complete" +
               find_migration(*slot, "failed").value_or("");
     }
-    const auto& changes = context_.timeline.changes();
-    const auto logged = std::ranges::find_if(changes, [&](const Change& change) {
-      return change.kind == Change::Kind::logged_error && change.time >= operation.task->start;
-    });
-    if (logged != changes.end())
-      error += "; " + printable(context_.binding.replace_ids_with_names(describe_change(*logged)));
+    for (const Change& change : context_.timeline.changes()) {
+      if (change.kind != Change::Kind::logged_error || change.time < task->start) continue;
+      error += "; " + printable(context_.binding.replace_ids_with_names(describe_change(change)));
+      break;
+    }
     note_error(*task, error);
   }
 }
@@ -319,10 +325,8 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
   if (reply && (condition.test == Test::contains || condition.test == Test::lacks)) {
     const std::vector<std::string> patterns = list_patterns(send.assertion->text);
     if (patterns.empty()) return skip(task, kNoOldId);
-    const auto is_found = [text = oper::flatten_reply(*reply)](const std::string& pattern) {
-      return text.find(pattern) != std::string::npos;
-    };
-    matches = std::ranges::any_of(patterns, is_found) == (condition.test == Test::contains);
+    const bool is_found = contains_any(oper::flatten_reply(*reply), patterns);
+    matches = condition.test == Test::contains ? is_found : !is_found;
   }
   // A redirection or a rejected command would satisfy any negative condition.
   const bool is_vacuous = result.status == Status::error &&
@@ -359,22 +363,19 @@ void ScriptRunner::execute(Task& task, const scenario::MigrateAction& migrate) {
   oper::ToolPlan plan = plan_migration(context_, migrate);
   if (!plan.error.empty()) return skip(task, plan.error);
   count(migrate.atomic ? "atomic-migration" : "migration");
-  run_plan(task, std::move(plan.steps), fmt::format("{} {}", migrate.slots.first, migrate.to));
-}
-
-// `purpose` names the random stream. It omits the step number, which shrinking a script changes.
-void ScriptRunner::run_plan(Task& task, oper::Plan plan, const std::string& purpose) {
   oper::OperatorConfig config;
   config.binding = context_.binding;
-  auto owned = std::make_unique<oper::Operator>(std::move(plan), std::move(config));
+  auto owned = std::make_unique<oper::Operator>(std::move(plan.steps), std::move(config));
   const auto on_step = [this, &task, actor = owned.get()] {
     if (actor->is_running()) return;
     finish_part(task, actor->is_aborted() ? "a node did not reply" : actor->format_error());
   };
   ActorGroup::Members members;
   members[sim::kNoActor] = {task.name, std::move(owned)};
+  // The name of the random stream omits the step number, which shrinking a script changes.
+  const std::string stream = fmt::format("{} {}", migrate.slots.first, migrate.to);
   task.procedure = std::make_unique<ActorGroup>(
-      context_, std::move(members), context_.make_random(purpose), sim::microseconds(200), on_step);
+      context_, std::move(members), context_.make_random(stream), sim::microseconds(200), on_step);
   task.procedure->update();
 }
 
@@ -393,13 +394,9 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   }
   if (moves_slots(subcommand)) {
     for (const auto& open : list_open_slots()) {
-      if (subcommand != "fix") task.foreign_slots.insert(open.slot);  // `fix` must close all
+      if (subcommand != "fix") task.already_open.insert(open.slot);  // `fix` must close all
     }
-    for (Task& other : tasks_) {
-      const auto* tool = std::get_if<scenario::CliAction>(&steps_[other.index].action);
-      if (&other == &task || other.open_parts == 0 || tool == nullptr) continue;
-      if (moves_slots(tool->args.front())) task.is_undisturbed = other.is_undisturbed = false;
-    }
+    note_concurrent_tools(task);
   }
   for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
     if (std::ranges::count(args, node.address()) > 0) task.nodes.push_back(node.name);
@@ -413,6 +410,15 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   // `fix` prompts despite --cluster-yes, once for each of three kinds of uncovered slot.
   context_.cluster.start_tool(task.name, args, "yes\nyes\nyes\n");
   wait_for_tool(task);
+}
+
+// If two tools move slots at the same time, neither is to blame for a slot that stays open.
+void ScriptRunner::note_concurrent_tools(Task& task) {
+  for (Task& other : tasks_) {
+    const auto* tool = std::get_if<scenario::CliAction>(&steps_[other.index].action);
+    if (&other == &task || other.open_parts == 0 || tool == nullptr) continue;
+    if (moves_slots(tool->args.front())) task.is_undisturbed = other.is_undisturbed = false;
+  }
 }
 
 std::vector<RunContext::LeftOpenSlot> ScriptRunner::list_open_slots() const {
@@ -431,15 +437,15 @@ std::vector<RunContext::LeftOpenSlot> ScriptRunner::list_open_slots() const {
 void ScriptRunner::note_open_slots(const Task& task, const std::string& subcommand,
                                    const std::string& output) {
   const bool had_fault = !context_.active_faults().empty() || context_.last_fault >= task.start;
-  if (!moves_slots(subcommand) || !task.is_undisturbed || (subcommand == "fix" && had_fault))
-    return;
+  if (!moves_slots(subcommand) || !task.is_undisturbed) return;
+  if (subcommand == "fix" && had_fault) return;
   for (RunContext::LeftOpenSlot& open : list_open_slots()) {
     const auto changed = context_.setslot_times.find(open.slot);
     // Skip a slot that another SETSLOT may have opened: one sent while the tool ran, or an earlier
     // one whose effect a fault hid when the tool started.
     const bool was_sent = changed != context_.setslot_times.end();
     if (was_sent && (changed->second >= task.start || had_fault)) continue;
-    if (task.foreign_slots.contains(open.slot)) continue;
+    if (task.already_open.contains(open.slot)) continue;
     open.tool = fmt::format("{} (--cluster {})", task.name, subcommand);
     open.last_output = context_.summarize(find_last_line(output));
     context_.left_open.push_back(std::move(open));
@@ -458,7 +464,7 @@ void ScriptRunner::wait_for_tool(Task& task) {
       fmt::format("the tool exited with status {}: {}", status.exit_status.value_or(-1),
                   context_.summarize(find_last_line(status.output)));
   const std::string outcome = has_timed_out ? "the tool timed out" : exit_text;
-  context_.record({sim::EventKind::step, task.name}, task.name + " ends, " + outcome);
+  record(task, "ends, " + outcome);
   if (context_.request.records) {
     context_.outcome.logs[fmt::format("step.{}", task.index + 1)] = status.output;
   }
@@ -473,19 +479,16 @@ void ScriptRunner::wait_for_tool(Task& task) {
 void ScriptRunner::record_tool_effects(const Task& task, const cluster::ToolStatus& status) {
   const std::string& subcommand =
       std::get<scenario::CliAction>(steps_[task.index].action).args.front();
-  const auto has_printed = [&](const char* text) {
-    return status.output.find(text) != std::string::npos;
-  };
   const bool has_given_up = status.exit_status == 1;  // as opposed to success or being killed
-  const bool may_have_sent_meet = !has_given_up || has_printed("CLUSTER MEET");
+  const bool may_have_sent_meet = !has_given_up || contains_any(status.output, {"CLUSTER MEET"});
   context_.timeline.record_tool_end(task.name, subcommand, may_have_sent_meet);
   // The tool refuses an unknown node, and one that has slots, before it changes anything.
-  const bool is_refused = has_given_up && !has_printed("FORGET");
+  const bool is_refused = has_given_up && !contains_any(status.output, {"FORGET"});
   if (subcommand == "del-node" && !is_refused) context_.monitor.record_removal(task.removed_node);
   if (status.exit_status != 0) {
     if (subcommand != "reshard" && subcommand != "rebalance") return;
     for (const RunContext::LeftOpenSlot& open : list_open_slots()) {
-      if (!task.foreign_slots.contains(open.slot))
+      if (!task.already_open.contains(open.slot))
         context_.interrupted_slots.push_back({open.slot, open.slot});
     }
     return;
@@ -497,17 +500,14 @@ void ScriptRunner::record_tool_effects(const Task& task, const cluster::ToolStat
 
 void ScriptRunner::execute(Task& task, const scenario::WorkloadAction& spec) {
   count("workload");
-  const auto observer = [this](const cluster::Exchange& exchange) {
-    context_.observe_reply(exchange);
-  };
+  const auto observer = std::bind_front(&RunContext::observe_reply, &context_);
   cluster::Workload& workload = context_.workloads.emplace_back(
       context_.loop, spec, std::to_string(context_.workloads.size() + 1),
       context_.make_random(fmt::format("workload {}", spec.duration.us)), observer);
-  context_.record({sim::EventKind::step, task.name}, task.name + " starts a workload");
+  record(task, "starts a workload");
   workload.start([this, &task, &workload] {
     const std::size_t writes = workload.acknowledged_writes();
-    context_.record({sim::EventKind::step, task.name},
-                    fmt::format("{} ends, acknowledged writes: {}", task.name, writes));
+    record(task, fmt::format("ends, acknowledged writes: {}", writes));
     finish_part(task, writes == 0 ? "no write was acknowledged" : "");
   });
 }

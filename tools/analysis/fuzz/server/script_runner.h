@@ -36,10 +36,10 @@ class ScriptRunner {
     std::string error = {};
     std::unique_ptr<ActorGroup> procedure = {};  // the operator of a `migrate` step
     // The remaining members are for a step that runs `redis-cli --cluster`.
-    std::vector<std::string> nodes = {};          // the nodes that its arguments name
-    std::set<protocol::Slot> foreign_slots = {};  // open before the tool, which may leave them so
-    bool is_undisturbed = true;                   // no other tool moved slots at the same time
-    std::string removed_node = {};                // of del-node
+    std::vector<std::string> nodes = {};         // the nodes that its arguments name
+    std::set<protocol::Slot> already_open = {};  // the tool need not close these slots
+    bool is_undisturbed = true;                  // no other tool moved slots at the same time
+    std::string removed_node = {};               // of del-node
   };
 
   // An atomic migration or a manual failover, which continues after `node` has accepted it.
@@ -52,6 +52,8 @@ class ScriptRunner {
   void schedule_step(std::size_t index);
   void start_step(std::size_t index);
   void finish_part(Task& task, const std::string& error = {});
+  void note_migration_end(const Task& task, const scenario::MigrateAction& migrate);
+  void record(const Task& task, const std::string& text);  // adds the event "step 3 TEXT"
   void skip(Task& task, const std::string& reason);
   void count(const std::string& operation) { ++context_.outcome.operations[operation]; }
 
@@ -88,9 +90,9 @@ class ScriptRunner {
   void note_error(const Task& task, const std::string& error);
   // Notes the MEET or the migration that `--cluster call` sends to every node.
   void note_call(Task& task, const protocol::Args& command);
-  void run_plan(Task& task, oper::Plan plan, const std::string& purpose);
   void wait_for_tool(Task& task);
   void record_tool_effects(const Task& task, const cluster::ToolStatus& status);
+  void note_concurrent_tools(Task& task);
   std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the masters
   void note_open_slots(const Task& task, const std::string& subcommand, const std::string& output);
   std::string expand_placeholders(std::string text) const;

@@ -21,7 +21,24 @@ bool has_common_owner(const properties::LocalView& view, const properties::Local
   });
 }
 
+// Returns the slots that the two views assign to different nodes.
+protocol::SlotRanges list_contested_slots(const properties::LocalView& view,
+                                          const properties::LocalView& peer) {
+  protocol::SlotRanges slots;
+  for (const protocol::NodeLine& own : view.nodes) {
+    for (const protocol::NodeLine& other : peer.nodes) {
+      if (own.slots.empty() || own.id == other.id) continue;
+      std::ranges::copy(intersect_ranges(own.slots, other.slots), std::back_inserter(slots));
+    }
+  }
+  return slots;
+}
+
 }  // namespace
+
+bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands) {
+  return args.size() >= 2 + min_operands && to_upper(args[0] + " " + args[1]) == name;
+}
 
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
                    const std::vector<std::string>& keys)
@@ -71,11 +88,9 @@ void Timeline::update() {
   constexpr std::size_t kLongConfigBytes = 4096;
   constexpr sim::Duration kLongConfigInterval = sim::milliseconds(50);
   for (Node& node : nodes_) {
-    if (running_fixes_ > 0 && get_server(node).config.size() > kLongConfigBytes &&
-        cluster_.now() < get_server(node).update_time + kLongConfigInterval) {
-      continue;
-    }
-    update(node);
+    const Server& server = get_server(node);
+    const bool is_throttled = running_fixes_ > 0 && server.config.size() > kLongConfigBytes;
+    if (!is_throttled || cluster_.now() >= server.update_time + kLongConfigInterval) update(node);
   }
 }
 
@@ -128,7 +143,7 @@ void Timeline::record_other_databases(const std::string& key) {
 
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
   History::record_request(name, args);
-  if (args.size() < 4 || to_upper(args[0] + " " + args[1]) != "CLUSTER MEET") return;
+  if (!is_call_of(args, "CLUSTER MEET", 2)) return;
   if (const Node* const peer = find_node(cluster_.find_name(args[2] + ":" + args[3]))) {
     meetings_.insert({name + " " + join_with_spaces(args), {name, peer->name}});
   }
@@ -150,7 +165,7 @@ void Timeline::record_tool_start(const std::string& tool, const std::string& sub
 
 void Timeline::record_tool_end(const std::string& tool, const std::string& subcommand,
                                bool has_sent_meet) {
-  end_meeting(tool, !has_sent_meet);
+  end_meeting(tool, /*is_refused=*/!has_sent_meet);
   if (subcommand != "fix") return;
   for (Node& node : nodes_) update(node);
   --running_fixes_;
@@ -166,6 +181,7 @@ bool Timeline::read_log(Node& node) {
   if (end <= start) return false;
   const std::string lines(log.substr(start, end - start));
   for (const std::string_view line : split(lines, '\n')) {
+    // The message follows the log level, as in "1:M 01 Jan 2026 00:00:00.000 * Ready to accept".
     const std::size_t level = std::min(line.find(" * "), line.find(" # "));
     if (level != std::string_view::npos) read_log_line(node, line.substr(level + 3));
   }
@@ -176,10 +192,9 @@ bool Timeline::read_log(Node& node) {
 // SOURCE: the messages of Redis 6.2.6 to 8.8.0, and of Valkey 9.0.3 and 9.1.0.
 void Timeline::read_log_line(Node& node, std::string_view line) {
   using enum Change::Reason;
-  using Kind = Change::Kind;
   Server& server = get_server(node);
   const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
-  const auto quote = [&](Kind kind, protocol::Epoch epoch = 0) {
+  const auto quote = [&](Change::Kind kind, protocol::Epoch epoch = 0) {
     add(node, {.kind = kind, .epoch = epoch, .text = std::string(line)});
   };
   if (has("Ready to accept connections")) {
@@ -189,18 +204,18 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     record_start(node);
   } else if (has("sync: Finished with success") || has("Successful partial resync")) {
     node.sync = Change::Sync::done;
-    add(node, {.kind = has("partial") ? Kind::partial_sync : Kind::full_sync});
+    add(node, {.kind = has("partial") ? Change::Kind::partial_sync : Change::Kind::full_sync});
     observe_keys(node, protocol::kEverySlot);
   } else if (has("failover") && has(" request accepted")) {
     server.failover = has("Forced") ? forced : manual;
   } else if (has("Manual failover timed out")) {
     server.failover = election;
-    quote(Kind::logged_error);
+    quote(Change::Kind::logged_error);
   } else if (has("Currently unable to failover: Disconnected")) {
-    add(node, {.kind = Kind::stale_data});
+    add(node, {.kind = Change::Kind::stale_data});
   } else if (has("Starting a failover election")) {
     server.has_candidacy = true;
-    quote(Kind::candidacy);
+    quote(Change::Kind::candidacy);
   } else if (has("Failover election won")) {
     node.promotion = server.has_candidacy ? server.failover : old_votes;
   } else if (has("Taking over the ")) {
@@ -210,22 +225,23 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
   } else if (has("is ready to takeover slots") || has("completed successfully. This node")) {
     node.has_atomic_import = true;
   } else if (has("New slot import job created")) {
-    add(node, {.kind = Kind::atomic_import});
+    add(node, {.kind = Change::Kind::atomic_import});
   } else if (has("successfully received slot snapshot")) {
-    add(node, {.kind = Kind::snapshot_end});
+    add(node, {.kind = Change::Kind::snapshot_end});
   } else if (has("Write pause timeout") || has("Write loss risk")) {
-    quote(Kind::pause_timeout);
+    quote(Change::Kind::pause_timeout);
   } else if (has("payload version or checksum are wrong")) {
-    quote(Kind::rejected_payload);
+    quote(Change::Kind::rejected_payload);
   } else if (has("== CRITICAL ==")) {
-    quote(Kind::logged_error);
+    quote(Change::Kind::logged_error);
   } else if (has("Failover auth granted")) {  // "... to ID for epoch 5"
-    quote(Kind::vote, read_number<protocol::Epoch>(line.substr(line.rfind(' ') + 1)).value_or(0));
+    quote(Change::Kind::vote,
+          read_number<protocol::Epoch>(line.substr(line.rfind(' ') + 1)).value_or(0));
   } else if (has("Clear my importing source")) {
-    quote(Kind::unprompted_claim);
+    quote(Change::Kind::unprompted_claim);
   } else if (has("as failing (quorum") || has("Sending MEET") || has("Ignore stale message") ||
              has("Address updated for node") || has("User requested shutdown")) {
-    quote(Kind::log_line);
+    quote(Change::Kind::log_line);
   }
 }
 
@@ -317,11 +333,12 @@ void Timeline::end_meeting(const std::string& request, bool is_refused) {
 // Pending meetings count too, because a handshake can end before MEET's reply reaches the operator.
 bool Timeline::is_merge_requested(const Node& a, const Node& b) {
   const auto get_cluster = [&](const std::string& name) { return find_node(name)->cluster; };
-  return a.cluster == b.cluster || get_server(a).is_being_edited ||
-         std::ranges::any_of(meetings_, [&](const auto& meeting) {
-           return std::ranges::count(meeting.second, a.cluster, get_cluster) > 0 &&
-                  std::ranges::count(meeting.second, b.cluster, get_cluster) > 0;
-         });
+  for (const auto& [request, names] : meetings_) {
+    const bool has_a = std::ranges::count(names, a.cluster, get_cluster) > 0;
+    const bool has_b = std::ranges::count(names, b.cluster, get_cluster) > 0;
+    if (has_a && has_b) return true;
+  }
+  return a.cluster == b.cluster || get_server(a).is_being_edited;
 }
 
 // Records a merge for each node of another cluster that is new in the view of `node`: always if it
@@ -331,13 +348,7 @@ void Timeline::add_merges(Node& node, const cause::SharedView& before) {
     if (before->find_node(line.id) != nullptr) continue;
     const Node* const peer = find_node(find_name(line.id));
     if (peer == nullptr || peer == &node || !peer->view) continue;
-    protocol::SlotRanges contested;  // the slots that the two views assign to different nodes
-    for (const protocol::NodeLine& own : before->nodes) {
-      for (const protocol::NodeLine& other : peer->view->nodes) {
-        if (own.slots.empty() || own.id == other.id) continue;
-        std::ranges::copy(intersect_ranges(own.slots, other.slots), std::back_inserter(contested));
-      }
-    }
+    const protocol::SlotRanges contested = list_contested_slots(*before, *peer->view);
     const bool has_conflict = !contested.empty() && !has_common_owner(*before, *peer->view);
     // Valkey meets a node that has a new ID at a known address. That is harmless, and so counts as
     // requested, if the node with the new ID knows no slot owners.

@@ -18,6 +18,9 @@ namespace slotlab::fuzz::server {
 
 using cause::Change;
 
+// Whether `args` is the two-word command `name`, with at least `min_operands` further arguments.
+bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands);
+
 class Timeline : public cause::History {
  public:
   // `keys` lists the keys to track, and may grow. `keys` and `cluster` must outlive the timeline.
@@ -57,9 +60,9 @@ class Timeline : public cause::History {
     // contrast, Node::cluster is already equal once a MEET between them has been accepted.
     unsigned component = 0;
     Change::Reason failover = Change::Reason::election;  // the kind of failover that it has begun
-    // Whether it has started an election since its last start or change of role, whether an edit of
-    // its files is being recorded, and whether its node ID has ever changed.
-    bool has_candidacy = false, is_being_edited = false, has_new_id = false;
+    bool has_candidacy = false;    // it has begun an election since its last start or role change
+    bool is_being_edited = false;  // an edit of its files is being recorded
+    bool has_new_id = false;       // its node ID has changed during the run
   };
 
   sim::Instant now() const override { return cluster_.now(); }

@@ -202,27 +202,30 @@ class ClusterProbe {
     return std::nullopt;
   }
 
-  // The cluster bus has a port of its own, so a wrong client port causes no failure flag.
+  // Tries the address that the node announces to clients. A wrong one causes no failure flag, since
+  // the cluster bus has its own port. Returns why nothing replies there, or "".
+  std::string try_announced_address(const View& view) {
+    const std::optional<Address> address = find_untried_address(view);
+    NodeFacts& facts = out_.nodes.at(view.self()->id);
+    if (!address || !facts.failure.empty() || budget_.exhausted()) return "";
+    const std::string error = catch_query_error([&] {
+      const protocol::Reply reply = transport_.connect(*address)->call({"CLUSTER", "NODES"});
+      if (is_table_of(reply, view.self()->id)) return;
+      facts.failure =
+          "another server replies at this address, which the node announces to clients (check "
+          "cluster-announce-ip and cluster-announce-port)";
+    });
+    if (error.empty()) return "";
+    return fmt::format(
+        "the node at {} announces {} to clients, but was not reached there (for a port-forward, "
+        "use --map): {}",
+        view.reached_at.text(), address->text(), omit_address(error, *address));
+  }
+
   void check_announced_addresses() {
     std::vector<std::string> errors(out_.views.size());
-    transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
-      const View& view = out_.views[i];
-      const std::optional<Address> address = find_untried_address(view);
-      NodeFacts& facts = out_.nodes.at(view.self()->id);
-      if (!address || !facts.failure.empty() || budget_.exhausted()) return;
-      const std::string error = catch_query_error([&] {
-        const protocol::Reply reply = transport_.connect(*address)->call({"CLUSTER", "NODES"});
-        if (is_table_of(reply, view.self()->id)) return;
-        facts.failure =
-            "another server replies at this address, which the node announces to clients (check "
-            "cluster-announce-ip and cluster-announce-port)";
-      });
-      if (error.empty()) return;
-      errors[i] = fmt::format(
-          "the node at {} announces {} to clients, but was not reached there (for a port-forward, "
-          "use --map): {}",
-          view.reached_at.text(), address->text(), omit_address(error, *address));
-    });
+    transport_.run_tasks(errors.size(),
+                         [&](std::size_t i) { errors[i] = try_announced_address(out_.views[i]); });
     std::erase(errors, "");
     out_.unknown.insert(out_.unknown.end(), errors.begin(), errors.end());
   }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "models/protocol/dialect.h"
 #include "sim/base/text.h"
 
 namespace slotlab::repair {
@@ -28,13 +27,6 @@ std::uint64_t Statistics::count_flushes() const {
          count_calls("cluster|flushslot");
 }
 
-std::optional<std::uint64_t> NodeFacts::count_keys() const {
-  if (!databases) return std::nullopt;
-  std::uint64_t total = 0;
-  for (const auto& [database, count] : *databases) total += static_cast<std::uint64_t>(count);
-  return total;
-}
-
 std::string NodeFacts::describe_write_errors() const {
   if (cannot_persist) return "cannot write to its disk (MISCONF)";
   if (memory.refuses_writes()) return "is above maxmemory";
@@ -54,7 +46,7 @@ bool Evidence::supports_databases() const {
   return protocol::find_dialect(dialect)->descends_from(protocol::Release::valkey_9);
 }
 
-std::pair<std::string, int> parse_release(const std::string& version) {
+ServerRelease parse_release(const std::string& version) {
   const auto dash = version.find('-');
   const auto parts = split(std::string_view(version).substr(dash + 1), '.');
   const int minor = parts.size() > 1 ? read_digits<std::uint16_t>(parts[1]).value_or(0) : 0;
@@ -63,15 +55,15 @@ std::pair<std::string, int> parse_release(const std::string& version) {
 
 std::string find_nearest_dialect(const std::string& version) {
   if (protocol::find_dialect(version)) return version;
-  const auto [family, wanted] = parse_release(version);
-  std::string best, oldest;  // `best` is the newest dialect that is not newer than `wanted`
+  const ServerRelease wanted = parse_release(version);
+  std::map<int, std::string> by_release;
   for (const std::string& name : protocol::dialect_names()) {
-    const auto [product, number] = parse_release(name);
-    if (product != family) continue;
-    if (oldest.empty() || number < parse_release(oldest).second) oldest = name;
-    if (number <= wanted && (best.empty() || number > parse_release(best).second)) best = name;
+    const ServerRelease release = parse_release(name);
+    if (release.product == wanted.product) by_release.try_emplace(release.number, name);
   }
-  return best.empty() ? oldest : best;
+  if (by_release.empty()) return "";
+  const auto first_newer = by_release.upper_bound(wanted.number);
+  return first_newer == by_release.begin() ? first_newer->second : std::prev(first_newer)->second;
 }
 
 }  // namespace slotlab::repair

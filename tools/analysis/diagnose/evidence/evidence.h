@@ -104,8 +104,7 @@ struct NodeFacts {
   std::uint16_t peer_port = 0;  // the port for MIGRATE, if not the listed one
 
   std::string describe_write_errors() const;  // "is above maxmemory"; empty if none are expected
-  std::optional<std::uint64_t> count_keys() const;  // the sum of `databases`
-  bool uses_other_databases() const;                // whether a database other than 0 has keys
+  bool uses_other_databases() const;          // whether a database other than 0 has keys
 };
 
 // An unfinished atomic slot migration (Valkey 9, Redis 8.4). CLUSTER NODES does not show it.
@@ -136,7 +135,11 @@ struct Evidence {
 // of that product that is not newer, else the oldest.
 std::string find_nearest_dialect(const std::string& version);
 
-// Splits "redis-7.2.4" into the product and major * 100 + minor.
-std::pair<std::string, int> parse_release(const std::string& version);
+struct ServerRelease {
+  std::string product;  // "redis" or "valkey"
+  int number = 0;       // 702 for version 7.2
+  bool is_at_least(int major, int minor) const { return number >= major * 100 + minor; }
+};
+ServerRelease parse_release(const std::string& version);  // parses "redis-7.2.4"
 
 }  // namespace slotlab::repair

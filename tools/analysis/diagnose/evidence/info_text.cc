@@ -11,6 +11,13 @@ namespace {
 // Limits the work of the probe, which sends one query per slot for each database with keys.
 constexpr std::size_t kMaxDatabases = 1024;
 
+// Returns the number after `label` in a list: 5 for "keys=" in "keys=5,expires=0".
+std::optional<std::uint64_t> find_labelled_number(std::string_view list, std::string_view label) {
+  const std::size_t start = list.find(label);
+  if (start == list.npos) return std::nullopt;
+  return read_digits<std::uint64_t>(split(list.substr(start + label.size()), ',').front());
+}
+
 // Reads a line such as "db0", "keys=5,expires=0". Returns false if it is malformed.
 bool read_database(std::string_view name, std::string_view value, NodeFacts& facts) {
   if (!value.starts_with("keys=")) return false;
@@ -22,7 +29,9 @@ bool read_database(std::string_view name, std::string_view value, NodeFacts& fac
   if (!database || !count || *count < 0 || *count > kMaxKeyCount) return false;
   if (!facts.databases) facts.databases.emplace();
   (*facts.databases)[*database] = *count;
-  facts.replication.keys = facts.count_keys();
+  facts.replication.keys = 0;
+  for (const auto& [number, keys] : *facts.databases)
+    *facts.replication.keys += std::uint64_t(keys);
   return facts.databases->size() <= kMaxDatabases;
 }
 
@@ -84,10 +93,9 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
   if (name == "master_link_status") facts.master_link_down = value == "down";
   if (name == "master_replid") facts.replication.id = value;
   // A master lists each replica as "slave0", "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0"
-  if (const auto lag = value.find(",lag="); lag != value.npos && name.starts_with("slave")) {
-    const auto seconds = read_digits<std::uint64_t>(split(value.substr(lag + 5), ',').front());
-    if (seconds && *seconds <= 2 && value.find("state=online") != value.npos)
-      ++facts.active_replicas;
+  if (name.starts_with("slave") && value.find("state=online") != value.npos) {
+    const auto lag_seconds = find_labelled_number(value, ",lag=");
+    if (lag_seconds && *lag_seconds <= 2) ++facts.active_replicas;
   }
   if (name == "min_slaves_good_slaves") facts.good_replicas = number;
   if (name == "slave_repl_offset" || (name == "master_repl_offset" && !facts.reports_replica))
@@ -97,22 +105,20 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
 // Reads a line such as "cmdstat_cluster|forget", "calls=1,usec=20,rejected_calls=0,failed_calls=1".
 void read_statistic(std::string_view name, std::string_view value, Statistics& statistics) {
   // The cap keeps sums of these untrusted counters from overflowing.
-  const auto read = [](std::string_view text) {
-    return std::min<std::uint64_t>(read_digits<std::uint64_t>(text).value_or(0), INT64_MAX / 8);
+  const auto cap = [](std::optional<std::uint64_t> count) {
+    return std::min<std::uint64_t>(count.value_or(0), INT64_MAX / 8);
   };
-  if (name.starts_with("cmdstat_") && value.starts_with("calls="))
-    statistics.calls[std::string(name.substr(8))] = read(split(value.substr(6), ',').front());
-  if (name == "cmdstat_cluster|setslot") {
-    statistics.failed_setslots = 0;
-    for (const std::string_view field : split(value, ',')) {
-      if (field.starts_with("failed_calls=") || field.starts_with("rejected_calls="))
-        statistics.failed_setslots += read(field.substr(field.find('=') + 1));
-    }
-  }
+  const auto read = [&](const char* label) { return cap(find_labelled_number(value, label)); };
+  constexpr std::string_view kPrefix = "cmdstat_";
+  if (name.starts_with(kPrefix) && value.starts_with("calls="))
+    statistics.calls[std::string(name.substr(kPrefix.size()))] = read("calls=");
+  if (name == "cmdstat_cluster|setslot")
+    statistics.failed_setslots = read("failed_calls=") + read("rejected_calls=");
+  const std::uint64_t count = cap(read_digits<std::uint64_t>(value));
   if (name == "expired_keys" || name == "expired_subkeys" || name == "expired_fields")
-    statistics.expired += read(value);
-  if (name == "evicted_keys") statistics.evicted = read(value);
-  if (name == "unexpected_error_replies") statistics.rejected = read(value);
+    statistics.expired += count;
+  if (name == "evicted_keys") statistics.evicted = count;
+  if (name == "unexpected_error_replies") statistics.rejected = count;
 }
 
 }  // namespace
@@ -141,6 +147,11 @@ bool read_info_line(std::string_view line, NodeFacts& facts) {
     facts.cannot_persist = true;
   read_replication(name, value, facts);
   return true;
+}
+
+bool read_info_text(std::string_view reply, NodeFacts& facts) {
+  const auto read = [&](std::string_view line) { return read_info_line(line, facts); };
+  return std::ranges::all_of(split(reply, '\n'), read);
 }
 
 }  // namespace slotlab::repair

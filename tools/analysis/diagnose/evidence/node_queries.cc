@@ -9,6 +9,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
 #include "models/protocol/server_text.h"
+#include "models/protocol/slot_ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/diagnose/evidence/info_text.h"
 
@@ -22,13 +23,11 @@ using protocol::Slot;
 
 constexpr std::int64_t kSmallDatabaseKeys = 100;  // up to this size, try count_scanned_slots()
 
+// Appends the strings and numbers of a nested reply, in order.
 void append_scalars(const Reply& reply, std::vector<std::string>& values) {
-  if (reply.type == Reply::Type::array) {
-    for (const Reply& item : reply.items) append_scalars(item, values);
-  } else {
-    values.push_back(reply.type == Reply::Type::integer ? std::to_string(reply.number)
-                                                        : reply.text);
-  }
+  if (reply.type == Reply::Type::integer) return values.push_back(std::to_string(reply.number));
+  if (reply.type != Reply::Type::array) return values.push_back(reply.text);
+  for (const Reply& item : reply.items) append_scalars(item, values);
 }
 
 // ERRORS: throws ConnectionError unless the reply has this type.
@@ -47,13 +46,9 @@ Reply query(Session& session, const Args& args, Reply::Type type) {
 // Key counts by database, from the reply to INFO keyspace: "db0:keys=5,expires=0".
 std::map<std::uint32_t, std::int64_t> parse_keyspace(const Reply& reply) {
   require_type(reply, Reply::Type::bulk, "INFO keyspace");
-  const ConnectionError malformed("INFO keyspace: unexpected reply");
-  if (!reply.text.starts_with("# Keyspace")) throw malformed;
   NodeFacts facts;
-  for (const std::string_view line : split(reply.text, '\n')) {
-    if (!read_info_line(line, facts)) throw malformed;
-  }
-  if (!facts.databases) throw malformed;
+  const bool is_valid = reply.text.starts_with("# Keyspace") && read_info_text(reply.text, facts);
+  if (!is_valid || !facts.databases) throw ConnectionError("INFO keyspace: unexpected reply");
   return *facts.databases;
 }
 
@@ -188,11 +183,12 @@ std::uint16_t infer_peer_port(Session& session, const protocol::NodeLine& self) 
   if (self.bus_port == self.port + kBusPortOffset) return 0;
   std::vector<std::string> values;
   append_scalars(session.call({"CLUSTER", "SHARDS"}), values);
-  bool own = false;
+  std::string node_id;  // of the node whose fields are being read
   for (std::size_t i = 0; i + 1 < values.size(); ++i) {
-    if (values[i] == "id") own = values[i + 1] == self.id;
-    if (!own || (values[i] != "port" && values[i] != "tls-port")) continue;
-    const auto port = read_number<std::uint16_t>(values[i + 1]);
+    const std::string &field = values[i], &value = values[i + 1];
+    if (field == "id") node_id = value;
+    if (node_id != self.id || (field != "port" && field != "tls-port")) continue;
+    const auto port = read_number<std::uint16_t>(value);
     if (port && *port + kBusPortOffset == self.bus_port) return *port;
   }
   return 0;
@@ -246,9 +242,7 @@ bool is_active(const MigrationJob& job, bool retries_failed_jobs) {
 
 void read_info_reply(Session& session, NodeFacts& facts) {
   const std::string info = query(session, {"INFO"}, Reply::Type::bulk).text;
-  for (const std::string_view line : split(info, '\n')) {
-    if (!read_info_line(line, facts)) throw ConnectionError("INFO: unexpected reply");
-  }
+  if (!read_info_text(info, facts)) throw ConnectionError("INFO: unexpected reply");
 }
 
 }  // namespace
@@ -272,12 +266,8 @@ View query_view(Session& session, const Address& address) {
 void query_cluster_state(Session& session, View& view, NodeFacts& facts) {
   const std::string status = query(session, {"CLUSTER", "INFO"}, Reply::Type::bulk).text;
   std::map<std::string_view, std::string_view> fields;
-  for (std::string_view line : split(status, '\n')) {
-    if (line.ends_with('\r')) line.remove_suffix(1);
-    if (const auto field = protocol::split_info_line(line)) {
-      const auto [name, value] = *field;
-      fields[name] = value;
-    }
+  for (const std::string_view line : split(status, '\n')) {
+    if (const auto field = protocol::split_info_line(line)) fields[field->name] = field->value;
   }
   // The server omits the counters that are 0.
   facts.has_received_votes = fields.contains("cluster_stats_messages_auth-ack_received");
@@ -298,8 +288,9 @@ void query_status(Session& session, const View& view, NodeFacts& facts) {
   const bool lists_failing_master = std::ranges::any_of(view.table.nodes, [](const auto& line) {
     return line.master && (line.fail || line.pfail || line.no_addr);
   });
-  const auto [product, release] = parse_release(facts.version);  // major * 100 + minor
-  if (lists_failing_master && view.self()->master && (product == "valkey" || release >= 800)) {
+  const ServerRelease release = parse_release(facts.version);
+  const bool reports_shards = release.product == "valkey" || release.is_at_least(8, 0);
+  if (lists_failing_master && view.self()->master && reports_shards) {
     facts.shard = query_shard(session, view.self()->id);
   }
   if (facts.good_replicas) {
@@ -322,18 +313,16 @@ ReplicationState query_replication(Session& session) {
 }
 
 void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFacts& facts) {
-  const auto [product, release] = parse_release(facts.version);
-  if (self.slots.empty() || (product == "valkey" && release >= 900)) return;
+  const ServerRelease release = parse_release(facts.version);
+  const bool info_reports_pause = release.product == "valkey" && release.is_at_least(9, 0);
+  if (self.slots.empty() || info_reports_pause) return;
   const protocol::SlotRange owned = std::ranges::max(
       self.slots, {}, [](const protocol::SlotRange& range) { return range.last - range.first; });
-  std::string key;  // hashes to an owned slot, so that the node does not redirect
-  for (int tag = 0; key.empty(); ++tag) {
-    const Slot slot = protocol::key_slot(std::to_string(tag));
-    if (owned.first <= slot && slot <= owned.last)
-      key = "slotlab-pause-probe{" + std::to_string(tag) + "}";
-  }
+  int tag = 0;  // must hash to an owned slot, so that the node does not redirect
+  while (!contains_slot(protocol::SlotRanges{owned}, protocol::key_slot(std::to_string(tag))))
+    ++tag;
   try {
-    session.call({"PFCOUNT", key});
+    session.call({"PFCOUNT", "slotlab-pause-probe{" + std::to_string(tag) + "}"});
   } catch (const ConnectionError&) {
     facts.paused = true;
   }
@@ -371,8 +360,8 @@ void query_key_counts(Session& session, NodeFacts& facts) {
   std::int64_t uncounted = 0;
   for (const auto& [database, total] : *facts.databases) {
     if (database != 0) query(session, {"SELECT", std::to_string(database)}, Reply::Type::status);
-    auto counts = total <= kSmallDatabaseKeys ? count_scanned_slots(session, database, hides_keys)
-                                              : std::nullopt;
+    std::optional<KeyCounts> counts;
+    if (total <= kSmallDatabaseKeys) counts = count_scanned_slots(session, database, hides_keys);
     if (!counts) counts = count_all_slots(session, database, hides_keys);
     uncounted += counts->uncounted;
     for (const auto& [slot, count] : counts->by_slot)
@@ -390,10 +379,10 @@ void query_key_names(Session& session, Slot slot, SlotKeys& keys) {
 }
 
 std::vector<MigrationJob> query_jobs(Session& session, const std::string& version) {
-  const auto [product, release] = parse_release(version);  // major * 100 + minor
-  const bool redis = product == "redis";
-  // Atomic slot migration exists since Redis 8.4 and Valkey 9.0.
-  if (release < (redis ? 804 : 900)) return {};
+  const ServerRelease release = parse_release(version);
+  const bool redis = release.product == "redis";
+  const bool has_atomic_migration = redis ? release.is_at_least(8, 4) : release.is_at_least(9, 0);
+  if (!has_atomic_migration) return {};
   const Args command =
       redis ? Args{"CLUSTER", "MIGRATION", "STATUS", "ALL"} : Args{"CLUSTER", "GETSLOTMIGRATIONS"};
   const Reply reply = query(session, command, Reply::Type::array);

@@ -10,6 +10,8 @@
 namespace slotlab::repair {
 namespace {
 
+constexpr std::size_t kNodeIdLength = 40;
+
 [[noreturn]] void reject_input(const std::string& file, std::size_t line,
                                const std::string& problem) {
   throw InputError(file, {.line = static_cast<std::uint32_t>(line), .column = 1},
@@ -29,9 +31,8 @@ std::string decode_file(const std::string& bytes) {
 // Matches "$ redis-cli -p 7000 cluster nodes" and "10.0.0.1:6379> CLUSTER NODES".
 bool is_command_line(const std::vector<std::string_view>& words) {
   const std::size_t count = words.size();
-  if (count < 3 || !equals_ignore_case(words[count - 2], "cluster") ||
-      !equals_ignore_case(words[count - 1], "nodes"))
-    return false;
+  if (count < 3) return false;
+  if (to_lower(words[count - 2]) != "cluster" || to_lower(words.back()) != "nodes") return false;
   const auto is_prompt = [](std::string_view word) {
     return word.ends_with('$') || word.ends_with('#') || word.ends_with('>');
   };
@@ -39,11 +40,6 @@ bool is_command_line(const std::vector<std::string_view>& words) {
   constexpr std::size_t kMaxPromptWords = 3;  // "(venv) [root@host data]#"
   const auto start = std::span(words).first(std::min(count, kMaxPromptWords));
   return words.front().ends_with("-cli") || std::ranges::any_of(start, is_prompt);
-}
-
-bool starts_with_node_id(const std::vector<std::string_view>& words) {
-  constexpr std::size_t kIdLength = 40;
-  return words.front().size() == kIdLength;
 }
 
 bool lists_node(const View& view, const std::string& id) {
@@ -91,9 +87,11 @@ class SavedFileParser {
     } else if (words.front() == "vars" && !view_.table.nodes.empty()) {
       read_epochs(words);
       finish_view();
-    } else if (starts_with_node_id(words)) {
+    } else if (words.front().size() == kNodeIdLength) {
       add_node(parse_node(line));
-    } else if (!line.starts_with("Warning: Using a password") || words.back() != "safe.") {
+    } else if (line.starts_with("Warning: Using a password") && words.back() == "safe.") {
+      // This is the warning of redis-cli about its -a option.
+    } else {
       reject_input(file_, number_, "this line is neither CLUSTER NODES output nor nodes.conf");
     }
   }

@@ -55,14 +55,12 @@ class SocketTransport final : public Transport {
     const Address target = map_address(address);
     auto session =
         std::make_unique<SocketSession>(target, options_, make_tls_options(address, target));
-    if (Args auth = migrate_auth(); !auth.empty()) {
-      auth.front() = "AUTH";  // the command takes the same arguments as MIGRATE's AUTH and AUTH2
-      const Reply reply = session->call(auth);
-      if (reply != Reply::ok()) {
-        throw ConnectionError("AUTH: " + (reply.is_error() ? reply.text : "unexpected reply"));
-      }
-    }
-    return session;
+    Args auth = migrate_auth();
+    if (auth.empty()) return session;
+    auth.front() = "AUTH";  // the command takes the same arguments as MIGRATE's AUTH and AUTH2
+    const Reply reply = session->call(auth);
+    if (reply == Reply::ok()) return session;
+    throw ConnectionError("AUTH: " + (reply.is_error() ? reply.text : "unexpected reply"));
   }
 
   void wait(sim::Duration time) override { os::sleep_ms(to_wall_time(time)); }
@@ -137,22 +135,19 @@ class BackendSession final : public Session {
 class BackendTransport final : public Transport {
  public:
   BackendTransport(cluster::Cluster& cluster, BackendOptions options)
-      : cluster_(cluster), next_connection_(options.first_connection), options_(options) {}
+      : cluster_(cluster), options_(options) {}
 
   std::unique_ptr<Session> connect(const Address& address) override {
-    for (const cluster::Endpoint& endpoint : cluster_.endpoints()) {
-      if (endpoint.address() != address.text()) continue;
-      return std::make_unique<BackendSession>(cluster_, endpoint.name, next_connection_++,
-                                              options_);
-    }
-    throw ConnectionError("no node has this address");
+    const std::string node = cluster_.find_name(address.text());
+    if (node.empty()) throw ConnectionError("no node has this address");
+    return std::make_unique<BackendSession>(cluster_, node, next_connection_++, options_);
   }
 
   void wait(sim::Duration time) override { cluster_.advance(time); }
 
  private:
   cluster::Cluster& cluster_;
-  std::uint32_t next_connection_;
+  std::uint32_t next_connection_ = 1000;  // leaves the lower numbers to the cluster's other users
   BackendOptions options_;
 };
 

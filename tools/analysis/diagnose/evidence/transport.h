@@ -70,7 +70,6 @@ std::unique_ptr<Transport> make_socket_transport(ConnectionOptions options);
 struct BackendOptions {
   sim::Duration timeout = sim::seconds(5);  // for each reply, or for a whole pipeline
   bool pipelined = false;  // send all commands before waiting; the backend must allow that
-  std::uint32_t first_connection = 1000;  // sessions use the connection numbers from here upwards
 };
 
 // Addresses are those of Cluster::endpoints(). REQUIRES: `cluster` outlives the transport.

@@ -76,12 +76,11 @@ void add_slot_state(const SlotStatus& status, const SlotGroup& group, Diagnosis&
 }  // namespace
 
 Status Diagnosis::status() const {
-  const auto is_failure = [](const UnmetCondition& unmet) {
-    return get_spec(unmet.condition).status == Status::failed;
-  };
-  if (!impact.refusing.empty() || !std::ranges::all_of(findings, &Finding::self_healing) ||
-      std::ranges::any_of(unhealthy, is_failure))
-    return Status::failed;
+  for (const UnmetCondition& unmet : unhealthy) {
+    if (get_spec(unmet.condition).status == Status::failed) return Status::failed;
+  }
+  const bool needs_repair = !std::ranges::all_of(findings, &Finding::self_healing);
+  if (needs_repair || !impact.refusing.empty()) return Status::failed;
   const bool clean = findings.empty() && unhealthy.empty() && unknown.empty();
   return clean ? Status::passed : Status::inconclusive;
 }

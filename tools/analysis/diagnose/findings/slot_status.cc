@@ -40,9 +40,11 @@ class SlotClassifier {
         agreed = ownership.is_healthy();
       }
       const auto owns = [&](const Member* holder) { return holder->slots[slot]; };
-      if (agreed && !open_.contains(slot) && std::ranges::all_of(holders_[slot], owns)) continue;
-      SlotStatus status = ownership;
-      add_open_states(slot, status);
+      const bool has_foreign_keys = !std::ranges::all_of(holders_[slot], owns);
+      if (agreed && !open_.contains(slot) && !has_foreign_keys) continue;
+      SlotStatus status = open_.contains(slot) ? open_.at(slot) : SlotStatus{};
+      status.claimants = ownership.claimants;
+      status.views = ownership.views;
       add_keys(slot, status);
       SlotGroup& group = groups[std::move(status)];
       group.slots.push_back(slot);
@@ -54,10 +56,7 @@ class SlotClassifier {
   }
 
  private:
-  struct SlotMap {
-    const std::string* viewer;               // the master whose view this is
-    std::vector<const std::string*> owners;  // by slot; null if unassigned
-  };
+  using SlotOwners = std::vector<const std::string*>;  // names by slot; null if unassigned
 
   std::string find_name(const protocol::OpenSlot& open) const {
     const Member* peer = topology_.find_by_id(open.id);
@@ -67,7 +66,7 @@ class SlotClassifier {
   void add_view(const Member& master) {
     const auto view = topology_.views.find(master.name);
     if (view == topology_.views.end()) return;
-    std::vector<const std::string*> owners(protocol::kSlots);
+    SlotOwners owners(protocol::kSlots);
     for (const protocol::NodeLine& line : view->second.table.nodes) {
       const std::string* owner = &topology_.names.at(line.id);
       for (const protocol::SlotRange& range : line.slots) {
@@ -75,30 +74,23 @@ class SlotClassifier {
         boundaries_.set(range.first).set((range.last + 1u) % protocol::kSlots);
       }
     }
-    maps_.push_back({&master.name, std::move(owners)});
+    owners_by_viewer_[master.name] = std::move(owners);
   }
 
   SlotStatus compute_ownership(protocol::Slot slot) const {
     SlotStatus status;
+    Names uninformed;  // the nodes that have never heard of a claimant
     for (const Member* master : masters_) {
-      if (master->slots[slot]) status.claimants.insert(master->name);
+      if (!master->slots[slot]) continue;
+      status.claimants.insert(master->name);
+      uninformed.insert(master->unknown_to.begin(), master->unknown_to.end());
     }
-    for (const SlotMap& map : maps_) {
-      const std::string* owner = map.owners[slot];
-      const auto is_unknown = [&](const std::string& claimant) {
-        return topology_.at(claimant).unknown_to.contains(*map.viewer);
-      };
-      if (!owner && std::ranges::any_of(status.claimants, is_unknown)) continue;
-      status.views.emplace_hint(status.views.end(), *map.viewer, owner ? *owner : "");
+    for (const auto& [viewer, owners] : owners_by_viewer_) {
+      const std::string* owner = owners[slot];
+      if (!owner && uninformed.contains(viewer)) continue;
+      status.views.emplace_hint(status.views.end(), viewer, owner ? *owner : "");
     }
     return status;
-  }
-
-  void add_open_states(protocol::Slot slot, SlotStatus& status) const {
-    const auto open = open_.find(slot);
-    if (open == open_.end()) return;
-    status.migrating = open->second.migrating;
-    status.importing = open->second.importing;
   }
 
   void add_keys(protocol::Slot slot, SlotStatus& status) const {
@@ -116,16 +108,35 @@ class SlotClassifier {
 
   const Topology& topology_;
   std::vector<const Member*> masters_;
-  std::vector<SlotMap> maps_;
+  std::map<std::string, SlotOwners> owners_by_viewer_;  // the view of each master
   SlotSet boundaries_;  // slots whose ownership can differ from that of the previous slot
   std::map<protocol::Slot, SlotStatus> open_;  // only `migrating` and `importing` are set
   std::vector<std::vector<const Member*>> holders_{protocol::kSlots};
 };
 
-std::string describe_open_state(const std::string& name, const char* state, const char* preposition,
-                                const std::string& peer) {
-  return peer.empty() ? fmt::format("; {} is {}", name, state)
-                      : fmt::format("; {} is {} {} {}", name, state, preposition, peer);
+// If a migration from `source` is open at both ends, removes it and the target's keys from
+// `status`, and returns the target. Otherwise returns "".
+std::string remove_open_migration(SlotStatus& status, const std::string& source) {
+  const std::string target = status.migrating.contains(source) ? status.migrating[source] : "";
+  if (!status.importing.contains(target)) return "";
+  status.migrating.erase(source);
+  status.importing.erase(target);
+  status.holders.erase(target);
+  return target;
+}
+
+// Returns text such as "; B, C list A as owner" for the views that do not list `owner`.
+std::string describe_differing_views(const SlotStatus& status, const std::string& owner) {
+  std::map<std::string, Names> viewers;  // by the owner that they list
+  for (const auto& [node, seen] : status.views) {
+    if (seen != owner) viewers[seen].insert(node);
+  }
+  std::string text;
+  for (const auto& [seen, nodes] : viewers) {
+    text += fmt::format("; {} {} {} as owner", format_names(nodes),
+                        nodes.size() == 1 ? "lists" : "list", seen.empty() ? "no node" : seen);
+  }
+  return text;
 }
 
 }  // namespace
@@ -149,20 +160,16 @@ bool SlotStatus::is_healthy() const {
 
 bool SlotStatus::is_reachable() const {
   if (claimants.size() != 1) return false;
-  SlotStatus rest = *this;  // the status without a migration that is open at both ends
-  const auto open = migrating.find(*claimants.begin());
-  if (open != migrating.end() && rest.importing.erase(open->second) > 0) {
-    rest.migrating.erase(open->first);
-    rest.holders.erase(open->second);
-  }
+  SlotStatus rest = *this;
+  remove_open_migration(rest, *claimants.begin());
   return rest.is_healthy();
 }
 
 bool SlotStatus::released_early() const {
-  return std::ranges::any_of(importing, [&](const auto& each) {
-    const auto source = views.find(each.second);
-    return source != views.end() && source->second == each.first;
-  });
+  for (const auto& [target, source] : importing) {
+    if (views.contains(source) && views.at(source) == target) return true;
+  }
+  return false;
 }
 
 std::map<SlotStatus, SlotGroup> group_slots_by_status(const Topology& topology) {
@@ -173,39 +180,21 @@ std::string describe(const SlotStatus& status) {
   SIM_ASSERT(!status.is_healthy());
   const std::string owner = fmt::format("{}", fmt::join(status.claimants, " and "));
   if (status.claimants.size() > 1) return "claimed by " + owner;
-  const auto target = status.migrating.find(owner);
-  const bool half_migrated =
-      target != status.migrating.end() && status.importing.contains(target->second);
-  std::string text = "no owner";
-  if (half_migrated) {
-    text = fmt::format("half migrated from {} to {}", owner, target->second);
-  } else if (!owner.empty()) {
-    text = "owned by " + owner;
-  } else if (status.released_early()) {
-    text += ": the source released it before the target took it";
+  SlotStatus rest = status;  // what remains to be described
+  const std::string target = remove_open_migration(rest, owner);
+  const bool is_released = owner.empty() && status.released_early();
+  std::string text = owner.empty() ? "no owner" : "owned by " + owner;
+  if (!target.empty()) text = fmt::format("half migrated from {} to {}", owner, target);
+  if (is_released) text += ": the source released it before the target took it";
+  for (const auto& [node, to] : rest.migrating)
+    text += "; " + node + " is MIGRATING" + (to.empty() ? "" : " to " + to);
+  for (const auto& [node, from] : rest.importing)
+    text += "; " + node + " is IMPORTING" + (from.empty() ? "" : " from " + from);
+  for (const std::string& node : rest.holders) {
+    if (!owner.empty() && node != owner) text += "; orphaned keys on " + node;
   }
-  for (const auto& [node, to] : status.migrating) {
-    if (!half_migrated || node != owner) text += describe_open_state(node, "MIGRATING", "to", to);
-  }
-  const auto is_target = [&](const std::string& node) {
-    return half_migrated && node == target->second;
-  };
-  for (const auto& [node, from] : status.importing) {
-    if (!is_target(node)) text += describe_open_state(node, "IMPORTING", "from", from);
-  }
-  for (const std::string& node : status.holders) {
-    if (!owner.empty() && node != owner && !is_target(node)) text += "; orphaned keys on " + node;
-  }
-  if (owner.empty() && status.released_early()) return text;  // the differing views follow from it
-  std::map<std::string, Names> viewers;  // nodes that disagree, by the owner they list
-  for (const auto& [node, seen] : status.views) {
-    if (seen != owner) viewers[seen].insert(node);
-  }
-  for (const auto& [seen, nodes] : viewers) {
-    text += fmt::format("; {} list{} {} as owner", format_names(nodes),
-                        nodes.size() == 1 ? "s" : "", seen.empty() ? "no node" : seen);
-  }
-  return text;
+  if (is_released) return text;  // the differing views follow from the release
+  return text + describe_differing_views(status, owner);
 }
 
 }  // namespace slotlab::repair

@@ -2,6 +2,7 @@
 // states, and key locations. Slots with equal status are reported and repaired together.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -32,6 +33,11 @@ struct SlotStatus {
   // still importing the slot. This happens if SETSLOT NODE is sent to the source first.
   bool released_early() const;
 };
+
+// Whether some entry of SlotStatus::views, `migrating` or `importing` has the value `node`.
+inline bool refers_to(const std::map<std::string, std::string>& entries, const std::string& node) {
+  return std::ranges::any_of(entries, [&](const auto& entry) { return entry.second == node; });
+}
 
 struct SlotGroup {
   std::vector<protocol::Slot> slots;          // ascending

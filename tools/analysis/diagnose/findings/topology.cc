@@ -95,9 +95,7 @@ class ViewMerger {
     Member member;
     member.line = lines.best();
     member.replied = lines.own != nullptr;
-    if (const auto facts = evidence_.nodes.find(member.line.id); facts != evidence_.nodes.end()) {
-      member.facts = facts->second;
-    }
+    if (evidence_.nodes.contains(member.line.id)) member.facts = evidence_.nodes.at(member.line.id);
     if (member.replied) member.address = lines.own_view->reached_at;
     member.peer_address = lines.find_listed_address();
     // A node learns its own IP address only from its first peer.
@@ -108,10 +106,9 @@ class ViewMerger {
   }
 
   void add_member(Member member) {
-    for (std::size_t digits = 8; member.name.empty() || out_.members.contains(member.name);
-         ++digits) {
-      member.name = "node-" + member.line.id.substr(0, digits);
-    }
+    std::size_t id_digits = 8;
+    while (member.name.empty() || out_.members.contains(member.name))
+      member.name = "node-" + member.line.id.substr(0, id_digits++);
     const std::string& name = out_.names[member.line.id] = member.name;
     out_.members.emplace(name, std::move(member));
   }
@@ -264,18 +261,17 @@ std::vector<protocol::Slot> list_slots(const SlotSet& slots) {
 }
 
 std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size_t max_ranges) {
-  std::vector<std::string> parts;
-  std::size_t more = 0;
-  for (std::size_t i = 0; i < slots.size();) {
-    std::size_t end = i + 1;
-    while (end < slots.size() && slots[end] == slots[end - 1] + 1) ++end;
-    if (parts.size() == max_ranges) {
-      more += end - i;
-    } else {
-      parts.push_back(protocol::format_slot_range({slots[i], slots[end - 1]}));
-    }
-    i = end;
+  std::vector<protocol::SlotRange> ranges;
+  std::size_t more = slots.size();  // the number of slots that are not in `ranges`
+  for (const protocol::Slot slot : slots) {
+    const bool starts_range = ranges.empty() || slot != ranges.back().last + 1;
+    if (starts_range && ranges.size() == max_ranges) break;
+    if (starts_range) ranges.push_back({.first = slot});
+    ranges.back().last = slot;
+    --more;
   }
+  std::vector<std::string> parts;
+  for (const protocol::SlotRange range : ranges) parts.push_back(format_slot_range(range));
   if (more > 0) parts.push_back(fmt::format("and {} more", more));
   return fmt::format("{}", fmt::join(parts, ", "));
 }

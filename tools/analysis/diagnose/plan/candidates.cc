@@ -121,9 +121,7 @@ class PlanBuilder {
   // Whether clients can create keys on the node, so that its key count is not predictable.
   bool accepts_new_keys(const std::string& node) const {
     if (expected_.claimants.contains(node)) return !expected_.migrating.contains(node);
-    return expected_.importing.contains(node) &&
-           std::ranges::any_of(expected_.migrating,
-                               [&](const auto& each) { return each.second == node; });
+    return expected_.importing.contains(node) && refers_to(expected_.migrating, node);
   }
 
   void check_node(const std::string& node) {
@@ -210,8 +208,8 @@ class PlanBuilder {
     poll.expect = {make_node_condition(Test::myself, source),
                    {.test = Test::owner, .number = context_.slot, .nodes = {source, owner_}}};
     poll.until = make_slot_condition(Test::owner, owner_);
-    const oper::OnlyIf still_open{{append_step(plan_, std::move(poll))},
-                                  make_slot_condition(Test::migrating, owner_)};
+    const std::string poll_label = append_step(plan_, std::move(poll));
+    const oper::OnlyIf still_open{{poll_label}, make_slot_condition(Test::migrating, owner_)};
     for (oper::Step step :
          {make_identity_check(context_.topology.at(source)), make_empty_check(source),
           expect_reply(oper::make_setslot_step(source, context_.slot, "STABLE"))}) {
@@ -243,26 +241,24 @@ class PlanBuilder {
 // 4. The master with the highest config epoch, which needs no new epoch.
 std::string choose_owner(const SlotContext& context) {
   const SlotStatus& status = context.status;
-  std::vector<std::string> choices;
   for (const std::string& node : status.holders) {
-    if (status.migrating.contains(node)) choices.push_back(node);
+    if (status.migrating.contains(node)) return node;
   }
-  const auto sources = std::ssize(choices);  // the choices of rule 1, which stay first
+  std::vector<std::string> choices;
   for (const auto& [node, source] : status.importing) {
     if (status.holders.contains(source)) choices.push_back(source);
   }
   choices.insert(choices.end(), status.holders.begin(), status.holders.end());
-  const auto is_unlisted = [&](const std::string& node) {
-    return std::ranges::none_of(status.views,
-                                [&](const auto& view) { return view.second == node; });
-  };
-  std::ranges::stable_sort(choices.begin() + sources, choices.end(), {}, is_unlisted);
+  for (const std::string& node : choices) {
+    if (refers_to(status.views, node)) return node;
+  }
   for (const auto& [node, source] : status.importing) choices.push_back(node);
   for (const auto& [viewer, listed] : status.views) choices.push_back(listed);
   for (const std::string& voter : context.list_voters()) choices.push_back(voter);
-  std::erase_if(choices,
-                [&](const std::string& name) { return !context.topology.is_running_master(name); });
-  return choices.empty() ? "" : choices.front();
+  for (const std::string& node : choices) {
+    if (context.topology.is_running_master(node)) return node;
+  }
+  return "";
 }
 
 std::vector<Candidate> generate_assignments(const SlotContext& context,
@@ -323,11 +319,10 @@ std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
   if (kind == RepairKind::assign_slot) return generate_assignments(context, options);
   if (kind == RepairKind::close_slot) return generate_closures(context, options);
   // A claimant with keys cannot release the slot, so prefer it as the owner, then the higher epoch.
-  const std::string owner =
-      std::ranges::max(context.status.claimants, {}, [&](const std::string& name) {
-        return std::pair(context.status.holders.contains(name),
-                         context.topology.at(name).line.epoch);
-      });
+  const auto rank = [&](const std::string& name) {
+    return std::pair(status.holders.contains(name), context.topology.at(name).line.epoch);
+  };
+  const std::string owner = std::ranges::max(status.claimants, {}, rank);
   return {PlanBuilder(context, options, owner).update_views(/*bump=*/false),
           PlanBuilder(context, options, owner).update_views(/*bump=*/true)};
 }
@@ -343,8 +338,9 @@ Candidate make_locate_repair(const Member& node, const std::string& peer, protoc
       make_plan({check, expect_reply(oper::make_command_step(name, {"MULTI"})),
                  expect_reply(open, "QUEUED"), expect_reply(make_count_step(name, slot), "QUEUED"),
                  expect_reply(oper::make_setslot_step(name, slot, "STABLE"), "QUEUED")});
-  open.only_if = {{append_step(plan, oper::make_command_step(name, {"EXEC"}))},
-                  {.test = Test::is_not, .text = "OK 0 OK"}};  // the reply to EXEC without keys
+  const std::string exec_label = append_step(plan, oper::make_command_step(name, {"EXEC"}));
+  const oper::Condition has_counted_keys{.test = Test::is_not, .text = "OK 0 OK"};
+  open.only_if = {{exec_label}, has_counted_keys};
   append_step(plan, std::move(open));
   return {.summary = "find the slots of the hidden keys, and make the keys visible",
           .plan = std::move(plan),
@@ -355,16 +351,11 @@ std::vector<UnsafeCandidate> generate_unsafe_candidates(protocol::Slot slot,
                                                         const SlotStatus& status) {
   std::vector<UnsafeCandidate> candidates;
   oper::Plan stable;
-  std::set<std::string> open_nodes;
-  for (const auto* open_states : {&status.migrating, &status.importing}) {
-    for (const auto& [node, other] : *open_states) open_nodes.insert(node);
+  for (const std::string& node : status.list_nodes()) {
+    const bool is_open = status.migrating.contains(node) || status.importing.contains(node);
+    if (is_open) append_step(stable, oper::make_setslot_step(node, slot, "STABLE"));
   }
-  for (const std::string& node : open_nodes) {
-    stable.push_back(oper::make_setslot_step(node, slot, "STABLE"));
-  }
-  if (!stable.empty())
-    candidates.push_back(
-        {.name = "SETSLOT STABLE wherever the slot is open", .plan = make_plan(stable)});
+  if (!stable.empty()) candidates.push_back({"SETSLOT STABLE wherever the slot is open", stable});
   for (const auto& [node, from] : status.importing) {
     if (status.claimants.contains(node)) continue;
     const bool is_unowned = status.claimants.empty();

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <numeric>
+#include <map>
 #include <span>
 
 #include "models/protocol/dialect.h"
@@ -116,9 +116,8 @@ class FindingPlanner {
   // Stale views that gossip will correct need no plan.
   void check_self_healing() {
     const SlotStatus& status = context_.status;
-    if (repair_.kind != RepairKind::update_views || status.is_open() ||
-        !std::ranges::includes(status.claimants, status.holders))
-      return;
+    const bool has_orphaned_keys = !std::ranges::includes(status.claimants, status.holders);
+    if (repair_.kind != RepairKind::update_views || status.is_open() || has_orphaned_keys) return;
     VerificationResult result = verify_self_healing(context_);
     states_ += result.states;
     if (!result.passed()) return;
@@ -221,14 +220,6 @@ std::vector<scenario::Assumption> list_assumptions(const Evidence& evidence,
   return assumptions;
 }
 
-// Returns the indices of the findings, sorted by RepairKind, which is the order of execution.
-std::vector<std::size_t> order_repairs(const RepairPlans& plans) {
-  std::vector<std::size_t> order(plans.repairs.size());
-  std::iota(order.begin(), order.end(), 0);
-  std::ranges::stable_sort(order, {}, [&](std::size_t i) { return plans.repairs[i].kind; });
-  return order;
-}
-
 void add_unsafe_actions(const Evidence& evidence, Diagnosis& diagnosis, const PlanOptions& options,
                         RepairPlans& plans) {
   constexpr std::size_t kMaxFindings = 8;  // each finding costs one search per unsafe action
@@ -253,21 +244,22 @@ void add_plans(const Evidence& evidence, Diagnosis& diagnosis, const PlanOptions
   // A slot on whose owner the masters disagree, and that has no plan. Later plans must wait: an
   // epoch bump would also decide this dispute, and the loser could delete its keys.
   std::optional<Slot> disputed;
-  for (const std::size_t i : order_repairs(plans)) {
+  std::multimap<RepairKind, std::size_t> order;  // RepairKind sorts in the order of execution
+  for (std::size_t i = 0; i < plans.repairs.size(); ++i) order.emplace(plans.repairs[i].kind, i);
+  for (const auto& [kind, i] : order) {
     Finding& finding = diagnosis.findings[i];
     Repair& repair = plans.repairs[i];
     if ((plans.next && options.next_only) || states > kMaxTotalStates) {
       repair.no_plan_reason = "it is planned once the other findings are repaired";
       continue;
     }
-    if (disputed && repair.kind > RepairKind::update_views) {
+    if (disputed && kind > RepairKind::update_views) {
       repair.no_plan_reason = fmt::format("the masters must first agree on slot {}", *disputed);
       continue;
     }
     context.on_progress(fmt::format("checking a plan for finding {}", i + 1));
     states += FindingPlanner(evidence, diagnosis, options, finding, repair).run();
-    if (repair.kind == RepairKind::update_views && !repair.has_plan())
-      disputed = finding.slots.front();
+    if (kind == RepairKind::update_views && !repair.has_plan()) disputed = finding.slots.front();
     if (!plans.next && repair.has_plan()) plans.next = i;
   }
   if (states > 0) plans.assumptions = list_assumptions(evidence, diagnosis.topology);

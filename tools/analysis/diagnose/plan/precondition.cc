@@ -113,10 +113,9 @@ class PreconditionCheck {
   // Whether the slots were moving to `failed`, and no successor is known to have their keys. If the
   // server does not report shards, only the slots themselves identify the successor.
   bool may_have_only_copies(const Member& failed, const SlotStatus& status) const {
-    const auto refers_to_failed = [&](const auto& each) { return each.second == failed.name; };
-    const bool was_target =
-        std::ranges::any_of(status.migrating, refers_to_failed) ||
-        (status.claimants.empty() && std::ranges::any_of(status.views, refers_to_failed));
+    const bool was_released_to_it =
+        status.claimants.empty() && refers_to(status.views, failed.name);
+    const bool was_target = refers_to(status.migrating, failed.name) || was_released_to_it;
     const auto has_inherited = [&](const std::string& successor) {
       if (status.migrating.contains(successor)) return false;
       return topology_.at(successor).facts.shard || status.holders.contains(successor) ||

@@ -1,7 +1,5 @@
 #include "tools/analysis/diagnose/plan/slot_scenario.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "models/protocol/key_slot.h"
@@ -10,8 +8,6 @@
 
 namespace slotlab::repair {
 namespace {
-
-using protocol::Slot;
 
 constexpr std::size_t kMinVoters = 3;  // the smallest cluster that can elect a replica
 constexpr std::size_t kMaxModelNodes = 16;
@@ -72,8 +68,9 @@ class SlotScenarioBuilder {
       if (nodes_.contains(viewer)) represented.insert(owner);
     }
     for (const auto& [viewer, owner] : status_.views) {
-      if (topology_.is_running_master(viewer) && represented.insert(owner).second)
-        nodes_.insert(viewer);
+      if (represented.contains(owner) || !topology_.is_running_master(viewer)) continue;
+      represented.insert(owner);
+      nodes_.insert(viewer);
     }
     const auto is_voter = [&](const std::string& name) { return topology_.at(name).slots.any(); };
     for (const std::string& name : context_.list_voters()) {
@@ -102,9 +99,12 @@ class SlotScenarioBuilder {
 
   // Returns the unique key `number` (from 1), and the shared key 0 if duplicates are possible.
   scenario::KeysInSlot make_keys(int number) const {
+    int tag = 0;  // the smallest number that hashes to the slot
+    while (protocol::key_slot(std::to_string(tag)) != context_.slot) ++tag;
+    const std::string prefix = "{" + std::to_string(tag) + "}";
     scenario::KeysInSlot keys{.slot = {context_.slot}, .names = {}};
-    keys.names.push_back({make_key_in_slot(context_.slot, number)});
-    if (status_.may_have_duplicates) keys.names.push_back({make_key_in_slot(context_.slot, 0)});
+    keys.names.push_back({prefix + std::to_string(number)});
+    if (status_.may_have_duplicates) keys.names.push_back({prefix + "0"});
     return keys;
   }
 
@@ -178,7 +178,7 @@ class SlotScenarioBuilder {
       add_open_slot(member, member.line.migrating, view.migrating);
     if (status_.importing.contains(master))
       add_open_slot(member, member.line.importing, view.importing);
-    if (!(view == converged)) out.views.push_back(std::move(view));
+    if (view != converged) out.views.push_back(std::move(view));
   }
 
   // Drops the conditions on omitted nodes, and applies map_owner() or map_peer() to the rest.
@@ -231,21 +231,6 @@ Names list_volatile_masters(const Topology& topology) {
     if (!member.line.replica && member.facts.append_only == false) masters.insert(name);
   }
   return masters;
-}
-
-std::string make_key_in_slot(Slot slot, int number) {
-  // The key's hash tag is the smallest number that hashes to the slot.
-  static const std::vector<int> least_tags = [] {
-    std::vector<int> tags(protocol::kSlots, -1);
-    for (int tag = 0, missing = protocol::kSlots; missing > 0; ++tag) {
-      int& least = tags[protocol::key_slot(std::to_string(tag))];
-      if (least >= 0) continue;
-      least = tag;
-      --missing;
-    }
-    return tags;
-  }();
-  return fmt::format("{{{}}}{}", least_tags[slot], number);
 }
 
 }  // namespace slotlab::repair

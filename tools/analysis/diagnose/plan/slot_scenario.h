@@ -37,7 +37,4 @@ scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& 
 // Returns the masters that are known to run without an append-only file.
 Names list_volatile_masters(const Topology& topology);
 
-// Returns a key that hashes to `slot`, a different one for each `number`.
-std::string make_key_in_slot(protocol::Slot slot, int number);
-
 }  // namespace slotlab::repair

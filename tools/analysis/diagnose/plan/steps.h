@@ -3,7 +3,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "models/operator/binding.h"
 #include "tools/analysis/diagnose/findings/topology.h"

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "models/properties/names.h"
 #include "models/scenario/default_checks.h"
@@ -24,11 +23,11 @@ constexpr std::uint64_t kMaxLevelZeroStates = 400'000;  // with a delay bound of
 
 // Returns a higher number for a property whose violation does more damage, and 0 for unlisted ones.
 unsigned rank_damage(const PlanViolation& violation) {
-  constexpr std::array<std::string_view, 5> kWorstFirst = {
-      properties::kNoKeyLoss, properties::kSlotHasOwner, properties::kNoOrphanedKeys,
-      properties::kLinearizable, properties::kViewsAgree};
-  return static_cast<unsigned>(
-      kWorstFirst.end() - std::ranges::find(kWorstFirst, std::string_view(violation.property)));
+  if (violation.property == properties::kNoKeyLoss) return 5;
+  if (violation.property == properties::kSlotHasOwner) return 4;
+  if (violation.property == properties::kNoOrphanedKeys) return 3;
+  if (violation.property == properties::kLinearizable) return 2;
+  return violation.property == properties::kViewsAgree ? 1 : 0;
 }
 
 // Builds the scenario for `plan`, without searching it. Sets `error` if the model cannot do so.
@@ -41,12 +40,6 @@ VerificationResult prepare(const SlotContext& context, const std::string& title,
   return {.scenario = std::move(setup)};
 } catch (const InputError& error) {
   return {.error = error.message()};
-}
-
-void add_client(Scenario& setup, std::string name, const std::vector<client::Args>& commands) {
-  scenario::SessionSpec& session = setup.clients.sessions.emplace_back();
-  session.name.value = std::move(name);
-  for (const client::Args& command : commands) session.program.push_back({.commands = {command}});
 }
 
 void add_invariants(Scenario& setup, const SlotStatus& status) {
@@ -66,12 +59,6 @@ std::vector<std::string> list_postconditions(Goal goal) {
   if (goal == Goal::closed)
     return {properties::kViewsAgree, properties::kNoOpenSlots, properties::kNoOrphanedKeys};
   return {};
-}
-
-void add_plan_checks(Scenario& setup, const SlotStatus& status, const Candidate& candidate) {
-  add_invariants(setup, status);
-  add_postconditions(setup, list_postconditions(candidate.goal));
-  add_check(setup, Modality::sometimes, properties::kProcedureDone);
 }
 
 SearchOptions make_search_options(const SlotContext& context, std::optional<std::uint32_t> delays) {
@@ -162,8 +149,9 @@ VerificationResult check_cluster_fix(const SlotContext& context, const std::stri
   Scenario& setup = check.scenario;
   for (const scenario::NodeSpec& node : setup.nodes) {
     if (node.keys.empty()) continue;
-    add_client(setup, fmt::format("c{}", setup.clients.sessions.size() + 1),
-               {client::Args{"GET", node.keys[0].names[0].value}});
+    scenario::SessionSpec& session = setup.clients.sessions.emplace_back();
+    session.name.value = fmt::format("c{}", setup.clients.sessions.size());
+    session.program.push_back({.commands = {client::Args{"GET", node.keys[0].names[0].value}}});
   }
   add_check(setup, Modality::always, properties::kLinearizable);
   // Do not attribute a violation to the tool if it also occurs without it.
@@ -199,7 +187,9 @@ VerificationResult verify_self_healing(const SlotContext& context) {
 
 PlanVerification verify_repair(const SlotContext& context, const Candidate& candidate) {
   VerificationResult check = prepare(context, "a repair", candidate.plan, /*with_replicas=*/true);
-  add_plan_checks(check.scenario, context.status, candidate);
+  add_invariants(check.scenario, context.status);
+  add_postconditions(check.scenario, list_postconditions(candidate.goal));
+  add_check(check.scenario, Modality::sometimes, properties::kProcedureDone);
   VerificationResult with_crash = check;
   with_crash.scenario.servers.failure_detection = scenario::has_failure_detection(check.scenario);
   with_crash.scenario.faults.emplace_back().any = true;  // the default kind is a crash

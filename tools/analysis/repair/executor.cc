@@ -29,9 +29,8 @@ constexpr sim::Duration kGracePeriod = sim::seconds(5);
 SlotSet find_open_slots(const Topology& topology) {
   SlotSet open;
   for (const auto& [name, member] : topology.members) {
-    for (const auto* open_slots : {&member.line.migrating, &member.line.importing}) {
-      for (const protocol::OpenSlot& each : *open_slots) open.set(each.slot);
-    }
+    for (const protocol::OpenSlot& each : member.line.migrating) open.set(each.slot);
+    for (const protocol::OpenSlot& each : member.line.importing) open.set(each.slot);
   }
   return open;
 }
@@ -120,16 +119,15 @@ class Executor {
     throw RepairStop{.reason = printable(error.what()), .retry = true};
   }
 
-  void await_convergence() {
-    for (;;) {
-      const Topology now = merge_views(probe(ProbeScope::topology));
-      if (describe_disagreement(now).empty() || !wait_for_gossip()) return;
-    }
+  bool has_converged() const {
+    return describe_disagreement(merge_views(probe(ProbeScope::topology))).empty();
   }
 
   // Counting keys is expensive, so the full probe runs only after the node tables have converged.
   void diagnose_again() {
-    await_convergence();
+    while (!has_converged()) {
+      if (!wait_for_gossip()) break;
+    }
     const Topology previous = topology();
     diagnose_cluster(probe(ProbeScope::topology_and_data));
     require_same_cluster(previous, topology());

@@ -28,7 +28,7 @@ SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Me
     std::vector<protocol::Args> commands;
     if (master.facts.uses_other_databases())
       commands.push_back({"SELECT", std::to_string(database)});
-    std::size_t next = commands.size();
+    std::size_t next = commands.size();  // the index of the next count in `replies`
     for (const auto& [slot, count] : slots)
       commands.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
     const std::vector<protocol::Reply> replies = sessions.call_all(node, commands);
@@ -59,10 +59,10 @@ std::uint64_t count_client_calls(const Statistics& statistics) {
 }
 
 bool was_reset(const Statistics& before, const Statistics& now) {
-  return now.count_calls("config|resetstat") > before.count_calls("config|resetstat") ||
-         std::ranges::any_of(before.calls, [&](const auto& each) {
-           return now.count_calls(each.first) < each.second;
-         });
+  for (const auto& [command, calls] : before.calls) {
+    if (now.count_calls(command) < calls) return true;
+  }
+  return now.count_calls("config|resetstat") > before.count_calls("config|resetstat");
 }
 
 // Requires each replica to have as many keys in `slots` as its master. Clients keep changing the
@@ -96,13 +96,25 @@ void verify_replica_keys(const RepairEnvironment& environment, const Topology& t
   }
 }
 
-// `earlier` is the node in the first diagnosis.
-void require_no_eviction(const Member& earlier, const Statistics& now) {
-  const std::uint64_t before = earlier.facts.statistics.evicted;
-  if (now.evicted <= before) return;
-  throw RepairStop{RepairOutcome::keys_lost,
-                   fmt::format("{} has evicted {} at maxmemory while it received keys",
-                               earlier.name, format_count(now.evicted - before, "key"))};
+// Polls the replica until it has applied its master's stream up to `goal`.
+Statistics await_position(const RepairEnvironment& environment, Sessions& sessions,
+                          const Member& replica, const ReplicationState& goal) {
+  const std::string subject = fmt::format("replica {} of {}", replica.name, replica.master);
+  Backoff backoff(/*first=*/{});
+  do {
+    const NodeFacts facts = sessions.read_info(replica.name, {"replication", "stats"});
+    if (!facts.reports_replica || facts.master_link_down)
+      throw RepairStop{.reason = subject + " is not connected", .retry = true};
+    const bool is_comparable = goal.offset && facts.replication.id == goal.id;
+    if (is_comparable && facts.replication.offset >= goal.offset) return facts.statistics;
+    environment.context.on_progress("waiting for " + subject);
+  } while (backoff.wait(environment));
+  throw RepairStop{.reason = subject + " has not caught up within --max-wait"};
+}
+
+// Returns by how much a counter has grown, or 0 if it has not.
+std::uint64_t count_growth(std::uint64_t before, std::uint64_t after) {
+  return after > before ? after - before : 0;
 }
 
 // The possible reasons why the repaired slots have fewer keys than before.
@@ -138,9 +150,13 @@ KeyDecrease account_for_decrease(const RepairEnvironment& environment, const Top
       continue;
     }
     decrease.client_calls += count_client_calls(after) - count_client_calls(before);
-    decrease.keys += after.expired - std::min(before.expired, after.expired);
-    if (receivers.contains(member.line.id)) require_no_eviction(*earlier, after);
-    decrease.keys += after.evicted - std::min(before.evicted, after.evicted);
+    const std::uint64_t evicted = count_growth(before.evicted, after.evicted);
+    if (evicted > 0 && receivers.contains(member.line.id)) {
+      throw RepairStop{RepairOutcome::keys_lost,
+                       fmt::format("{} has evicted {} at maxmemory while it received keys",
+                                   earlier->name, format_count(evicted, "key"))};
+    }
+    decrease.keys += evicted + count_growth(before.expired, after.expired);
   }
   return decrease;
 }
@@ -165,20 +181,8 @@ std::uint64_t await_replicas(const RepairEnvironment& environment, const Topolog
   const ReplicationState goal = source.replication;
   std::uint64_t dropped = 0;
   for (const Member* replica : replicas) {
-    const std::string subject = fmt::format("replica {} of {}", replica->name, master.name);
-    for (Backoff backoff({});;) {
-      const NodeFacts facts = sessions.read_info(replica->name, {"replication", "stats"});
-      if (!facts.reports_replica || facts.master_link_down)
-        throw RepairStop{.reason = subject + " is not connected", .retry = true};
-      if (goal.offset && facts.replication.id == goal.id &&
-          facts.replication.offset >= goal.offset) {
-        dropped += facts.statistics.rejected + facts.statistics.evicted;
-        break;
-      }
-      environment.context.on_progress("waiting for " + subject);
-      if (!backoff.wait(environment))
-        throw RepairStop{.reason = subject + " has not caught up within --max-wait"};
-    }
+    const Statistics statistics = await_position(environment, sessions, *replica, goal);
+    dropped += statistics.rejected + statistics.evicted;
   }
   // If the network drops all packets, both ends report the link as up until repl-timeout.
   for (Backoff backoff(sim::milliseconds(20)); source.active_replicas < replicas.size();) {

@@ -41,24 +41,25 @@ const oper::Step& current_step(const oper::Operator& op) { return op.plan()[op.s
 // Explains why the operator has refused `reply`.
 RepairStop explain_refusal(const oper::Operator& op, const std::string& node, const Args& args,
                            const Reply& reply) {
-  if (reply.is_error()) return make_error_stop(node, args, reply.text);
   const oper::Step& step = current_step(op);
+  const bool is_failed_check = !reply.is_error() && is_check(step) && args.front() == "CLUSTER";
+  if (!is_failed_check) return make_reply_stop(node, args, reply);
   const oper::StepResult result{
       oper::StepResult::Status::ok,
       op.config().binding.replace_ids_with_names(oper::flatten_reply(reply))};
   for (const oper::Condition& condition : step.expect) {
-    if (!is_check(step) || args.front() != "CLUSTER" || oper::matches(result, condition)) continue;
+    if (oper::matches(result, condition)) continue;
     return {RepairOutcome::drift, fmt::format("the plan requires that {} {}, which is not the case",
                                               node, describe_condition(step, condition))};
   }
-  return make_error_stop(node, args, "unexpected reply");
+  return make_reply_stop(node, args, reply);
 }
 
 // MIGRATE pipelines SELECT and RESTORE, so a target that refuses the SELECT stores the keys in
 // another database. Observed on Valkey 9.1.0 with unequal cluster-databases.
 void require_database(Sessions& sessions, const std::string& target, std::uint32_t database) {
   if (database == 0) return;
-  const Reply reply = sessions.call_all(target, {{"SELECT", std::to_string(database)}}).front();
+  const Reply reply = sessions.call(target, {"SELECT", std::to_string(database)});
   if (reply == Reply::ok()) return;
   throw RepairStop{.reason =
                        fmt::format("{} refuses database {} (check cluster-databases): {}", target,
@@ -83,16 +84,20 @@ std::optional<LosingCopy> read_copy(Transport& transport, const Topology& topolo
 }
 
 // Returns the node's key count of each slot. A slot that the server refuses to open counts as 0.
+// `commands_per_slot` are SETSLOT IMPORTING, COUNTKEYSINSLOT and SETSLOT STABLE.
 std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment,
                                             Sessions& sessions, const std::string& node,
-                                            const std::vector<Args>& body,
+                                            const std::vector<Args>& commands_per_slot,
                                             std::span<const Slot> slots) {
   std::vector<Args> commands;
-  for (const Slot slot : slots) {  // each command of `body` is CLUSTER SUBCOMMAND SLOT ...
-    for (const Args& args : body) commands.emplace_back(args)[2] = std::to_string(slot);
+  for (const Slot slot : slots) {
+    for (Args args : commands_per_slot) {
+      args[2] = std::to_string(slot);  // CLUSTER SUBCOMMAND SLOT ...
+      commands.push_back(std::move(args));
+    }
   }
   // Without a successful MULTI, the commands would take effect one by one.
-  const Reply started = sessions.call_all(node, {{"MULTI"}}).front();
+  const Reply started = sessions.call(node, {"MULTI"});
   if (started != Reply::ok()) throw make_reply_stop(node, {"MULTI"}, started);
   const std::vector<Reply> queued = sessions.call_all(node, commands);
   for (std::size_t i = 0; i < commands.size(); ++i) {
@@ -103,11 +108,11 @@ std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment
       {Purpose::command,
        node,
        {"EXEC", fmt::format("<count hidden keys in slots {}-{}>", slots.front(), slots.back())}});
-  const Reply results = sessions.call_all(node, {{"EXEC"}}).front();
+  const Reply results = sessions.call(node, {"EXEC"});
   if (results.items.size() != commands.size()) throw make_reply_stop(node, {"EXEC"}, results);
   environment.observer.on_reply(format_count(results.items.size(), "result"));
-  std::vector<std::int64_t> counts;  // COUNTKEYSINSLOT is the second command of `body`
-  for (std::size_t i = 1; i < commands.size(); i += body.size())
+  std::vector<std::int64_t> counts;  // COUNTKEYSINSLOT is the second command for each slot
+  for (std::size_t i = 1; i < commands.size(); i += commands_per_slot.size())
     counts.push_back(results.items[i].number);
   return counts;
 }
@@ -169,10 +174,11 @@ void PlanRunner::run(oper::Plan plan, const std::string& title) {
 }
 
 bool PlanRunner::has_new_epoch() const {
-  return std::ranges::any_of(epochs_, [&](const auto& each) {
-    const Member* member = topology_.find_by_id(each.first);
-    return member == nullptr || member->line.epoch != each.second;
-  });
+  for (const auto& [id, epoch] : epochs_) {
+    const Member* member = topology_.find_by_id(id);
+    if (member == nullptr || member->line.epoch != epoch) return true;
+  }
+  return false;
 }
 
 void PlanRunner::drive(oper::Plan plan) {
@@ -237,7 +243,9 @@ void PlanRunner::before_batch(const oper::Operator& op) {
   if (replicated) require_replication(target);
   const bool is_first_batch = last_key_list_.items.empty();
   if (!replicated && is_first_batch) return;  // the checks have just run
-  if (++batches_ % kBatchesPerViewCheck != 0 && !replicated) return;
+  ++batches_;
+  const bool is_check_due = replicated || batches_ % kBatchesPerViewCheck == 0;
+  if (!is_check_due) return;
   oper::Plan checks;
   const auto finished_steps = std::span(op.plan()).first(op.state().finished);
   for (const oper::Step& step : std::views::reverse(finished_steps)) {
@@ -250,9 +258,10 @@ void PlanRunner::before_batch(const oper::Operator& op) {
 
 // Before each batch and the change of owner, waits until the target's replicas have the moved keys.
 void PlanRunner::require_replication(const Member& target) try {
-  const std::uint64_t before =
-      std::exchange(dropped_, await_replicas(environment_, topology_, sessions_, target));
-  if (!last_key_list_.items.empty() && dropped_ > before) {
+  const std::uint64_t dropped_before = dropped_;
+  dropped_ = await_replicas(environment_, topology_, sessions_, target);
+  const bool has_moved_keys = !last_key_list_.items.empty();
+  if (has_moved_keys && dropped_ > dropped_before) {
     throw RepairStop{.reason =
                          "a replica of " + target.name +
                          " has rejected a command or evicted a key, so it may lack moved keys. "

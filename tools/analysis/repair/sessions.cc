@@ -32,9 +32,9 @@ void sanitize(std::string& error) {
 std::uint64_t count_calls(const Topology& topology, const Member& member, const Args& args) {
   if (args.front() == "MIGRATE") return 1;
   if (args.front() != "CLUSTER" || args[1] != "SETSLOT") return 0;
-  const auto [product, release] = parse_release(member.facts.version);
-  if (release < 700) return 0;  // before 7.0, subcommands are not counted separately
-  return product == "valkey" && !topology.list_replicas(member).empty() ? 2 : 1;
+  const ServerRelease release = parse_release(member.facts.version);
+  if (!release.is_at_least(7, 0)) return 0;  // subcommands are not counted separately
+  return release.product == "valkey" && !topology.list_replicas(member).empty() ? 2 : 1;
 }
 
 bool is_queried_master(const Member& member) {
@@ -53,7 +53,8 @@ const char* find_change(const protocol::NodeLine& before, const protocol::NodeLi
 
 }  // namespace
 
-RepairStop make_error_stop(const std::string& node, const Args& args, const std::string& error) {
+RepairStop make_reply_stop(const std::string& node, const Args& args, const Reply& reply) {
+  const std::string error = reply.is_error() ? reply.text : "unexpected reply";
   constexpr std::string_view kFromTarget = "ERR Target instance replied with error: ";
   constexpr std::string_view kTemporary[] = {"IOERR", "TRYAGAIN",   "CLUSTERDOWN", "LOADING",
                                              "BUSY",  "NOREPLICAS", "UNBLOCKED"};
@@ -64,10 +65,6 @@ RepairStop make_error_stop(const std::string& node, const Args& args, const std:
       .outcome = code == "MOVED" || code == "ASK" ? RepairOutcome::drift : RepairOutcome::failed,
       .reason = fmt::format("{} on {} failed: {}", name_command(args), node, error),
       .retry = std::ranges::count(kTemporary, code) > 0};
-}
-
-RepairStop make_reply_stop(const std::string& node, const Args& args, const Reply& reply) {
-  return make_error_stop(node, args, reply.is_error() ? reply.text : "unexpected reply");
 }
 
 void require_no_flush(const Member& member, const Statistics& now) {
@@ -104,35 +101,29 @@ void Sessions::disconnect() {
   for (auto& [name, peer] : peers_) peer.session.reset();
 }
 
-std::string Sessions::query(const std::string& node, const Args& args) {
-  Reply reply = std::move(call_all(node, {args}).front());
-  if (reply.type == Reply::Type::bulk) return std::move(reply.text);
-  throw make_reply_stop(node, args, reply);
-}
-
 NodeFacts Sessions::read_info(const std::string& node, const std::vector<std::string>& sections) {
   std::vector<Args> commands;  // servers before 7.0 accept only one section
   for (const std::string& section : sections) commands.push_back({"INFO", section});
   NodeFacts facts;
   for (const Reply& reply : call_all(node, commands)) {
-    bool valid = reply.type == Reply::Type::bulk;
-    for (const std::string_view line : split(reply.text, '\n'))
-      valid = valid && read_info_line(line, facts);
+    const bool valid = reply.type == Reply::Type::bulk && read_info_text(reply.text, facts);
     if (!valid) throw make_reply_stop(node, {"INFO"}, reply);
   }
   return facts;
 }
 
 void Sessions::require_unchanged(const Member& member) try {
-  const protocol::NodesText table =
-      protocol::parse_nodes_text(query(member.name, {"CLUSTER", "NODES"}), member.name);
+  const Reply reply = call(member.name, {"CLUSTER", "NODES"});
+  if (reply.type != Reply::Type::bulk)
+    throw make_reply_stop(member.name, {"CLUSTER", "NODES"}, reply);
+  const protocol::NodesText table = protocol::parse_nodes_text(reply.text, member.name);
   const auto self = std::ranges::find_if(table.nodes, &protocol::NodeLine::myself);
   const char* change = self == table.nodes.end() ? "node id" : find_change(member.line, *self);
   if (change == nullptr) return;
   throw RepairStop{RepairOutcome::drift, fmt::format("the {} of {} has changed since the diagnosis",
                                                      change, member.name)};
 } catch (const InputError&) {
-  throw make_error_stop(member.name, {"CLUSTER", "NODES"}, "malformed reply");
+  throw RepairStop{.reason = "CLUSTER NODES on " + member.name + " failed: malformed reply"};
 }
 
 void Sessions::require_masters_unchanged() {

@@ -27,6 +27,9 @@ class Sessions {
   std::vector<protocol::Reply> call_all(const std::string& node,
                                         const std::vector<protocol::Args>& commands,
                                         sim::Duration grace = {});
+  protocol::Reply call(const std::string& node, const protocol::Args& args) {
+    return std::move(call_all(node, {args}).front());
+  }
 
   void disconnect();
 
@@ -49,8 +52,6 @@ class Sessions {
     std::optional<std::uint64_t> expected_calls;  // of MIGRATE and SETSLOT, without other tools
   };
 
-  std::string query(const std::string& node, const protocol::Args& args);
-
   Transport& transport_;
   const Topology& topology_;
   std::map<std::string, Peer> peers_;
@@ -59,10 +60,7 @@ class Sessions {
 // Throws RepairStop if `now` counts more flushes than the member had at the diagnosis.
 void require_no_flush(const Member& member, const Statistics& now);
 
-// Describes an error reply, and sets `retry` if the error is temporary.
-RepairStop make_error_stop(const std::string& node, const protocol::Args& args,
-                           const std::string& error);
-// Like make_error_stop(), but also accepts an unexpected reply that is not an error.
+// Describes an error reply or an unexpected one, and sets `retry` if the error is temporary.
 RepairStop make_reply_stop(const std::string& node, const protocol::Args& args,
                            const protocol::Reply& reply);
 

@@ -31,12 +31,13 @@ bool has_keywords(const std::string& label, const std::string& query) {
   const auto is_separator = [](char c) { return c == ':' || c == '(' || c == ')'; };
   std::string text = " " + to_lower(label) + " ";
   std::ranges::replace_if(text, is_separator, ' ');
-  return std::ranges::all_of(split_whitespace(query), [&](std::string_view keyword) {
+  for (const std::string_view keyword : split_whitespace(query)) {
     std::string word = to_lower(keyword);
     std::ranges::replace_if(word, is_separator, ' ');
-    word.erase(word.find_last_not_of(' ') + 1);
-    return text.find(" " + word + " ") != text.npos;
-  });
+    while (word.ends_with(' ')) word.pop_back();
+    if (text.find(" " + word + " ") == text.npos) return false;
+  }
+  return true;
 }
 
 // If several events have the keywords, prefers the one that contains `query` verbatim.
@@ -240,8 +241,8 @@ void Driver::run(const Line&, const LinkCommand& command) {
   std::vector<PendingMessage> messages = list_messages();
   std::erase_if(messages, [&](const PendingMessage& each) {
     const sim::LinkSpec& link = world_.system().spec().links[each.link];
-    return NodePair(link.from, link.to) != pair ||
-           (!command.connection.empty() && command.connection != connection_name(link.stream));
+    if (NodePair(link.from, link.to) != pair) return true;
+    return !command.connection.empty() && command.connection != connection_name(link.stream);
   });
   if (command.kind == LinkCommand::Kind::hold) {
     if (!held_.insert(pair).second) throw InputError("the messages " + route + " are already held");
@@ -267,12 +268,12 @@ void Driver::run(const Line&, const TakeEvent& request) {
   std::optional<sim::Action> action = id ? sim::find_action(world_, *id) : std::nullopt;
   if (!action) action = find_event_by_keywords(world_, request.query);
   if (action->kind() == sim::ActionKind::step) {
-    for (const sim::EnabledStep& step : world_.enabled_steps(sim::ActorId(action->a()))) {
+    const auto actor = static_cast<sim::ActorId>(action->a());
+    for (const sim::EnabledStep& step : world_.enabled_steps(actor)) {
       // Advance the clock to the deadline of the step's timer. A heartbeat, recognized by a guard
       // that needs link capacity, may be sent at any time and does not advance the clock.
       if (step.code != action->b() || sim::needs_capacity(step.guard)) continue;
-      const auto known = deadlines_.find(*action);
-      now_ = std::max(now_, known == deadlines_.end() ? now_ + step.delay_min : known->second);
+      now_ = std::max(now_, find_deadline(actor, step));
     }
   }
   take(*action);
@@ -348,16 +349,13 @@ bool Driver::take(sim::Action action) {
   }
   std::optional<node::NodeState> before;
   if (is_node(actor)) before = get_node(actor).state();
-  const std::size_t answers_before = answers_.size();
   EventRecord result{world_.take(action, observer_ ? observer_->level : sim::TraceLevel::none)};
   result.is_visible = !before || differs_visibly(*before, get_node(actor).state());
-  const bool is_visible = result.is_visible;
   deadlines_.erase(action);
-  record(std::move(result));
-  return is_visible || answers_.size() > answers_before;
+  return record(std::move(result));
 }
 
-void Driver::record(EventRecord result) {
+bool Driver::record(EventRecord result) {
   ++event_count_;
   for (const sim::ActorId actor : result.event.touched) ++versions_[sim::index(actor)];
   for (const auto& [actor, code] : result.event.rearmed) {
@@ -372,6 +370,7 @@ void Driver::record(EventRecord result) {
     answers_.push_back(result.answers.back());
   }
   if (observer_ != nullptr && observer_->on_event) observer_->on_event(*this, result);
+  return result.is_visible;
 }
 
 bool Driver::can_flow(sim::LinkId link) const {
@@ -404,7 +403,21 @@ const Driver::Heartbeat& Driver::predict_heartbeat(sim::ActorId sender,
   return result;
 }
 
-// Starts the timers that have become enabled, and returns the earliest.
+// False for a timer that would fire forever: a heartbeat without an update, or a refused full sync.
+bool Driver::has_effect(sim::ActorId id, const sim::EnabledStep& timer) {
+  if (is_heartbeat(timer))
+    return !held_.contains({id, timer.peer}) && predict_heartbeat(id, timer).effect != Effect::none;
+  if (node::step_kind(timer.code) != node::StepKind::full_sync) return true;
+  sim::World trial = world_;
+  trial.take(make_step_action(id, timer.code), sim::TraceLevel::none);
+  return trial.encode_state() != world_.encode_state();
+}
+
+sim::Instant Driver::find_deadline(sim::ActorId actor, const sim::EnabledStep& timer) const {
+  const auto running = deadlines_.find(make_step_action(actor, timer.code));
+  return running == deadlines_.end() ? now_ + timer.delay_min : running->second;
+}
+
 std::optional<Driver::Due> Driver::update_timers() {
   std::map<sim::Action, sim::Instant> deadlines;
   std::optional<Due> first;
@@ -412,17 +425,8 @@ std::optional<Driver::Due> Driver::update_timers() {
     for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
       const sim::Action action = make_step_action(id, step.code);
       if (!step.fair || !world_.is_enabled(action)) continue;  // unfair steps need `take`
-      if (is_heartbeat(step)) {
-        if (held_.contains({id, step.peer})) continue;
-        if (predict_heartbeat(id, step).effect == Effect::none) continue;
-      } else if (node::step_kind(step.code) == node::StepKind::full_sync) {
-        // A request that the master refuses would be repeated forever.
-        sim::World trial = world_;
-        trial.take(action, sim::TraceLevel::none);
-        if (trial.encode_state() == world_.encode_state()) continue;
-      }
-      const auto known = deadlines_.find(action);
-      const sim::Instant at = known == deadlines_.end() ? now_ + step.delay_min : known->second;
+      if (!has_effect(id, step)) continue;
+      const sim::Instant at = find_deadline(id, step);
       deadlines[action] = at;
       if (!first || at < first->at) first = {action, at};
     }
@@ -457,7 +461,8 @@ std::optional<sim::Duration> Driver::find_next_change() const {
 }
 
 void Driver::run(const Line&, const NextChange&) {
-  if (!pass_time(kSettleTime, true)) throw InputError("nothing changes; the cluster has settled");
+  if (!pass_time(kSettleTime, /*stops_at_change=*/true))
+    throw InputError("nothing changes; the cluster has settled");
 }
 
 void Driver::run(const Line&, const serve::Settle&) {
@@ -496,9 +501,8 @@ std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) cons
   for (std::size_t i = 0; i < queue.size(); ++i) {
     sim::Effects effects(false);
     copy.receive(spec.from, spec.stream, *queue[i], effects);
-    const bool replies = std::ranges::any_of(effects.outputs, [](const sim::Output& output) {
-      return output.kind == sim::Output::Kind::reply;
-    });
+    const bool replies =
+        std::ranges::count(effects.outputs, sim::Output::Kind::reply, &sim::Output::kind) > 0;
     if (replies || differs_visibly(receiver.state(), copy.state())) {
       return PendingMessage{.link = link, .message = queue[i], .position = i};
     }

@@ -102,12 +102,14 @@ class Driver {
   void run(const Line& line, const serve::Advance& request);
   void run(const Line& line, const serve::Settle&);
 
-  bool take(sim::Action action);  // returns whether the event is visible
-  void record(EventRecord record);
+  bool take(sim::Action action);    // returns whether the event is visible
+  bool record(EventRecord record);  // likewise; a reply to a typed command makes it visible
   // Executes the events that are due within `limit`. Returns true if it stopped at a visible one.
   bool pass_time(sim::Duration limit, bool stops_at_change);
   std::optional<Due> find_due_event();
   std::optional<Due> update_timers();  // starts newly enabled timers; returns the earliest
+  bool has_effect(sim::ActorId node, const sim::EnabledStep& timer);
+  sim::Instant find_deadline(sim::ActorId actor, const sim::EnabledStep& timer) const;
   const Heartbeat& predict_heartbeat(sim::ActorId sender, const sim::EnabledStep& step);
   std::optional<PendingMessage> find_queued_message(sim::LinkId link) const;
   bool can_flow(sim::LinkId link) const;  // whether the link can deliver a message now

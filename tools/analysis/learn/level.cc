@@ -38,17 +38,19 @@ std::vector<Condition> read_conditions(const MapReader& top, std::string_view ke
   std::vector<Condition> conditions;
   for (const Value& item : read_items(top, key)) {
     const MapReader map = item.map({"text", "state", "sent", "reply", "settled", "before"});
-    conditions.push_back({map.require("text").text(), read_text(map, "state"),
-                          read_texts(map, "sent"), read_texts(map, "reply"),
-                          map.find("settled") && map.require("settled").flag()});
-    if (const auto goal = map.find("before")) {
-      conditions.back().before = static_cast<std::size_t>(goal->number(1, 32));
-    }
+    Condition& condition = conditions.emplace_back();
+    condition.text = map.require("text").text();
+    condition.state = read_text(map, "state");
+    condition.sent = read_texts(map, "sent");
+    condition.reply = read_texts(map, "reply");
+    if (const auto settled = map.find("settled")) condition.settled = settled->flag();
+    if (const auto goal = map.find("before")) condition.before = std::size_t(goal->number(1, 32));
   }
   return conditions;
 }
 
 constexpr std::uint32_t bit(std::size_t i) { return std::uint32_t{1} << i; }
+constexpr bool has_bit(std::uint32_t bits, std::size_t i) { return (bits & bit(i)) != 0; }
 
 bool reconfigures_cluster(const oper::Command& command) {
   static const std::set<std::string> kQueries = {
@@ -78,7 +80,7 @@ class HintSearch {
     while (!frontier.empty()) {
       State state = std::move(frontier.extract(frontier.begin()).mapped());
       for (const Line& move : list_moves(state, uses_deliveries)) {
-        if (events_left_ == 0) return {};  // Hint::Result::unknown
+        if (events_left_ == 0) return {Hint::Result::unknown};
         std::optional<State> next = follow(state, move);
         if (!next || next->progress.mistake) continue;
         if (is_solved(level_, next->progress)) return {Hint::Result::found, next->lines};
@@ -102,13 +104,12 @@ class HintSearch {
   std::vector<Line> list_moves(State& state, bool uses_deliveries) const {
     std::vector<Line> moves;
     for (std::size_t i = 0; i < moves_.size(); ++i) {
-      if (i < level_.steps.size() && (state.progress.steps & bit(i)) != 0) continue;
+      const bool is_completed_step = i < level_.steps.size() && has_bit(state.progress.steps, i);
       // Try each write only once: it advances the replication offset, so the search would not end.
       const auto* command = std::get_if<RedisCommand>(&moves_[i].request);
-      if (command && command->is_write && std::ranges::count(state.lines, moves_[i].text) > 0) {
-        continue;
-      }
-      moves.push_back(moves_[i]);
+      const bool is_repeated_write =
+          command && command->is_write && std::ranges::count(state.lines, moves_[i].text) > 0;
+      if (!is_completed_step && !is_repeated_write) moves.push_back(moves_[i]);
     }
     const sim::System& system = state.driver.world().system();
     const auto add = [&](const char* name, sim::ActorId from, sim::ActorId to) {
@@ -211,10 +212,9 @@ Referee::Referee(const Level& level, const Model& model) : level_(level) {
 
 void Referee::require_allowed(const Line& line, const Progress& progress) const {
   const auto* command = std::get_if<RedisCommand>(&line.request);
-  if (command == nullptr || level_.commands == Level::Commands::any ||
-      is_solved(level_, progress)) {
-    return;
-  }
+  const bool is_restricted =
+      level_.commands != Level::Commands::any && !is_solved(level_, progress);
+  if (command == nullptr || !is_restricted) return;
   const auto step = std::ranges::find_if(level_.steps, [&](const LevelStep& each) {
     return normalize_line(each.line) == normalize_line(line.text);
   });
@@ -225,8 +225,8 @@ void Referee::require_allowed(const Line& line, const Progress& progress) const 
                          : "that is not one of this level's steps; check the node before the '>'");
   }
   const auto first_open = static_cast<std::ptrdiff_t>(std::countr_one(progress.steps));
-  if (level_.commands == Level::Commands::steps_in_order &&
-      step - level_.steps.begin() > first_open) {
+  const bool skips_a_step = step - level_.steps.begin() > first_open;
+  if (level_.commands == Level::Commands::steps_in_order && skips_a_step) {
     throw InputError(
         fmt::format("this level keeps the documented order: step {} comes first", first_open + 1));
   }
@@ -255,10 +255,9 @@ void Referee::update_steps(const Driver& driver, const std::vector<Answer>& answ
       return normalize_line(answer.line) == normalize_line(step.line) &&
              !answer.reply.starts_with("(error)");
     };
-    if (step.done.empty() ? std::ranges::any_of(answers, succeeds)
-                          : predicates_.at(step.done)(driver.world())) {
-      progress.steps |= bit(i);
-    }
+    const bool is_done = step.done.empty() ? std::ranges::any_of(answers, succeeds)
+                                           : predicates_.at(step.done)(driver.world());
+    if (is_done) progress.steps |= bit(i);
   }
 }
 
@@ -268,13 +267,13 @@ void Referee::update(const Driver& driver, const std::vector<Answer>& answers,
   if (progress.mistake || is_solved(level_, progress)) return;
   for (std::size_t i = 0; i < level_.mistakes.size(); ++i) {
     const std::size_t before = level_.mistakes[i].before;
-    if (before > 0 && (progress.goals & bit(before - 1)) != 0) continue;
-    if (!is_met(level_.mistakes[i], driver, answers)) continue;
+    const bool has_expired = before > 0 && has_bit(progress.goals, before - 1);
+    if (has_expired || !is_met(level_.mistakes[i], driver, answers)) continue;
     progress.mistake = i;
     return;
   }
   for (std::size_t i = 0; i < level_.goals.size(); ++i) {
-    if ((progress.goals & bit(i)) != 0) continue;
+    if (has_bit(progress.goals, i)) continue;
     if (is_met(level_.goals[i], driver, answers)) {
       progress.goals |= bit(i);
     } else if (level_.has_ordered_goals) {

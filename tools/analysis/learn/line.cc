@@ -25,22 +25,23 @@ void require_node(const std::string& name, const std::vector<std::string>& nodes
       fmt::format("unknown node {}; expected {}", quote_input(name), format_alternatives(nodes)));
 }
 
+std::string suggest_command(const std::string& name) {
+  if (std::ranges::count(node::command_specs(), "cluster|" + name, &node::CommandSpec::name) > 0)
+    return fmt::format("; did you mean 'CLUSTER {}'?", to_upper(name));
+  std::vector<std::string> known;
+  for (const std::string& each : list_redis_commands()) known.push_back(to_lower(each));
+  for (const ControlHelp& control : list_controls()) known.emplace_back(control.name);
+  const std::string hint = did_you_mean(name, known);
+  return hint.empty() ? "; 'help' lists the commands" : hint;
+}
+
 Line parse_redis_command(const std::string& target, std::string_view text,
                          const std::vector<std::string>& nodes) {
   if (text.empty()) throw InputError(fmt::format("expected a command, as in '{}> PING'", target));
   const std::string name = to_lower(split_whitespace(text).front());
   const auto spec = std::ranges::find(node::command_specs(), name, &node::CommandSpec::name);
-  if (spec == node::command_specs().end()) {
-    std::vector<std::string> known;
-    for (const std::string& each : list_redis_commands()) known.push_back(to_lower(each));
-    for (const ControlHelp& control : list_controls()) known.emplace_back(control.name);
-    const std::string hint =
-        std::ranges::count(node::command_specs(), "cluster|" + name, &node::CommandSpec::name) > 0
-            ? fmt::format("; did you mean 'CLUSTER {}'?", to_upper(name))
-            : did_you_mean(name, known);
-    throw InputError(fmt::format("unknown command {}{}", quote_input(name),
-                                 hint.empty() ? "; 'help' lists the commands" : hint));
-  }
+  if (spec == node::command_specs().end())
+    throw InputError("unknown command " + quote_input(name) + suggest_command(name));
   if (spec->has('?')) {  // a command that the model only knows by name
     throw InputError(fmt::format("the model does not have {}; its only data type is the string",
                                  to_upper(name)));

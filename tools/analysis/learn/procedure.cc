@@ -26,10 +26,10 @@ constexpr std::size_t kMaxCheckedEdits = 5;               // per hint
 
 // One search of a check. kProcedureStages lists them, cheapest first.
 struct ProcedureStage {
-  bool has_faults;
-  std::uint32_t extra_delays;
+  bool has_faults = false;
+  std::uint32_t extra_delays = 0;
 };
-constexpr ProcedureStage kProcedureStages[] = {{false, 0}, {true, 0}, {false, 1}};
+constexpr ProcedureStage kProcedureStages[] = {{}, {.has_faults = true}, {.extra_delays = 1}};
 constexpr std::size_t kQuickProcedureStages = 2;  // a hint rates edits by the first two only
 
 bool is_comment_or_blank(std::string_view row) {
@@ -41,10 +41,8 @@ void add_setup_keys(const Level& level, const Session& base, scenario::Scenario&
   for (const std::string& text : level.setup) {
     const Line line = base.parse(text);
     const auto* write = std::get_if<RedisCommand>(&line.request);
-    if (write == nullptr || !equals_ignore_case(write->command.args[0].text, "SET") ||
-        write->command.slots.empty()) {
-      continue;
-    }
+    if (write == nullptr || write->command.slots.empty()) continue;
+    if (!equals_ignore_case(write->command.args[0].text, "SET")) continue;
     const Sourced<protocol::Slot> slot{write->command.slots.front().first, {}};
     for (scenario::NodeSpec& node : scenario.nodes) {
       if (node.name.value != write->node) continue;
@@ -52,6 +50,16 @@ void add_setup_keys(const Level& level, const Session& base, scenario::Scenario&
       node.keys.back().names.push_back({write->command.args[1].text, {}});
     }
   }
+}
+
+// Describes the violation of `property` in this state, or returns "" if it holds.
+std::string explain_to_learner(const sim::Property& property, const sim::SystemView& view) {
+  if (property.holds(view)) return "";
+  // The level, not the learner, chose the keys and values, so the message omits them.
+  const properties::PropertyInfo& info = *properties::find_row(property);
+  if (info.input == properties::Input::values) return std::string(info.message);
+  const std::string text = property.explain(view);
+  return text.empty() ? property.name + " is violated" : text;
 }
 
 // Returns one invariant for all requirements, so that a search ends at the first violation of any.
@@ -68,14 +76,7 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
   if (!has_faults) {
     for (const sim::Property& property : target.properties) {
       if (property.modality != sim::Modality::always) continue;
-      tests.emplace_back([property](const sim::SystemView& view) {
-        if (property.holds(view)) return std::string();
-        // The level, not the learner, chose the keys and values, so the message omits them.
-        const properties::PropertyInfo& row = *properties::find_row(property);
-        if (row.input == properties::Input::values) return std::string(row.message);
-        const std::string text = property.explain(view);
-        return text.empty() ? property.name + " is violated" : text;
-      });
+      tests.emplace_back(std::bind_front(explain_to_learner, property));
     }
     tests.emplace_back([roles = target.roles](const sim::SystemView& view) {
       const auto loop = properties::find_redirection_loop(*roles, view);
@@ -95,9 +96,8 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
     }
     return std::string();
   };
-  return {kGoal, sim::Modality::always,
-          [explain](const sim::SystemView& view) { return explain(view).empty(); }, nullptr,
-          explain};
+  const auto holds = [explain](const sim::SystemView& view) { return explain(view).empty(); };
+  return {kGoal, sim::Modality::always, holds, nullptr, explain};
 }
 
 ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scenario,
@@ -125,21 +125,18 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
     result.trace = make_trace(target, "bounded", make_timeline(target.system, *property.run));
     return result;
   }
+  if (found.stopped_by != sim::StopCause::delays)
+    return {Status::inconclusive, "the search ran out of its budget"};
   for (const sim::PropertyResult& property : found.properties) {
-    if (property.verdict == sim::Verdict::bounded && found.stopped_by == sim::StopCause::delays)
-      continue;
-    result.status = Status::inconclusive;
-    result.reason = found.stopped_by == sim::StopCause::delays ? property.explanation
-                                                               : "the search ran out of its budget";
+    if (property.verdict != sim::Verdict::bounded)
+      result = {Status::inconclusive, property.explanation};
   }
   return result;
 }
 
-// Returns the result of the first `count` stages, and how many of them have passed.
-std::pair<ProcedureResult, std::size_t> run_procedure_stages(const Level& level,
-                                                             const std::string& text,
-                                                             std::size_t count,
-                                                             const AnalysisContext& context) {
+// Runs the first `count` stages, up to the first one that does not pass.
+ProcedureResult run_procedure_stages(const Level& level, const std::string& text, std::size_t count,
+                                     const AnalysisContext& context) {
   const scenario::Scenario scenario = compile_procedure(level, text);
   ProcedureResult result;
   std::size_t passed = 0;
@@ -150,18 +147,36 @@ std::pair<ProcedureResult, std::size_t> run_procedure_stages(const Level& level,
   const std::uint32_t delays = scenario.max_delays.value_or(1);
   result.extent = fmt::format("all runs of this cluster with up to {}, or {} without a fault",
                               format_count(delays, "delay"), delays + 1);
-  return {std::move(result), passed};
+  result.passed_stages = passed;
+  return result;
+}
+
+// Like run_procedure_stages(), but an invalid procedure fails instead of throwing.
+ProcedureResult try_procedure_stages(const Level& level, const std::string& text, std::size_t count,
+                                     const AnalysisContext& context) try {
+  return run_procedure_stages(level, text, count, context);
+} catch (const InputError& error) {
+  return {Status::failed, error.message()};
 }
 
 struct ProcedureEdit {
   std::string advice;
-  std::vector<std::string> rows;
+  std::vector<std::string> rows;  // the procedure after the edit
+  auto at(std::size_t i) { return rows.begin() + static_cast<std::ptrdiff_t>(i); }
 };
 
-// Lists the one-line edits that lengthen the longest common subsequence (LCS) of `rows` and
-// `solution`, or remove a row outside it. Repeating such edits always reaches the solution.
-std::vector<ProcedureEdit> list_procedure_edits(const std::vector<std::string>& rows,
-                                                const std::vector<std::string>& solution) {
+struct ProcedureDiff {
+  struct MissingLine {
+    std::size_t position = 0;  // the number of rows that precede it
+    std::string text;
+  };
+  std::vector<MissingLine> missing;  // the lines that only the solution has
+  std::vector<std::size_t> surplus;  // the indices of the commands that only the learner has
+};
+
+// Compares like diff(1), by the longest common subsequence (LCS) of the lines.
+ProcedureDiff diff_procedures(const std::vector<std::string>& rows,
+                              const std::vector<std::string>& solution) {
   const auto is_same = [&](std::size_t i, std::size_t j) {
     return normalize_line(rows[i]) == normalize_line(solution[j]);
   };
@@ -173,41 +188,43 @@ std::vector<ProcedureEdit> list_procedure_edits(const std::vector<std::string>& 
           is_same(i, j) ? common[i + 1][j + 1] + 1 : std::max(common[i + 1][j], common[i][j + 1]);
     }
   }
-  std::vector<std::size_t> surplus;                          // the command rows outside the LCS
-  std::vector<std::pair<std::size_t, std::size_t>> missing;  // (position in rows, solution line)
+  ProcedureDiff diff;
   for (std::size_t i = 0, j = 0; i < rows.size() || j < solution.size();) {
     if (i < rows.size() && j < solution.size() && is_same(i, j)) {
       ++i;
       ++j;
     } else if (j < solution.size() && common[i][j + 1] == common[i][j]) {
-      missing.emplace_back(i, j++);
+      diff.missing.push_back({.position = i, .text = solution[j++]});
     } else {
-      if (!is_comment_or_blank(rows[i])) surplus.push_back(i);
+      if (!is_comment_or_blank(rows[i])) diff.surplus.push_back(i);
       ++i;
     }
   }
+  return diff;
+}
+
+// Lists the edits of one line that each remove a difference, and so lead towards the solution.
+std::vector<ProcedureEdit> list_procedure_edits(const std::vector<std::string>& rows,
+                                                ProcedureDiff diff) {
   std::vector<ProcedureEdit> edits;
-  const auto at = [](std::vector<std::string>& lines, std::size_t i) {
-    return lines.begin() + static_cast<std::ptrdiff_t>(i);
-  };
-  for (const auto& gap : missing) {
-    const std::size_t position = gap.first, line = gap.second;
+  for (const auto& [position, text] : diff.missing) {
     const std::string place =
         position == 0 ? "before line 1" : fmt::format("after line {}", position);
-    ProcedureEdit edit{fmt::format("insert `{}` {}", solution[line], place), rows};
-    edit.rows.insert(at(edit.rows, position), solution[line]);
-    const auto moved =
-        std::ranges::find_if(surplus, [&](std::size_t i) { return is_same(i, line); });
-    if (moved != surplus.end()) {
-      edit.advice = fmt::format("move line {}, `{}`, {}", *moved + 1, solution[line], place);
-      edit.rows.erase(at(edit.rows, *moved + (*moved >= position ? 1 : 0)));
-      surplus.erase(moved);
+    ProcedureEdit edit{fmt::format("insert `{}` {}", text, place), rows};
+    edit.rows.insert(edit.at(position), text);
+    const auto normalize_row = [&](std::size_t i) { return normalize_line(rows[i]); };
+    const auto misplaced = std::ranges::find(diff.surplus, normalize_line(text), normalize_row);
+    if (misplaced != diff.surplus.end()) {
+      edit.advice = fmt::format("move line {}, `{}`, {}", *misplaced + 1, text, place);
+      const bool is_shifted = *misplaced >= position;  // by the inserted line
+      edit.rows.erase(edit.at(is_shifted ? *misplaced + 1 : *misplaced));
+      diff.surplus.erase(misplaced);
     }
     edits.push_back(std::move(edit));
   }
-  for (const std::size_t i : surplus) {
+  for (const std::size_t i : diff.surplus) {
     edits.push_back({fmt::format("delete line {}", i + 1), rows});
-    edits.back().rows.erase(at(edits.back().rows, i));
+    edits.back().rows.erase(edits.back().at(i));
   }
   return edits;
 }
@@ -217,14 +234,14 @@ std::vector<ProcedureEdit> list_procedure_edits(const std::vector<std::string>& 
 scenario::Scenario compile_procedure(const Level& level, const std::string& text) {
   const Session base({"level", level.scenario});
   std::string yaml = level.scenario + "operator:\n  fair: true\n  retries: unlimited\n  steps:\n";
-  const auto first_line = static_cast<std::size_t>(std::ranges::count(yaml, '\n')) + 1;
-  std::vector<std::size_t> numbers;
+  std::map<std::ptrdiff_t, std::size_t> numbers;  // a step's line in `yaml` -> its line in `text`
   std::size_t number = 0;
   for (const std::string_view row : split(text, '\n')) {
     ++number;
     if (is_comment_or_blank(row)) continue;
     try {
-      const std::size_t until = to_lower(row).find(" until ");
+      constexpr std::string_view kUntil = " until ";
+      const std::size_t until = to_lower(row).find(kUntil);
       const Line line = base.parse(row.substr(0, until));
       const auto* command = std::get_if<RedisCommand>(&line.request);
       if (command == nullptr) throw InputError("expected a Redis command, as in 'A> PING'");
@@ -232,10 +249,11 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
       yaml += fmt::format("    - {{step: {}, to: {}, send: {}", number, command->node,
                           scenario::format_scalar(command->command.command_text.value));
       if (until != row.npos) {
-        yaml += ", until: " + scenario::format_scalar(std::string(row.substr(until + 7)));
+        const std::string condition(row.substr(until + kUntil.size()));
+        yaml += ", until: " + scenario::format_scalar(condition);
       }
       yaml += "}\n";
-      numbers.push_back(number);
+      numbers[std::ranges::count(yaml, '\n')] = number;
     } catch (const InputError& error) {
       throw InputError(fmt::format("line {}: {}", number, error.message()));
     }
@@ -245,10 +263,9 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
   try {
     scenario = scenario::load_text(yaml, "procedure");
   } catch (const InputError& error) {
-    // Each step is one line of `yaml`. For an earlier line, the unsigned `step` wraps around.
-    const std::size_t step = error.at().line - first_line;
-    if (step >= numbers.size()) throw;
-    throw InputError(fmt::format("line {}: {}", numbers[step], error.message()));
+    const auto step = numbers.find(static_cast<std::ptrdiff_t>(error.at().line));
+    if (step == numbers.end()) throw;
+    throw InputError(fmt::format("line {}: {}", step->second, error.message()));
   }
   add_setup_keys(level, base, scenario);
   return scenario;
@@ -256,7 +273,7 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
 
 ProcedureResult check_procedure(const Level& level, const std::string& text,
                                 const AnalysisContext& context) {
-  return run_procedure_stages(level, text, std::size(kProcedureStages), context).first;
+  return run_procedure_stages(level, text, std::size(kProcedureStages), context);
 }
 
 ProcedureHint find_procedure_hint(const Level& level, const std::string& text,
@@ -264,27 +281,21 @@ ProcedureHint find_procedure_hint(const Level& level, const std::string& text,
   std::vector<std::string> rows;
   for (const std::string_view row : split(text, '\n')) rows.emplace_back(row);
   if (rows.size() > kMaxProcedureRows) throw InputError("expected at most 100 lines");
-  // Returns the result and a score: 0 for an invalid procedure, else 2 plus 2 for each stage that
-  // passes. Scores are even, so that an edit that fails for a new reason can win a tie with 1 more.
-  const auto evaluate = [&](const std::string& procedure, std::size_t stages) {
-    try {
-      auto [result, passed] = run_procedure_stages(level, procedure, stages, context);
-      return std::pair(std::move(result), 2 * (passed + 1));
-    } catch (const InputError& error) {
-      return std::pair(ProcedureResult{Status::failed, error.message()}, std::size_t{0});
-    }
-  };
-  const ProcedureResult current = evaluate(text, std::size(kProcedureStages)).first;
+  const auto current = try_procedure_stages(level, text, std::size(kProcedureStages), context);
   ProcedureHint hint{current.status, current.reason};
   if (current.status == Status::passed) return hint;
-  const std::vector<ProcedureEdit> edits = list_procedure_edits(rows, level.solution);
-  std::size_t best = 0;
+  const auto edits = list_procedure_edits(rows, diff_procedures(rows, level.solution));
+  // An edit is better if it passes more stages or, in a tie, if it fails for a new reason.
+  const auto rank = [&](const ProcedureResult& result) {
+    const bool has_new_reason = result.passed_stages && result.reason != current.reason;
+    return std::pair(result.passed_stages, has_new_reason);
+  };
+  std::optional<ProcedureResult> best;
   for (std::size_t i = 0; i < std::min(edits.size(), kMaxCheckedEdits); ++i) {
     const std::string procedure = fmt::format("{}", fmt::join(edits[i].rows, "\n"));
-    auto [result, score] = evaluate(procedure, kQuickProcedureStages);
-    if (score > 0 && result.reason != current.reason) ++score;
-    if (i > 0 && score <= best) continue;
-    best = score;
+    const auto result = try_procedure_stages(level, procedure, kQuickProcedureStages, context);
+    if (best && rank(result) <= rank(*best)) continue;
+    best = result;
     hint.advice = edits[i].advice;
     hint.procedure = procedure;
     if (result.status == Status::passed) break;

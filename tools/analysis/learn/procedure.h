@@ -19,6 +19,7 @@ struct ProcedureResult {
   std::string reason = {};  // why the procedure has not passed
   std::string extent = {};  // the runs that a complete check searches, as a clause
   sim::Trace trace = {};    // the counterexample; has no events if there is none
+  std::optional<std::size_t> passed_stages = {};  // searches passed; unset for an invalid procedure
 };
 
 // Searches the runs with up to the scenario's `max-delays` delays (see sim/bounded), or one more

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
@@ -18,18 +19,11 @@ namespace {
 // Rejects a slot that the scenario does not name. If the model were rebuilt with that slot, no node
 // would own it, and the whole cluster would be down from the session's first line onwards.
 void require_known_slots(const scenario::Scenario& scenario, const oper::Command& command) {
-  std::vector<protocol::SlotRange> known = scenario::named_slots(scenario);
-  std::ranges::sort(known);
-  for (const protocol::SlotRange range : command.slots) {
-    // Advance to the first slot of the range that the sorted, known ranges do not cover.
-    std::uint32_t missing = range.first;
-    for (const protocol::SlotRange each : known) {
-      if (each.first <= missing && missing <= each.last) missing = each.last + 1U;
-    }
-    if (missing > range.last) continue;
-    throw InputError(fmt::format(
-        "the scenario does not have slot {}; add it to the 'slots' of a master", missing));
-  }
+  const auto missing = protocol::subtract_ranges(command.slots, scenario::named_slots(scenario));
+  if (missing.empty()) return;
+  throw InputError(
+      fmt::format("the scenario does not have slot {}; add it to the 'slots' of a master",
+                  missing.front().first));
 }
 
 void add_console_step(scenario::Scenario& scenario, const std::string& name,
@@ -146,10 +140,11 @@ sim::Trace Session::export_trace() const {
       events.push_back(sim::make_trace_event(event.label));
       const sim::ActorId sender = rerun.find_actor(event.label.from);
       const bool is_typed_command = std::ranges::count(model.consoles, sender) > 0;
+      const bool is_unlisted_fault = event.action.kind() == sim::ActionKind::fault &&
+                                     event.action.rule() >= model.scenario_fault_rules;
       if (is_typed_command) {
         add_console_step(extended, event.label.from, std::get<RedisCommand>(line.request));
-      } else if (event.action.kind() == sim::ActionKind::fault &&
-                 event.action.rule() >= model.scenario_fault_rules) {
+      } else if (is_unlisted_fault) {
         add_injected_fault(faults, event);
       }
     };

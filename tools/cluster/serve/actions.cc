@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
 
 #include "tools/cluster/serve/cluster_server.h"
 #include "tools/cluster/serve/node_json.h"
@@ -36,6 +37,11 @@ void step_once(ClusterServer& server, std::size_t position) {
   }
 }
 
+bool has_finished_step(const oper::Operator& oper, const std::string& label) {
+  const auto finished = std::span(oper.plan()).first(oper.state().finished);
+  return std::ranges::any_of(finished, [&](const auto& step) { return step.label.value == label; });
+}
+
 struct ActionExecutor {
   ClusterServer& server;
   Json& reply;
@@ -60,17 +66,14 @@ struct ActionExecutor {
   void operator()(const StepOperator& action) {
     const std::size_t position = find_operator(server, action.name);
     const oper::Operator& oper = *server.nodes().operators()[position].actor;
-    const auto is_finished = [&] {  // whether the step labelled `action.until` has finished
-      const auto& steps = oper.plan();
-      return std::any_of(steps.begin(), steps.begin() + oper.state().finished,
-                         [&](const oper::Step& step) { return step.label.value == action.until; });
-    };
-    for (std::uint32_t taken = 0; oper.is_running(); ++taken) {
-      if (action.until.empty() ? taken == action.count : is_finished()) break;
-      step_once(server, position);
-    }
-    if (!action.until.empty() && !is_finished() && !oper.is_refused()) {
-      throw InputError(fmt::format("the operator ended without reaching step '{}'", action.until));
+    if (action.until.empty()) {
+      for (std::uint32_t i = 0; i < action.count && oper.is_running(); ++i)
+        step_once(server, position);
+    } else {
+      while (oper.is_running() && !has_finished_step(oper, action.until))
+        step_once(server, position);
+      if (!has_finished_step(oper, action.until) && !oper.is_refused())
+        throw InputError("the operator ended without reaching step '" + action.until + "'");
     }
     reply.update(operator_to_json(oper));
   }

@@ -84,7 +84,8 @@ class BinaryBackend final : public NodeBackend {
                cluster_->query(fault.actor, {"PING"});
       });
     } else if (fault.kind == sim::FaultKind::crash) {
-      for (const auto& [id, stream] : std::map(session_.streams)) {
+      const auto streams = session_.streams;  // a copy, because close() erases entries
+      for (const auto& [id, stream] : streams) {
         if (session_.clients.at(stream).node == node) close(id);
       }
     }
@@ -157,10 +158,11 @@ class BinaryBackend final : public NodeBackend {
   // Starts new servers, with their clock set to at least `setup_time` before `unix_time_ms`.
   void start(std::optional<std::uint64_t> unix_time_ms, sim::Duration setup_time) {
     cluster::ProcessClusterOptions options = make_process_options(options_);
-    std::int64_t& start_seconds = options.simulation.start_unix_seconds;
-    if (unix_time_ms)
-      start_seconds = static_cast<std::int64_t>((*unix_time_ms - setup_time.us / 1000) / 1000);
-    start_ms_ = static_cast<std::uint64_t>(start_seconds) * 1000;
+    if (unix_time_ms) {
+      const std::uint64_t setup_start_ms = *unix_time_ms - setup_time.us / 1000;
+      options.simulation.start_unix_seconds = static_cast<std::int64_t>(setup_start_ms / 1000);
+    }
+    start_ms_ = static_cast<std::uint64_t>(options.simulation.start_unix_seconds) * 1000;
     auto started = std::make_unique<cluster::ProcessCluster>(scenario_, std::move(options));
     snapshot_.reset();
     cluster_ = std::move(started);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
@@ -47,24 +48,19 @@ Args truncate_for_log(const Args& args) {
 }  // namespace
 
 scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
-  std::vector<bool> referenced(protocol::kSlots, false);
-  for (const protocol::SlotRange& range : scenario::named_slots(scenario)) {
-    std::fill(referenced.begin() + range.first, referenced.begin() + range.last + 1, true);
-  }
+  const protocol::SlotRanges named = scenario::named_slots(scenario);
   std::vector<scenario::NodeSpec*> masters;
   for (scenario::NodeSpec& node : scenario.nodes) {
     if (!node.replica_of && (node.anchor || !node.slots.empty())) masters.push_back(&node);
     node.anchor = false;  // an anchor is an extra slot; the master gets a share of slots instead
   }
-  const scenario::NodeSpec* previous = nullptr;  // the master that was given the previous slot
-  for (protocol::Slot slot = 0; slot < protocol::kSlots && !masters.empty(); ++slot) {
-    scenario::NodeSpec* const master =
-        referenced[slot] ? nullptr : masters[slot * masters.size() / protocol::kSlots];
-    if (master != nullptr) {
-      if (master != previous) master->slots.push_back({.value = {slot, slot}, .at = {}});
-      master->slots.back().value.last = slot;
-    }
-    previous = master;
+  // Of n masters, the i-th gets the slots from i * 16384 / n on, rounded up.
+  const auto find_first_slot = [n = masters.size()](std::size_t i) {
+    return static_cast<protocol::Slot>((i * protocol::kSlots + n - 1) / n);
+  };
+  for (std::size_t i = 0; i < masters.size(); ++i) {
+    const protocol::SlotRange share{find_first_slot(i), protocol::Slot(find_first_slot(i + 1) - 1)};
+    for (const auto range : subtract_ranges({share}, named)) masters[i]->slots.push_back({range});
   }
   scenario.clients = {};
   scenario.faults.clear();
@@ -114,8 +110,9 @@ void ClusterServer::record_event(sim::EventId event) {
 std::optional<sim::Instant> ClusterServer::next_due() const {
   std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : cluster_->next_due();
   if (due) due = time_offset_ + (*due - cluster_origin_);
-  if (!delayed_.empty() && (!due || delayed_.begin()->first < *due)) due = delayed_.begin()->first;
-  return due;
+  if (delayed_.empty()) return due;
+  const sim::Instant next_reply = delayed_.begin()->first;
+  return due ? std::min(*due, next_reply) : next_reply;
 }
 
 // Stops at each reply, so that its timestamp does not depend on how the caller divides up time.
@@ -177,7 +174,7 @@ void ClusterServer::remove_client(ConnectionId id) {
   clients_.erase(id);
   std::erase_if(blocked_, [&](const BlockedCommand& entry) { return entry.client == id; });
   if (status(node) == sim::Status::paused) {
-    pending_disconnects_.emplace_back(node, id);
+    pending_disconnects_[node].push_back(id);
   } else if (status(node) == sim::Status::up) {
     nodes_->disconnect(id, node);
     deliver_events();
@@ -224,7 +221,7 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   client.command_number = command_count_;
   client.command_name.assign(args.begin(), args.begin() + (args.size() > 1 ? 2 : 1));
   if (!triggers_.empty()) {
-    fire_triggers(id, command_count_);
+    fire_triggers(id);
     if (!clients_.contains(id) || status(node) != sim::Status::up) return;
   }
   if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
@@ -235,7 +232,7 @@ void ClusterServer::submit(ConnectionId id, Args args) {
 
 // A `reply` or `block` fault keeps the command from the node. Other faults apply in send_reply().
 void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args args) {
-  if (!faults_.empty() && !client.fault) client.fault = take_fault(client.node, args[0]);
+  if (!client.fault) client.fault = take_fault(client.node, args[0]);
   if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
     const std::string bytes = std::exchange(client.fault, std::nullopt)->bytes;
     log_reply(id, client, bytes.substr(0, bytes.find("\r\n")), /*injected=*/true);
@@ -266,10 +263,8 @@ void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
   if (equals_ignore_case(args[0], "SHUTDOWN") && has_model_nodes()) return shut_down(id, client);
   std::vector<ScheduledTrigger*> midway;
   for (ScheduledTrigger& entry : triggers_) {
-    if (entry.trigger.timing == FaultTrigger::Timing::midway &&
-        entry.trigger.command == client.command_number) {
-      midway.push_back(&entry);
-    }
+    const bool is_midway = entry.trigger.timing == FaultTrigger::Timing::midway;
+    if (is_midway && entry.trigger.command == client.command_number) midway.push_back(&entry);
   }
   const std::size_t keys = midway.empty() ? 0 : key_count();
   const bool advances_clock = manual_clock_ && !waits_for_clients(args[0]);
@@ -318,7 +313,7 @@ void ClusterServer::deliver_events() {
     } else if (output.kind == Kind::push) {
       send_push(it->second, output);
     } else {
-      close_connection(output.connection, output.kind == Kind::reset);
+      close_connection(output.connection, /*abruptly=*/output.kind == Kind::reset);
     }
   }
 }
@@ -338,7 +333,7 @@ void ClusterServer::send_reply(Client& client, NodeOutput reply) {
   const ConnectionId id = reply.connection;
   std::string& bytes = reply.bytes;
   client.awaiting_reply = false;
-  log_reply(id, client, std::move(reply.summary), false);
+  log_reply(id, client, std::move(reply.summary), /*injected=*/false);
   const std::optional<CommandFault> fault = std::exchange(client.fault, std::nullopt);
   if (!fault) return finish_command(id, bytes);
   if (fault->kind == CommandFault::Kind::hang) return;  // the connection stays busy
@@ -349,24 +344,24 @@ void ClusterServer::send_reply(Client& client, NodeOutput reply) {
   if (fault->kind == CommandFault::Kind::truncate_reply) {
     transport_.write(id, std::string_view(bytes).substr(0, fault->count));
   }
-  close_connection(id, false);
+  close_connection(id, /*abruptly=*/false);
 }
 
 void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string reply,
                               bool injected) {
   if (may_reveal_secret(client.command_name, reply)) reply = "(secret)";
   record_reply(id, client, reply);
-  if (log_.empty() || client.command_number < log_.front().number) return;
+  const bool is_in_log = !log_.empty() && client.command_number >= log_.front().number;
+  if (!is_in_log) return;
   LogEntry& entry = log_[client.command_number - log_.front().number];
   entry.reply = truncate_for_log(reply);
   entry.injected = injected;
 }
 
 void ClusterServer::record_reply(ConnectionId id, const Client& client, const std::string& reply) {
-  if (options_.record) {
-    record_event(
-        {sim::EventKind::reply, std::to_string(id), name(client.node), {truncate_for_log(reply)}});
-  }
+  if (!options_.record) return;
+  record_event(
+      {sim::EventKind::reply, std::to_string(id), name(client.node), {truncate_for_log(reply)}});
 }
 
 void ClusterServer::finish_command(ConnectionId id, std::string_view bytes) {
@@ -390,17 +385,12 @@ void ClusterServer::close_connections(std::size_t node) {
   for (const auto& [id, client] : clients_) {
     if (client.node == node) ids.push_back(id);
   }
-  for (const ConnectionId id : ids) close_connection(id, true);
+  for (const ConnectionId id : ids) close_connection(id, /*abruptly=*/true);
 }
 
 void ClusterServer::resume_clients(std::size_t node) {
-  for (const auto& [paused_node, id] : std::exchange(pending_disconnects_, {})) {
-    if (paused_node == node) {
-      nodes_->disconnect(id, node);
-    } else {
-      pending_disconnects_.emplace_back(paused_node, id);
-    }
-  }
+  for (const ConnectionId id : pending_disconnects_[node]) nodes_->disconnect(id, node);
+  pending_disconnects_.erase(node);
   deliver_events();
   for (const auto& [id, client] : clients_) {
     if (client.node == node && !client.busy) transport_.notify_ready(id);
@@ -446,7 +436,7 @@ void ClusterServer::inject(const sim::Fault& fault, PortState port_state) {
   if (fault.kind == sim::FaultKind::pause && fault.recovery) resume_clients(node);
   if (!is_crash) return;
   if (fault.recovery) port_state = PortState::open;
-  std::erase_if(pending_disconnects_, [&](const auto& entry) { return entry.first == node; });
+  pending_disconnects_.erase(node);
   if (port_state != PortState::open) close_connections(node);
   transport_.set_port_state(node, port_state);
   deliver_events();
@@ -470,7 +460,7 @@ void ClusterServer::add_trigger(FaultTrigger trigger) {
 
 void ClusterServer::fail_command(ConnectionId id, CommandFault::Kind kind) {
   if (!clients_.contains(id)) throw cluster::FaultError("the connection was already closed");
-  if (kind == CommandFault::Kind::reject) return close_connection(id, false);
+  if (kind == CommandFault::Kind::reject) return close_connection(id, /*abruptly=*/false);
   clients_.at(id).fault = CommandFault{.kind = kind};
 }
 
@@ -482,7 +472,7 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
   try {
     if (injection != nullptr && injection->fault.kind == sim::FaultKind::abort) {
       if (!transport_.kill_program()) throw cluster::FaultError("no program is running");
-      if (trigger.timing == FaultTrigger::Timing::before) close_connection(id, false);
+      if (trigger.timing == FaultTrigger::Timing::before) close_connection(id, /*abruptly=*/false);
     } else if (injection != nullptr && injection->fault.kind == sim::FaultKind::drop_reply) {
       fail_command(id, CommandFault::Kind::drop_reply);
     } else if (command_fault != nullptr && command_fault->node.empty()) {
@@ -498,11 +488,10 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
 }
 
 // Fires the command's triggers except `midway` ones, even after one of them has removed the client.
-void ClusterServer::fire_triggers(ConnectionId id, std::uint64_t number) {
+void ClusterServer::fire_triggers(ConnectionId id) {
   for (ScheduledTrigger& entry : triggers_) {
-    if (entry.trigger.command == number && entry.trigger.timing != FaultTrigger::Timing::midway) {
-      fire(entry, id);
-    }
+    const bool is_midway = entry.trigger.timing == FaultTrigger::Timing::midway;
+    if (entry.trigger.command == command_count_ && !is_midway) fire(entry, id);
   }
 }
 

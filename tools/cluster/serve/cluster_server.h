@@ -154,12 +154,12 @@ class ClusterServer {
 
   void start();
   void apply_pace(const Client& client, const Args& args);
-  void fire(ScheduledTrigger& scheduled, ConnectionId id);
+  void fire(ScheduledTrigger& scheduled, ConnectionId id);  // `id` has sent the trigger's command
   void fail_command(ConnectionId id, CommandFault::Kind kind);
-  void shut_down(ConnectionId id, Client& client);
+  void shut_down(ConnectionId id, Client& client);  // executes SHUTDOWN as a crash
   void remove_client(ConnectionId id);
   void resume_clients(std::size_t node);
-  void fire_triggers(ConnectionId id, std::uint64_t number);
+  void fire_triggers(ConnectionId id);
   std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
   void execute_or_intercept(ConnectionId id, Client& client, Args args);
   void execute(ConnectionId id, Client& client, Args args);
@@ -187,8 +187,8 @@ class ClusterServer {
   sim::Duration pace_, current_pace_;    // as given to set_pace(), and after doubling
   std::set<std::string> seen_commands_;  // detects polling for set_pace()
   std::map<ConnectionId, Client> clients_;
-  // Connections closed while their node was paused. The node is notified when it resumes.
-  std::vector<std::pair<std::size_t, ConnectionId>> pending_disconnects_;
+  // By node, the connections that closed while it was paused. It is notified when it resumes.
+  std::map<std::size_t, std::vector<ConnectionId>> pending_disconnects_;
   std::vector<CommandFault> faults_;
   std::vector<ScheduledTrigger> triggers_;
   std::multimap<sim::Instant, DelayedReply> delayed_;  // by the time at which they are due

@@ -36,61 +36,59 @@ Json make_state_reply(const ClusterServer& server) {
           {"operators", std::move(operators)}};
 }
 
-struct RequestExecutor {
-  ClusterServer& server;
-  std::uint64_t request_id;
-
-  Json operator()(Action action) {
-    if (auto* fault = std::get_if<CommandFault>(&action)) fault->request_id = request_id;
-    return apply_action(server, action);
+Json run_session_command(ClusterServer& server, const SessionCommand& command) {
+  switch (command.kind) {
+    case SessionCommand::Kind::log:
+      return make_log_reply(server, command.node);
+    case SessionCommand::Kind::state:
+      return make_state_reply(server);
+    case SessionCommand::Kind::help:
+      return {{"ok", true}, {"help", format_control_help()}};
+    case SessionCommand::Kind::reset:
+      server.reset();
+      break;
   }
+  return {{"ok", true}};
+}
 
-  Json operator()(const FaultTrigger& trigger) {
-    server.add_trigger(trigger);
-    return {{"ok", true}};
+Json run_control_request(ClusterServer& server, std::uint64_t request_id, ControlRequest request) {
+  if (auto* command = std::get_if<SessionCommand>(&request))
+    return run_session_command(server, *command);
+  if (auto* action = std::get_if<Action>(&request)) {
+    if (auto* fault = std::get_if<CommandFault>(action)) fault->request_id = request_id;
+    return apply_action(server, *action);
   }
-
-  Json operator()(const SessionCommand& command) {
-    switch (command.kind) {
-      case SessionCommand::Kind::log:
-        return make_log_reply(server, command.node);
-      case SessionCommand::Kind::state:
-        return make_state_reply(server);
-      case SessionCommand::Kind::help:
-        return {{"ok", true}, {"help", format_control_help()}};
-      case SessionCommand::Kind::reset:
-        server.reset();
-        break;
-    }
-    return {{"ok", true}};
-  }
-};
+  server.add_trigger(std::get<FaultTrigger>(request));
+  return {{"ok", true}};
+}
 
 }  // namespace
 
-void ControlHandler::execute(std::uint64_t request_id, std::string_view line) {
+void execute_control_line(ClusterServer& server, Transport& transport, std::uint64_t request_id,
+                          std::string_view line) {
   Args args;
   try {
     args = split_control_line(line);
   } catch (const InputError& error) {
-    return transport_.send_control_reply(request_id, {{"error", error.what()}});
+    return transport.send_control_reply(request_id, {{"error", error.what()}});
   }
-  if (!args.empty()) execute(request_id, args);
+  if (!args.empty()) execute_control(server, transport, request_id, args);
 }
 
-void ControlHandler::execute(std::uint64_t request_id, const Args& args) {
-  server_.record_event({.kind = sim::EventKind::control, .args = args});
+void execute_control(ClusterServer& server, Transport& transport, std::uint64_t request_id,
+                     const Args& args) {
+  server.record_event({.kind = sim::EventKind::control, .args = args});
   Json reply;
   try {
-    reply = std::visit(RequestExecutor{server_, request_id},
-                       parse_control_request(args, server_.cluster().endpoints()));
+    reply = run_control_request(server, request_id,
+                                parse_control_request(args, server.cluster().endpoints()));
   } catch (const sim::process::SimulationError&) {
     throw;  // Not an error of the request: the simulated cluster is no longer usable.
   } catch (const InputError& error) {
     reply = {{"error", error.what()}};
   }
   // A null reply means that the action sends its reply later, once it has taken effect.
-  if (!reply.is_null()) transport_.send_control_reply(request_id, reply);
+  if (!reply.is_null()) transport.send_control_reply(request_id, reply);
 }
 
 }  // namespace slotlab::serve

@@ -11,18 +11,11 @@
 
 namespace slotlab::serve {
 
-class ControlHandler {
- public:
-  ControlHandler(ClusterServer& server, Transport& transport)
-      : server_(server), transport_(transport) {}
-
-  // Executes a request. Replies through Transport::send_control_reply(), immediately or later.
-  void execute(std::uint64_t request_id, std::string_view line);
-  void execute(std::uint64_t request_id, const Args& args);
-
- private:
-  ClusterServer& server_;
-  Transport& transport_;
-};
+// Executes a request. Replies through Transport::send_control_reply(), immediately or later.
+void execute_control(ClusterServer& server, Transport& transport, std::uint64_t request_id,
+                     const Args& args);
+// Like execute_control(), for a request that is not yet split into arguments. Ignores a blank line.
+void execute_control_line(ClusterServer& server, Transport& transport, std::uint64_t request_id,
+                          std::string_view line);
 
 }  // namespace slotlab::serve

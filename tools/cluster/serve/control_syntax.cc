@@ -172,30 +172,24 @@ ControlRequest parse_at(ArgReader& args) {
   return trigger;
 }
 
-template <class Result>
-ControlRequest parse_with_duration(ArgReader& args) {
-  return Result{args.read_duration()};
-}
+ControlRequest parse_advance(ArgReader& args) { return Advance{args.read_duration()}; }
+ControlRequest parse_pace(ArgReader& args) { return SetPace{args.read_duration()}; }
+ControlRequest parse_settle(ArgReader&) { return Settle{}; }
+ControlRequest parse_unblock(ArgReader&) { return Unblock{}; }
 
-template <class Result>
-ControlRequest parse_without_args(ArgReader&) {
-  return Result{};
-}
-
-template <SessionCommand::Kind kKind>
-ControlRequest parse_session_command(ArgReader& args) {
-  SessionCommand command{.kind = kKind};
-  if (kKind == SessionCommand::Kind::log && args.has_next()) command.node = args.read_node();
-  return command;
+ControlRequest parse_state(ArgReader&) { return SessionCommand{SessionCommand::Kind::state}; }
+ControlRequest parse_reset(ArgReader&) { return SessionCommand{SessionCommand::Kind::reset}; }
+ControlRequest parse_help(ArgReader&) { return SessionCommand{SessionCommand::Kind::help}; }
+ControlRequest parse_log(ArgReader& args) {
+  return SessionCommand{SessionCommand::Kind::log, args.has_next() ? args.read_node() : ""};
 }
 
 constexpr ControlCommand kControlCommands[] = {
     {"step", "[N | until LABEL] [of OPERATOR]", "Run the operator's next steps", parse_step},
     {"clock", "(manual | auto)", "Stop the virtual clock, or let it follow real time", parse_clock},
-    {"advance", "TIME", "Advance virtual time by TIME", parse_with_duration<Advance>},
-    {"settle", "", "Advance virtual time until the cluster is stable", parse_without_args<Settle>},
-    {"pace", "TIME", "Set the time that elapses per command with the manual clock",
-     parse_with_duration<SetPace>},
+    {"advance", "TIME", "Advance virtual time by TIME", parse_advance},
+    {"settle", "", "Advance virtual time until the cluster is stable", parse_settle},
+    {"pace", "TIME", "Set the time that elapses per command with the manual clock", parse_pace},
     {"crash", "NODE [refuse | close | hang]", "Crash a node", parse_fault},
     {"restart", "NODE", "Restart a crashed node from its persisted state", parse_fault},
     {"pause", "NODE", "Pause a node without closing its connections", parse_fault},
@@ -210,14 +204,11 @@ constexpr ControlCommand kControlCommands[] = {
     {"at", "N (close | drop-reply | hang | abort [after] | [midway] CONTROL-COMMAND)",
      "Inject a fault when the Nth client command arrives", parse_at},
     {"block", "NODE COMMAND [N]", "Wait for N matching commands and block them", parse_block},
-    {"unblock", "", "Execute the blocked commands", parse_without_args<Unblock>},
-    {"log", "[NODE]", "List the received commands and their replies",
-     parse_session_command<SessionCommand::Kind::log>},
-    {"state", "", "Show each node's local view and each operator's progress",
-     parse_session_command<SessionCommand::Kind::state>},
-    {"reset", "", "Restore the initial state and disconnect all clients",
-     parse_session_command<SessionCommand::Kind::reset>},
-    {"help", "", "List the control commands", parse_session_command<SessionCommand::Kind::help>},
+    {"unblock", "", "Execute the blocked commands", parse_unblock},
+    {"log", "[NODE]", "List the received commands and their replies", parse_log},
+    {"state", "", "Show each node's local view and each operator's progress", parse_state},
+    {"reset", "", "Restore the initial state and disconnect all clients", parse_reset},
+    {"help", "", "List the control commands", parse_help},
 };
 
 const ControlCommand& find_control_command(const std::string& name) {
@@ -225,6 +216,16 @@ const ControlCommand& find_control_command(const std::string& name) {
   if (command != std::end(kControlCommands)) return *command;
   throw InputError(
       fmt::format("unknown control command '{}'; 'help' in slotlab serve lists them", name));
+}
+
+// Returns the words that say what happens to the command, such as {"delay", "300ms"}.
+Args format_effect(const CommandFault& fault) {
+  using Kind = CommandFault::Kind;
+  if (fault.kind == Kind::reply) return {"reply", fault.bytes};
+  if (fault.kind == Kind::delay) return {"delay", sim::to_text(fault.delay)};
+  if (fault.kind == Kind::truncate_reply) return {"truncate-reply", std::to_string(fault.count)};
+  if (fault.kind == Kind::drop_reply) return {"drop-reply"};
+  return {fault.kind == Kind::hang ? "hang" : "close"};
 }
 
 struct ActionFormatter {
@@ -255,30 +256,9 @@ struct ActionFormatter {
   }
 
   Args operator()(const CommandFault& fault) {
-    using Kind = CommandFault::Kind;
-    Args args;
-    switch (fault.kind) {
-      case Kind::block:
-        return {"block", fault.node, fault.command, std::to_string(fault.times)};
-      case Kind::reply:
-        args = {"reply", fault.bytes};
-        break;
-      case Kind::delay:
-        args = {"delay", sim::to_text(fault.delay)};
-        break;
-      case Kind::truncate_reply:
-        args = {"truncate-reply", std::to_string(fault.count)};
-        break;
-      case Kind::drop_reply:
-        args = {"drop-reply"};
-        break;
-      case Kind::hang:
-        args = {"hang"};
-        break;
-      case Kind::reject:
-        args = {"close"};
-        break;
-    }
+    if (fault.kind == CommandFault::Kind::block)
+      return {"block", fault.node, fault.command, std::to_string(fault.times)};
+    Args args = format_effect(fault);
     // A fault from parse_connection_fault() has no node, and is written without "next".
     if (!fault.node.empty()) args.insert(args.begin(), {"next", fault.node, fault.command});
     if (fault.times != 1) args.insert(args.end(), {"times", std::to_string(fault.times)});
@@ -286,21 +266,21 @@ struct ActionFormatter {
   }
 };
 
+Args split_json_array(std::string_view line) {
+  const Json json = Json::parse(line, nullptr, /*allow_exceptions=*/false);
+  const auto is_arg = [](const Json& arg) { return arg.is_string() || arg.is_number_integer(); };
+  if (!json.is_array() || !std::ranges::all_of(json, is_arg))
+    throw InputError("expected a JSON array of strings or integers");
+  Args args;
+  for (const Json& arg : json)
+    args.push_back(arg.is_string() ? arg.get<std::string>() : arg.dump());
+  return args;
+}
+
 }  // namespace
 
 Args split_control_line(std::string_view line) {
-  if (line.starts_with('[')) {
-    const Json json = Json::parse(line, nullptr, /*allow_exceptions=*/false);
-    const bool valid = json.is_array() && std::ranges::all_of(json, [](const Json& arg) {
-                         return arg.is_string() || arg.is_number_integer();
-                       });
-    if (!valid) throw InputError("expected a JSON array of strings or integers");
-    Args args;
-    for (const Json& arg : json) {
-      args.push_back(arg.is_string() ? arg.get<std::string>() : arg.dump());
-    }
-    return args;
-  }
+  if (line.starts_with('[')) return split_json_array(line);
   const auto args = protocol::split_quoted(line);
   if (!args) throw InputError("unbalanced quotes");
   return *args;
@@ -327,9 +307,9 @@ std::string format_action(const Action& action) {
 }
 
 std::string format_trigger(const FaultTrigger& trigger) {
-  return fmt::format(
-      "{} {}{}{}", trigger.command, trigger.timing == FaultTrigger::Timing::midway ? "midway " : "",
-      format_action(trigger.action), trigger.timing == FaultTrigger::Timing::after ? " after" : "");
+  const char* midway = trigger.timing == FaultTrigger::Timing::midway ? "midway " : "";
+  const char* after = trigger.timing == FaultTrigger::Timing::after ? " after" : "";
+  return fmt::format("{} {}{}{}", trigger.command, midway, format_action(trigger.action), after);
 }
 
 std::string format_control_help() {

@@ -28,16 +28,20 @@ OperatorGroup::OperatorGroup(const scenario::Scenario& scenario, const std::stri
 
 bool OperatorGroup::step(std::size_t position) {
   driver_->schedule_enabled_steps();
-  const std::size_t calls = calls_.size();
-  if (const auto next = next_commands_.extract(ids_[position])) next.mapped()();
-  return calls_.size() > calls;  // whether a command was sent
+  const std::function<void()> send_next_command = std::exchange(next_commands_[ids_[position]], {});
+  const std::size_t calls_before = calls_.size();
+  if (send_next_command) send_next_command();
+  return calls_.size() > calls_before;
 }
 
 void OperatorGroup::deliver_replies() {
   for (auto it = calls_.begin(); it != calls_.end();) {
     const auto call = it++;
     const cluster::CallResult result = cluster_.poll(call->first);
-    if (result.complete) calls_.extract(call).mapped()(result.reply);
+    if (!result.complete) continue;
+    const cluster::ReplyHandler on_reply = std::move(call->second);
+    calls_.erase(call);
+    on_reply(result.reply);
   }
 }
 

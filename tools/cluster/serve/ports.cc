@@ -51,15 +51,13 @@ Port open_port(boost::asio::io_context& io, const std::string& ip, std::uint16_t
 std::vector<Port> try_open_ports(boost::asio::io_context& io, const std::vector<std::string>& ips,
                                  std::uint16_t first) {
   std::vector<Port> ports;
-  std::vector<std::uint16_t> numbers;
-  std::map<std::string, std::size_t> counts;
+  std::map<std::size_t, std::uint16_t> free_numbers;  // by N
+  std::map<std::string, std::size_t> counts;          // the ports so far, by address
   for (const std::string& ip : ips) {
-    const std::size_t position = counts[ip]++;
-    if (position == numbers.size()) {
-      numbers.push_back(first == 0 ? find_free_port()
-                                   : static_cast<std::uint16_t>(first + position));
-    }
-    ports.push_back(open_port(io, ip, numbers[position]));
+    const std::size_t n = counts[ip]++;
+    if (first == 0 && !free_numbers.contains(n)) free_numbers[n] = find_free_port();
+    const auto number = first == 0 ? free_numbers[n] : static_cast<std::uint16_t>(first + n);
+    ports.push_back(open_port(io, ip, number));
   }
   return ports;
 }

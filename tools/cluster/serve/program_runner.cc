@@ -86,7 +86,9 @@ void ProgramRunner::try_skip_sleep() {
 
 void ProgramRunner::report_real_wait() {
   const std::uint64_t now = os::monotonic_us();
-  options_.on_wait(sim::microseconds(now - std::exchange(accounted_us_, now)), /*is_real=*/true);
+  const sim::Duration waited = sim::microseconds(now - accounted_us_);
+  accounted_us_ = now;
+  options_.on_wait(waited, /*is_real=*/true);
 }
 
 void ProgramRunner::end_wait() {
@@ -111,7 +113,7 @@ sim::Duration ProgramRunner::poll() {
   const sim::Duration interval = is_waiting_ ? kWaitingSampleInterval : kSampleInterval;
   // Output does not postpone a sample, because a program may log while it waits.
   const std::uint64_t due = std::max(accounted_us_, sampled_us_) + interval.us;
-  const sim::Duration remaining = sim::microseconds(due - std::min(due, start));
+  const sim::Duration remaining = sim::microseconds(due > start ? due - start : 0);
   const bool had_event = io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0;
   return had_event ? std::min(measure_elapsed(), remaining) : sample_activity(remaining);
 }
@@ -144,8 +146,9 @@ ProgramResult ProgramRunner::run(const std::atomic<bool>* interrupt) {
   while (!exited_ && !killed_ && elapsed < options_.timeout) {
     if (interrupt != nullptr && *interrupt) break;
     elapsed = elapsed + poll();
-    const std::uint64_t previous = std::exchange(progress, options_.count_progress());
-    if (progress != previous) elapsed = {};  // progress restarts the timeout
+    const std::uint64_t new_progress = options_.count_progress();
+    if (new_progress != progress) elapsed = {};  // progress restarts the timeout
+    progress = new_progress;
   }
   return finish();
 }

@@ -32,18 +32,18 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
     if (i < args.size()) args[i] = redact_password(args[i]);
   };
   if (is(0, "AUTH")) {  // AUTH [username] password
-    for (std::size_t i = args.size() == 3 ? 2 : 1; i < args.size(); ++i) redact(i);
+    const bool has_username = args.size() == 3;
+    for (std::size_t i = has_username ? 2 : 1; i < args.size(); ++i) redact(i);
   } else if (is(0, "HELLO")) {  // HELLO version [AUTH username password]
     for (std::size_t i = 1; i < args.size(); ++i) {
       if (is(i, "AUTH")) redact(std::min(i + 2, args.size() - 1));
     }
   } else if (is(0, "MIGRATE")) {  // MIGRATE host port key db timeout [option...]
-    for (std::size_t i = 6; i < args.size() && !is(i, "KEYS"); ++i) {
-      if (is(i, "AUTH")) {
-        redact(++i);
-      } else if (is(i, "AUTH2")) {  // AUTH2 username password
-        redact(i += 2);
-      }
+    constexpr std::size_t kFirstOption = 6;
+    for (std::size_t i = kFirstOption; i < args.size() && !is(i, "KEYS"); ++i) {
+      if (!is(i, "AUTH") && !is(i, "AUTH2")) continue;
+      i += is(i, "AUTH") ? 1U : 2U;  // AUTH password, or AUTH2 username password
+      redact(i);
     }
   } else if (is(0, "CONFIG") && is(1, "SET")) {
     for (std::size_t i = 2; i < args.size(); i += 2) {
@@ -51,7 +51,7 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
     }
   } else if (is(0, "ACL") && is(1, "SETUSER")) {  // ACL SETUSER name [>password | <password]...
     for (std::size_t i = 3; i < args.size(); ++i) {
-      if (args[i].find_first_of("<>") == 0)
+      if (args[i].starts_with('>') || args[i].starts_with('<'))
         args[i] = args[i][0] + redact_password(args[i].substr(1));
     }
   }

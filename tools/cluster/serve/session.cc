@@ -35,9 +35,9 @@ class NullTransport final : public Transport {
 
 std::string find_setting(const sim::Trace& trace, const std::string& name,
                          const std::string& path) {
-  const auto it =
-      std::ranges::find_if(trace.settings, [&](const auto& entry) { return entry.first == name; });
-  if (it != trace.settings.end()) return it->second;
+  for (const auto& [key, value] : trace.settings) {
+    if (key == name) return value;
+  }
   throw InputError(fmt::format("{}: expected the line 'setting {}: ...'", path, name));
 }
 
@@ -92,38 +92,20 @@ ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::str
   return options;
 }
 
-class SessionReplayer {
- public:
-  explicit SessionReplayer(ClusterServerOptions options)
-      : server_(std::move(options), transport_) {}
-
-  // Resubmits the event if it is an external input. All other events follow from the inputs.
-  void apply(const sim::TraceEvent& event) {
-    const sim::EventId& id = event.id;
-    // If an earlier input has already caused this event, its time has passed and this does nothing.
-    server_.advance_to(*event.at);
-    if (id.kind == sim::EventKind::control) return control_.execute(0, id.args);
-    const auto client = read_number<ConnectionId>(id.actor);
-    if (!client) return;
-    if (id.kind == sim::EventKind::connect) {
-      const std::vector<std::string> names = server_.scenario().node_names();
-      const auto node = std::ranges::find(names, id.peer);
-      if (node == names.end()) return;
-      server_.connect(*client, static_cast<std::size_t>(node - names.begin()));
-    } else if (id.kind == sim::EventKind::disconnect) {
-      server_.disconnect(*client);
-    } else if (id.kind == sim::EventKind::command && !id.args.empty() &&
-               server_.is_ready(*client)) {
-      server_.submit(*client, id.args);
+// Resubmits the event if it is the input of a client. Replies and closes follow from the inputs.
+void replay_client_input(ClusterServer& server, const sim::EventId& event) {
+  const auto client = read_number<ConnectionId>(event.actor);
+  if (!client) return;
+  if (event.kind == sim::EventKind::connect) {
+    for (std::size_t node = 0; node < server.node_count(); ++node) {
+      if (server.scenario().nodes[node].name.value == event.peer) server.connect(*client, node);
     }
+  } else if (event.kind == sim::EventKind::disconnect) {
+    server.disconnect(*client);
+  } else if (event.kind == sim::EventKind::command) {
+    if (!event.args.empty() && server.is_ready(*client)) server.submit(*client, event.args);
   }
-  const std::vector<sim::TraceEvent>& session() const { return server_.session(); }
-
- private:
-  NullTransport transport_;
-  ClusterServer server_;
-  ControlHandler control_{server_, transport_};
-};
+}
 
 std::string format_session_event(const std::vector<sim::TraceEvent>& events, std::size_t number) {
   if (number >= events.size()) return "end of session";
@@ -156,13 +138,20 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
 
 std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path,
                                          const cluster::ServerBinaries& binaries) {
-  SessionReplayer replayer(make_replay_options(trace, path, binaries));
+  NullTransport transport;
+  ClusterServer server(make_replay_options(trace, path, binaries), transport);
   for (const sim::TraceEvent& event : trace.events) {
     if (!event.at)
       throw InputError(fmt::format("{}: expected a timestamp on every session event", path));
-    replayer.apply(event);
+    // If an earlier input has already caused this event, its time has passed and this does nothing.
+    server.advance_to(*event.at);
+    if (event.id.kind == sim::EventKind::control) {
+      execute_control(server, transport, /*request_id=*/0, event.id.args);
+    } else {
+      replay_client_input(server, event.id);
+    }
   }
-  const std::vector<sim::TraceEvent>& replayed = replayer.session();
+  const std::vector<sim::TraceEvent>& replayed = server.session();
   const auto [saved_it, replayed_it] = std::ranges::mismatch(trace.events, replayed);
   if (saved_it == trace.events.end() && replayed_it == replayed.end()) return std::nullopt;
   const auto number = static_cast<std::size_t>(saved_it - trace.events.begin());

@@ -57,6 +57,7 @@ struct Peer {
   bool reading = false, writing = false, closing = false;
   bool queued = false;  // is in work_queue_
 
+  bool is_client() const { return id != 0; }
   std::size_t unwritten() const { return out.size() - written; }
 };
 using PeerPtr = std::shared_ptr<Peer>;
@@ -74,10 +75,6 @@ InputError make_system_error(const boost::system::system_error& error) {
   return InputError("cannot serve the cluster: " + error.code().message());
 }
 
-std::string format_control_reply(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
-}
-
 }  // namespace
 
 class SocketFrontend::Impl final : public Transport {
@@ -90,7 +87,6 @@ class SocketFrontend::Impl final : public Transport {
     ports_.push_back(listen_for_control(io_, options_.control_port));
     real_origin_ = os::monotonic_us();  // set first, so that the startup counts as virtual time
     server_ = std::make_unique<ClusterServer>(std::move(server), *this);
-    control_ = std::make_unique<ControlHandler>(*server_, *this);
     for (std::size_t i = 0; i < ports_.size(); ++i) accept(i);
   }
 
@@ -126,12 +122,9 @@ class SocketFrontend::Impl final : public Transport {
     if (it == peers_.end()) return;
     const PeerPtr peer = it->second;
     peers_.erase(it);
-    if (abruptly) {
-      close_socket(peer, true);
-    } else {
-      peer->closing = true;
-      enqueue(peer);
-    }
+    if (abruptly) return close_socket(peer, /*abruptly=*/true);
+    peer->closing = true;
+    enqueue(peer);
   }
   void notify_ready(ConnectionId id) override {
     const auto it = peers_.find(id);
@@ -158,7 +151,7 @@ class SocketFrontend::Impl final : public Transport {
     return true;
   }
   void send_control_reply(std::uint64_t request_id, const Json& reply) override {
-    const std::string line = format_control_reply(reply);
+    const std::string line = reply.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
     if (request_id == kInputRequest) {
       if (reply.contains("error")) options_.on_input_error(reply["error"].get<std::string>());
       return options_.on_input_reply(line);
@@ -183,7 +176,7 @@ class SocketFrontend::Impl final : public Transport {
         return;
       }
       if (ports_[port_index].port_state == PortState::resetting) {
-        close_socket(std::make_shared<Peer>(std::move(socket)), true);
+        close_socket(std::make_shared<Peer>(std::move(socket)), /*abruptly=*/true);
       } else {
         dispatch([&] { add_peer(port_index, std::make_shared<Peer>(std::move(socket))); });
       }
@@ -195,10 +188,10 @@ class SocketFrontend::Impl final : public Transport {
     Error ignored;
     peer->socket.non_blocking(true, ignored);
     peer->socket.set_option(tcp::no_delay(true), ignored);
-    if (port_index + 1 == ports_.size()) {  // the control port
+    const bool is_control_port = port_index == ports_.size() - 1;
+    if (is_control_port) {
       control_peers_[++last_control_] = peer;
-      read_control(last_control_, peer);
-      return;
+      return read_control(last_control_, peer);
     }
     peer->requests.set_limit(limits_.request);
     peer->id = ++last_client_;
@@ -221,7 +214,7 @@ class SocketFrontend::Impl final : public Transport {
     while (!work_queue_.empty()) {
       const PeerPtr peer = std::move(work_queue_.front());
       work_queue_.pop_front();
-      if (peer->id != 0) {
+      if (peer->is_client()) {
         submit_commands(peer);
         read(peer);
       }
@@ -267,12 +260,10 @@ class SocketFrontend::Impl final : public Transport {
       peer->reading = false;
       if (error || peer->closing || !peer->socket.is_open()) return;
       dispatch([&] {
-        if (const std::size_t size = receive(*peer)) {
-          peer->requests.feed({chunk_.data(), size});
-          enqueue(peer);
-        } else {
-          disconnect(peer);
-        }
+        const std::size_t size = receive(*peer);
+        if (size == 0) return disconnect(peer);
+        peer->requests.feed({chunk_.data(), size});
+        enqueue(peer);
       });
     });
   }
@@ -296,7 +287,7 @@ class SocketFrontend::Impl final : public Transport {
     } catch (const protocol::ProtocolError& error) {
       peer->out += fmt::format("-ERR Protocol error: {}\r\n", error.what());
       server_->disconnect(peer->id);
-      close(peer->id, false);
+      close(peer->id, /*abruptly=*/false);
     }
   }
 
@@ -312,9 +303,9 @@ class SocketFrontend::Impl final : public Transport {
       peer->out.clear();
       peer->written = 0;
       if (peer->out.capacity() > kMaxIdleOutputBytes) peer->out.shrink_to_fit();
-      if (peer->closing) return close_socket(peer, false);
+      if (peer->closing) return close_socket(peer, /*abruptly=*/false);
       // If read() has stopped for backpressure, another turn in process_work() restarts it.
-      if (peer->id != 0 && !peer->reading && server_->is_ready(peer->id)) enqueue(peer);
+      if (peer->is_client() && !peer->reading && server_->is_ready(peer->id)) enqueue(peer);
       return;
     }
     if (peer->unwritten() > limits_.hard_output) return disconnect(peer);
@@ -326,13 +317,13 @@ class SocketFrontend::Impl final : public Transport {
   }
 
   void disconnect(const PeerPtr& peer) {
-    if (peer->id != 0) {
+    if (peer->is_client()) {
       server_->disconnect(peer->id);
       peers_.erase(peer->id);
     } else {
       std::erase_if(control_peers_, [&](const auto& entry) { return entry.second == peer; });
     }
-    close_socket(peer, false);
+    close_socket(peer, /*abruptly=*/false);
   }
 
   // If `abruptly`, the peer sees a connection reset.
@@ -358,16 +349,25 @@ class SocketFrontend::Impl final : public Transport {
     });
   }
 
-  // Executes the complete lines and removes them from `lines`. Returns false at an HTTP request.
-  bool execute_lines(std::uint64_t number, std::string& lines) {
-    std::size_t begin = 0;
-    for (std::size_t end; (end = lines.find('\n', begin)) != std::string::npos; begin = end + 1) {
-      const std::string_view line = std::string_view(lines).substr(begin, end - begin);
-      if (number != kInputRequest && is_http_request(line)) return false;
-      control_->execute(number, line);
+  // Executes the complete lines and removes them from `text`. Returns false at an HTTP request.
+  bool execute_lines(std::uint64_t request_id, std::string& text) {
+    std::vector<std::string_view> lines = split(text, '\n');
+    const std::string incomplete(lines.back());
+    lines.pop_back();
+    for (const std::string_view line : lines) {
+      if (request_id != kInputRequest && is_http_request(line)) return false;
+      execute_control_line(*server_, *this, request_id, line);
     }
-    lines.erase(0, begin);
+    text = incomplete;
     return true;
+  }
+
+  // Appends the next bytes of FrontendOptions::input to `input_buffer_`. At the end of the input,
+  // terminates the last line and returns false.
+  bool read_input_chunk() {
+    const ssize_t size = ::read(options_.input, chunk_.data(), chunk_.size());
+    input_buffer_ += size > 0 ? std::string(chunk_.data(), static_cast<std::size_t>(size)) : "\n";
+    return size > 0;
   }
 
   void read_input() {
@@ -376,26 +376,17 @@ class SocketFrontend::Impl final : public Transport {
       return wait_for_input();
     }
     dispatch([&] {
-      for (ssize_t size; (size = ::read(options_.input, chunk_.data(), chunk_.size())) > 0;) {
-        input_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
-      }
-      execute_lines(kInputRequest, input_buffer_ += '\n');
+      while (read_input_chunk()) continue;
+      execute_lines(kInputRequest, input_buffer_);
     });
   }
 
   void wait_for_input() {
     input_.async_wait(asio::posix::stream_descriptor::wait_read, [this](Error error) {
       if (error) return;
-      const ssize_t size = ::read(options_.input, chunk_.data(), chunk_.size());
-      if (size <= 0) {
-        // The last line may be unterminated.
-        dispatch([&] { execute_lines(kInputRequest, input_buffer_ += '\n'); });
-        return io_.stop();
-      }
-      dispatch([&] {
-        input_buffer_.append(chunk_.data(), static_cast<std::size_t>(size));
-        execute_lines(kInputRequest, input_buffer_);
-      });
+      const bool has_ended = !read_input_chunk();
+      dispatch([&] { execute_lines(kInputRequest, input_buffer_); });
+      if (has_ended) return io_.stop();
       wait_for_input();
     });
   }
@@ -408,7 +399,6 @@ class SocketFrontend::Impl final : public Transport {
   std::vector<Port> ports_;                 // the node ports, then the control port
   std::vector<std::size_t> stalled_ports_;  // indices of the ports at which accept() has failed
   std::unique_ptr<ClusterServer> server_;
-  std::unique_ptr<ControlHandler> control_;
   std::map<ConnectionId, PeerPtr> peers_;
   std::map<std::uint64_t, PeerPtr> control_peers_;  // by request ID
   ConnectionId last_client_ = 0;

@@ -8,7 +8,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "sim/os/clock.h"
 #include "tools/cluster/serve/cluster_server.h"

@@ -1,8 +1,6 @@
 // Implements sim::Communicator with MPI. A single-process run never initializes MPI.
 #include "tools/cli/mpi_context.h"
 
-#include <fmt/format.h>
-
 #include <cstdlib>
 #include <memory>
 

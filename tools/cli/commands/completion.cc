@@ -33,9 +33,10 @@ class Candidates {
 
 // Returns the option named by `arg` if it takes a value, otherwise null.
 const CLI::Option* find_value_option(const CLI::App& command, const std::string& arg) {
-  const CLI::Option* const option =
-      arg.starts_with("-") ? command.get_option_no_throw(arg) : nullptr;
-  return option != nullptr && option->get_type_size() != 0 ? option : nullptr;
+  if (!arg.starts_with("-")) return nullptr;
+  const CLI::Option* const option = command.get_option_no_throw(arg);
+  const bool takes_value = option != nullptr && option->get_type_size() != 0;
+  return takes_value ? option : nullptr;
 }
 
 }  // namespace

@@ -24,7 +24,6 @@
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/check_summary.h"
-#include "tools/cli/report/colour.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/server_fuzz_report.h"
@@ -173,7 +172,7 @@ ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Find
 // Returns the summary line of a search that has no finding.
 std::string describe_clean_sample(const fuzz::FuzzResult& result) {
   std::string text = "no violation";
-  if (!result.tolerated.empty()) {
+  if (!result.tolerated.empty()) {  // These violations are milder than --fail-on.
     const auto worst = std::ranges::max(result.tolerated, {}, &properties::Violation::severity);
     text += fmt::format(" worse than {}", sim::severity_name(worst.severity));
   }
@@ -207,8 +206,8 @@ std::string format_sample_scope(const fuzz::FuzzResult& result) {
   }
   std::vector<std::string> assumptions;
   for (const scenario::Assumption& each : result.assumptions) assumptions.push_back(each.text);
-  return text + wrap_text("Checked:  ", checked) +
-         wrap_text("Assumes:  ", fmt::format("{}", fmt::join(assumptions, "; ")));
+  text += wrap_text("Checked:  ", checked);
+  return text + wrap_text("Assumes:  ", fmt::format("{}", fmt::join(assumptions, "; ")));
 }
 
 Json sample_to_json(const FuzzOptions& options, const fuzz::FuzzResult& result) {
@@ -254,9 +253,7 @@ Report run_model_fuzz(const FuzzOptions& options) {
     }
   }
   report.text += scope;
-  add_check_cases(
-      report, checks,
-      {.file = {}, .dialect = result.dialect, .summary = summary, .text = {}, .note = scope});
+  add_check_cases(report, checks, {.dialect = result.dialect, .summary = summary, .note = scope});
   return report;
 }
 
@@ -315,20 +312,22 @@ FindingCommands save_server_finding(const FuzzOptions& options,
   return {reproduce, "slotlab show " + shell_quote(stem + ".trace")};
 }
 
+// Makes the random runs. With a scenario file, also replays the model's counterexample.
+fuzz::server::CampaignResult run_server_campaign(const FuzzOptions& options,
+                                                 const fuzz::server::CampaignOptions& campaign) {
+  const Interrupt interrupt;
+  ProgressLine progress;
+  const AnalysisContext context = progress.make_context();
+  const bool wants_particular_runs = options.seed || options.stop_at;
+  if (!options.file || wants_particular_runs) return fuzz::server::fuzz_servers(campaign, context);
+  return fuzz::server::fuzz_with_counterexample(campaign, /*is_replay_first=*/!options.runs,
+                                                context);
+}
+
 Report run_server_fuzz(const FuzzOptions& options) {
   const fuzz::server::CampaignOptions campaign = make_campaign_options(options);
   if (options.out) create_output_directory(*options.out);
-  const fuzz::server::CampaignResult result = [&] {
-    const Interrupt interrupt;
-    ProgressLine progress;
-    // With a scenario file, also replay the model's counterexample, unless --seed or --stop-at asks
-    // for particular random runs.
-    if (!options.file || options.seed || options.stop_at) {
-      return fuzz::server::fuzz_servers(campaign, progress.make_context());
-    }
-    return fuzz::server::fuzz_with_counterexample(campaign, /*is_replay_first=*/!options.runs,
-                                                  progress.make_context());
-  }();
+  const fuzz::server::CampaignResult result = run_server_campaign(options, campaign);
   std::vector<FindingCommands> commands;
   for (const fuzz::server::Finding& finding : result.findings) {
     commands.push_back(save_server_finding(options, finding));

@@ -9,7 +9,6 @@
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"
 #include "models/textbook/textbook.h"
-#include "tools/analysis/check/check.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/report/json_report.h"
@@ -23,6 +22,8 @@ struct ListOptions {
   std::optional<std::string> topic;  // Default: scenarios and versions; with `all`, every topic.
   bool all = false;
   bool json = false;
+
+  bool includes(const char* name) const { return !topic || topic == name; }
 };
 
 struct Item {
@@ -31,8 +32,14 @@ struct Item {
 };
 using Items = std::vector<Item>;
 
-// The scenarios to read first.
-Items list_featured_scenarios() {
+std::string format_items(const std::string& title, const Items& items) {
+  std::vector<TableRow> rows;
+  for (const Item& item : items) rows.push_back({item.name, item.description});
+  return title + ":\n" + format_table(rows, /*indent=*/2);
+}
+
+// Lists the scenarios to read first.
+std::string format_featured_scenarios() {
   Items items;
   for (const char* name :
        {"demo/wrong-order", "demo/right-order", "demo/unannounced-claim", "demo/undone-failover",
@@ -42,7 +49,8 @@ Items list_featured_scenarios() {
         "findings/two-reshards-at-once", "findings/fix-deletes-keys"}) {
     items.push_back({name, scenario::load_file(name).title});
   }
-  return items;
+  const std::string total = std::to_string(scenario::builtin_scenarios().size());
+  return format_items("Scenarios for slotlab check NAME (--all lists all " + total + ")", items);
 }
 
 Items list_scenarios() {
@@ -88,19 +96,6 @@ Items list_textbook_models() {
     items.push_back({"textbook:" + model.name + parameters, model.description});
   }
   return items;
-}
-
-std::string format_items(const std::string& title, const Items& items) {
-  std::vector<TableRow> rows;
-  for (const Item& item : items) rows.push_back({item.name, item.description});
-  return title + ":\n" + format_table(rows, 2);
-}
-
-Json items_to_json(const Items& items) {
-  Json json = Json::array();
-  for (const Item& item : items)
-    json.push_back({{"name", item.name}, {"description", item.description}});
-  return json;
 }
 
 std::vector<protocol::Dialect> list_dialects() {
@@ -165,36 +160,34 @@ constexpr Topic kTopics[] = {
     {"textbook", "Textbook models (examples, some with published state counts)",
      list_textbook_models}};
 
-ExitStatus list(const ListOptions& options) {
-  const auto is_selected = [&](const char* name) {
-    return !options.topic || options.topic == name;
-  };
-  Json json;
-  json["format"] = "slotlab-list/2";
-  std::vector<std::string> sections;
-  // Without --all or --json, only the featured scenarios are listed, and no topic of kTopics.
-  const bool is_featured = !options.all && !options.json && is_selected("scenarios");
-  if (is_featured) {
-    sections.push_back(
-        format_items(fmt::format("Scenarios for slotlab check NAME (--all lists all {})",
-                                 scenario::builtin_scenarios().size()),
-                     list_featured_scenarios()));
-  }
+Json topics_to_json(const ListOptions& options) {
+  Json json = {{"format", "slotlab-list/2"}};
   for (const Topic& topic : kTopics) {
-    if (is_featured || !is_selected(topic.name)) continue;
-    const Items items = topic.items();
-    json[topic.name] = items_to_json(items);
-    sections.push_back(format_items(topic.title, items));
+    if (!options.includes(topic.name)) continue;
+    for (const Item& item : topic.items())
+      json[topic.name].push_back({{"name", item.name}, {"description", item.description}});
   }
-  if (is_selected("dialects")) {
-    json["dialects"] = dialects_to_json();
-    // The matrix is long, so the overview lists only the names.
-    sections.push_back(options.topic ? format_dialect_matrix() : format_dialect_names());
+  if (options.includes("dialects")) json["dialects"] = dialects_to_json();
+  return json;
+}
+
+std::string format_topics(const ListOptions& options) {
+  if (options.topic == "dialects") return format_dialect_matrix();
+  if (options.includes("scenarios") && !options.all) {
+    if (options.topic) return format_featured_scenarios();
+    return format_featured_scenarios() + "\n" + format_dialect_names() +
+           "\nOther topics: slotlab list properties, faults or textbook\n";
   }
-  if (is_featured && !options.topic) {
-    sections.emplace_back("Other topics: slotlab list properties, faults or textbook\n");
+  std::vector<std::string> sections;
+  for (const Topic& topic : kTopics) {
+    if (options.includes(topic.name)) sections.push_back(format_items(topic.title, topic.items()));
   }
-  write_out(options.json ? format_json(json) : fmt::format("{}", fmt::join(sections, "\n")));
+  if (!options.topic) sections.push_back(format_dialect_names());  // The matrix would be too long.
+  return fmt::format("{}", fmt::join(sections, "\n"));
+}
+
+ExitStatus list(const ListOptions& options) {
+  write_out(options.json ? format_json(topics_to_json(options)) : format_topics(options));
   return ExitStatus::success;
 }
 

@@ -7,13 +7,11 @@
 #include <filesystem>
 #include <map>
 #include <set>
-#include <utility>
 #include <vector>
 
 #include "models/properties/registry.h"
 #include "models/protocol/dialect.h"
 #include "sim/base/input_error.h"
-#include "sim/base/suggestion.h"
 
 namespace slotlab::cli {
 namespace {
@@ -169,13 +167,15 @@ void mark_as_expert(CLI::App& command, const std::vector<std::string>& flags) {
 void require_distinct_files(const CLI::App& command) {
   // A FILE option is an output unless it is listed here, so that a new option is safe by default.
   const std::set<std::string> input_flags = {"--cacert", "--cert", "--key", "--nodes"};
-  std::vector<std::pair<std::string, std::string>> used_paths;  // (text for the error, path)
+  struct UsedFile {
+    std::string path;
+    std::string use;  // "an input" or "written by --out"
+  };
+  std::vector<UsedFile> used_files;
   std::vector<const CLI::Option*> outputs;
   for (const CLI::Option* option : command.get_options()) {
     if (option->get_positional() || input_flags.contains(option->get_name())) {
-      for (const std::string& path : option->results()) {
-        used_paths.emplace_back("is also an input", path);
-      }
+      for (const std::string& path : option->results()) used_files.push_back({path, "an input"});
     } else if (option->count() > 0 && option->get_type_name().starts_with("FILE")) {
       outputs.push_back(option);
     }
@@ -183,12 +183,12 @@ void require_distinct_files(const CLI::App& command) {
   for (const CLI::Option* option : outputs) {
     const std::string flag = option->get_name();
     const std::string path = option->results().front();
-    for (const auto& [description, other] : used_paths) {
-      if (!is_same_file(path, other)) continue;
+    for (const UsedFile& other : used_files) {
+      if (!is_same_file(path, other.path)) continue;
       throw InputError(
-          fmt::format("{}: {}: this file {}; choose another path", flag, path, description));
+          fmt::format("{}: {}: this file is also {}; choose another path", flag, path, other.use));
     }
-    used_paths.emplace_back(fmt::format("is also written by {}", flag), path);
+    used_files.push_back({path, "written by " + flag});
   }
 }
 

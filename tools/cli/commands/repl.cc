@@ -60,38 +60,42 @@ void keep_main_changes(TimelineEvent& event) {
   std::erase_if(event.lost, is_detail);
 }
 
-// Returns a table with a row for each node, and a column for each slot that the model represents
-// individually, not as part of a range. A cell shows the state of the slot in the view of the node.
+std::string name_or_none(const properties::ActorRoles& roles, protocol::NodeId id) {
+  return id == protocol::kNoNode ? "none" : roles.directory[id].name;
+}
+
+// Returns one node's view of a slot, such as "A, migrating to B, 2 keys".
+std::string format_slot_view(const properties::ActorRoles& roles, const node::NodeState& state,
+                             protocol::SlotClass slot) {
+  const protocol::NodeId target = state.config.migrating_to[slot];
+  const protocol::NodeId source = state.config.importing_from[slot];
+  std::string text = name_or_none(roles, state.config.owner[slot]);
+  if (target != protocol::kNoNode) text += ", migrating to " + roles.directory[target].name;
+  if (source != protocol::kNoNode) text += ", importing from " + roles.directory[source].name;
+  if (!state.keys[slot].empty()) text += ", " + format_count(state.keys[slot].size(), "key");
+  return text;
+}
+
+// Returns a table with a row for each node, and a column for each slot that is not part of a range.
 std::string format_node_table(const learn::Driver& driver) {
   const properties::ActorRoles& roles = *driver.model().roles;
-  const auto name = [&](protocol::NodeId id) {
-    return id == protocol::kNoNode ? "none" : roles.directory[id].name;
-  };
   std::vector<TableRow> rows = {{"node", "role", "epoch"}};
-  for (const sim::ActorId id : roles.nodes) {
-    const node::DurableState& config = driver.get_node(id).state().config;
-    const node::NodeRecord& mine = config.nodes.at(config.me);
-    const sim::Status status = driver.world().environment().status[index(id)];
-    std::string role = mine.replica ? "replica of " + name(mine.master) : "master";
-    if (status != sim::Status::up) role += ", " + red(cluster::format_status(status));
-    rows.push_back({name(config.me), role, mine.replica ? "" : std::to_string(mine.config_epoch)});
-  }
+  std::vector<protocol::SlotClass> shown_slots;
   for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
     // Skip ranges, and anchor slots, which only stand for a master's other slots and never migrate.
     if (roles.slots.size(slot) > 1 || roles.anchor_owner[slot] != sim::kNoActor) continue;
-    rows[0].push_back(fmt::format("owner of {}", roles.slots.range(slot).first));
-    for (const sim::ActorId id : roles.nodes) {
-      const node::NodeState& state = driver.get_node(id).state();
-      std::string cell = name(state.config.owner[slot]);
-      if (state.config.migrating_to[slot] != protocol::kNoNode) {
-        cell += ", migrating to " + name(state.config.migrating_to[slot]);
-      }
-      if (state.config.importing_from[slot] != protocol::kNoNode) {
-        cell += ", importing from " + name(state.config.importing_from[slot]);
-      }
-      if (!state.keys[slot].empty()) cell += ", " + format_count(state.keys[slot].size(), "key");
-      rows[index(id) + 1].push_back(cell);  // Nodes are the first actors; row 0 is the heading.
-    }
+    shown_slots.push_back(slot);
+    rows.front().push_back(fmt::format("owner of {}", roles.slots.range(slot).first));
+  }
+  for (const sim::ActorId id : roles.nodes) {
+    const node::NodeState& state = driver.get_node(id).state();
+    const node::NodeRecord& mine = state.config.nodes.at(state.config.me);
+    const sim::Status status = driver.world().environment().status[index(id)];
+    std::string role = mine.replica ? "replica of " + name_or_none(roles, mine.master) : "master";
+    if (status != sim::Status::up) role += ", " + red(cluster::format_status(status));
+    const std::string epoch = mine.replica ? "" : std::to_string(mine.config_epoch);
+    rows.push_back({name_or_none(roles, state.config.me), role, epoch});
+    for (const auto slot : shown_slots) rows.back().push_back(format_slot_view(roles, state, slot));
   }
   return format_table(rows, 2);
 }
@@ -134,14 +138,35 @@ std::string format_changed_invariants(const learn::Driver& driver,
   return text;
 }
 
+// Formats an event that `line` has caused. Only `take` shows every event and all of its changes.
+std::string format_session_event(const learn::Line& line, const learn::Driver& driver,
+                                 const learn::EventRecord& record) {
+  const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
+  if (!record.is_visible && !shows_all) return "";
+  TimelineEvent event = make_timeline_event(driver.world().system(), record.event);
+  if (!shows_all) keep_main_changes(event);
+  std::string text, indent = "  ";
+  if (!std::holds_alternative<learn::RedisCommand>(line.request)) {
+    const double seconds = static_cast<double>(driver.now().us) / 1e6;
+    text = fmt::format("{:8.3f} s  {}\n", seconds, learn::format_event(event.label));
+    indent += std::string(12, ' ');  // the width of the time column
+  }
+  for (const std::string& change : format_event_changes(event)) text += indent + change + "\n";
+  for (const auto& reply : select_notable_replies(event))
+    text += indent + format_timeline_reply(reply) + "\n";
+  return text;
+}
+
 // Throws unless the words after the command's name match its usage, such as "FILE" or "[N]".
 void validate_repl_arguments(const learn::ControlHelp& command,
                              const std::vector<std::string_view>& words) {
   const std::string_view usage = command.arguments;
   const bool takes_number = usage == "N" || usage == "[N]";
-  if (words.size() == 1 && (usage.empty() || usage.starts_with('['))) return;
-  if (words.size() == 2 && !usage.empty() && (!takes_number || read_number<std::size_t>(words[1])))
-    return;
+  const bool needs_argument = !usage.empty() && !usage.starts_with('[');
+  if (words.size() == 1 && !needs_argument) return;
+  const bool accepts_last_word =
+      takes_number ? read_number<std::size_t>(words.back()).has_value() : !usage.empty();
+  if (words.size() == 2 && accepts_last_word) return;
   throw InputError(fmt::format("expected '{}{}{}'", command.name, usage.empty() ? "" : " ", usage));
 }
 
@@ -206,33 +231,18 @@ std::string Repl::format_properties() const {
     if (explains) rows.back().back() += ": " + property.explain(world);
   }
   const bool can_restart = std::ranges::count(world.environment().status, sim::Status::down) > 0;
-  return format_table(rows, 2) +
-         (can_restart ? "  A crashed node still counts with its slots and keys: it can restart.\n"
-                      : "");
+  const char* note = "  A crashed node still counts with its slots and keys: it can restart.\n";
+  return format_table(rows, 2) + (can_restart ? note : "");
 }
 
 // Returns the reply to the line, its events, and the invariants whose values it has changed.
 std::string Repl::run_session_line(const std::string& text) {
   const learn::Line line = session_.parse(text, node_);
   const bool is_command = std::holds_alternative<learn::RedisCommand>(line.request);
-  const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
   const std::vector<bool> held_before = evaluate_session_properties(session_.driver());
   std::string events, replies;
   const auto on_event = [&](learn::Driver& driver, const learn::EventRecord& record) {
-    if (!record.is_visible && !shows_all) return;
-    TimelineEvent event = make_timeline_event(driver.world().system(), record.event);
-    if (!shows_all) keep_main_changes(event);
-    if (!is_command) {
-      events += fmt::format("{:8.3f} s  {}\n", static_cast<double>(driver.now().us) / 1e6,
-                            learn::format_event(event.label));
-    }
-    const std::size_t indent = is_command ? 2 : 14;  // 14 is 2 more than the time column.
-    for (const std::string& change : format_event_changes(event)) {
-      events += fmt::format("{:{}}{}\n", "", indent, change);
-    }
-    for (const auto& reply : select_notable_replies(event)) {
-      events += fmt::format("{:{}}{}\n", "", indent, format_timeline_reply(reply));
-    }
+    events += format_session_event(line, driver, record);
   };
   for (const auto& answer : session_.execute(line, {sim::TraceLevel::local_views, on_event})) {
     // A line can also let the replies to earlier commands arrive.

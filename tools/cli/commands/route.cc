@@ -36,10 +36,8 @@ bool names_scenario(const std::string& file) {
 
 repair::RoutingResult compute_routes(const RouteOptions& options) {
   std::vector<repair::RouteQuery> queries;
-  for (const std::string& key : options.keys) {
-    if (queries.empty() || !options.multi_key) queries.emplace_back();
-    queries.back().push_back(key);
-  }
+  for (const std::string& key : options.keys) queries.push_back({key});
+  if (options.multi_key) queries = {options.keys};
   const ClusterSource& source = options.source;
   if (!has_cluster(options)) {
     if (source.dialect) require_dialect(*source.dialect);

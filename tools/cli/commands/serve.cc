@@ -31,10 +31,6 @@ struct ServeOptions {
   std::vector<std::string> servers;
 };
 
-std::string format_loopback_address(std::uint16_t port) {
-  return fmt::format("127.0.0.1:{}", port);
-}
-
 // Returns two lines: the master addresses as a comma-separated seed list, and a JSON object with
 // all addresses and the dialect.
 std::string format_startup_info(const serve::SocketFrontend& frontend,
@@ -52,7 +48,7 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
   serve::Json info = {{"format", "slotlab-serve/2"},
                       {"seeds", seeds},
                       {"nodes", std::move(nodes)},
-                      {"control", format_loopback_address(frontend.control_port())},
+                      {"control", fmt::format("127.0.0.1:{}", frontend.control_port())},
                       {"dialect", options.dialect}};
   if (!options.binaries.empty()) info["server"] = options.binaries.at("").description();
   return fmt::format("{}\n{}\n", fmt::join(seeds, ","), info.dump());

@@ -60,6 +60,7 @@ CLI::Option* add_server(CLI::App& command, std::vector<std::string>& values,
 cluster::ServerBinaries load_servers(const std::vector<std::string>& values) {
   std::map<std::string, std::string> paths;
   for (const std::string& value : values) {
+    // "old=/bin/x" has the name "old". "default=/bin/x" and "/bin/x" have the empty name.
     const std::string prefix = value.substr(0, value.find('='));
     const bool has_name = prefix != value && scenario::is_binary_name(prefix);
     const std::string name = has_name && prefix != "default" ? prefix : "";

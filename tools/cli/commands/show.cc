@@ -43,6 +43,12 @@ struct ShowOptions {
   bool open = false;
 };
 
+// Writes to the --out file if one was given, otherwise to standard output.
+void write_result(const std::optional<std::string>& out, std::string_view text) {
+  if (!out) return write_out(text);
+  write_file("--out", *out, text);
+}
+
 // Consecutive events without an effect are collapsed into a count.
 std::string format_timed_trace(const Timeline& timeline) {
   std::string text;
@@ -81,11 +87,10 @@ std::string format_shown_run(const CheckTarget& target, const show::SelectedRun&
                              const show::EvaluatedRun& replayed) {
   const Timeline& timeline = replayed.timeline;
   const bool timed = !timeline.events.empty() && timeline.events.front().at;
-  return fmt::format("{}{}\n{}\n{}\n{}", target.title,
-                     target.dialect.empty() ? "" : ", " + target.dialect,
-                     describe_origin(target, run),
-                     timed ? format_timed_trace(timeline) : format_timeline(timeline),
-                     format_run_verdicts(replayed.properties));
+  std::string text = target.title + (target.dialect.empty() ? "" : ", " + target.dialect) + "\n";
+  text += describe_origin(target, run) + "\n";
+  text += timed ? format_timed_trace(timeline) : format_timeline(timeline);
+  return text + "\n" + format_run_verdicts(replayed.properties);
 }
 
 Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,

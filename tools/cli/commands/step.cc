@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstring>
 #include <iostream>
+#include <sstream>
 
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
@@ -26,13 +27,13 @@ struct StepOptions {
   std::optional<std::string> dialect;
 };
 
-// Echoes and executes each line. Continues after a failed command, but then returns bad_input.
+// Echoes and executes each command. Continues after a failed one, but then returns bad_input.
 // `location` precedes the command number in errors, for example "standard input: line".
-ExitStatus run_step_script(Repl& repl, const char* location,
-                           const std::function<bool(std::string&)>& next_line) {
+ExitStatus run_step_script(Repl& repl, std::istream& script, char separator, const char* location) {
   ExitStatus status = ExitStatus::success;
   std::string line;
-  for (std::size_t number = 1; !repl.has_quit() && next_line(line); ++number) {
+  for (std::size_t number = 1; !repl.has_quit() && std::getline(script, line, separator);
+       ++number) {
     if (split_whitespace(line).empty()) continue;
     write_out(fmt::format("\n> {}\n", line.substr(line.find_first_not_of(' '))));
     std::string output;
@@ -113,20 +114,13 @@ ExitStatus run_step(const StepOptions& options) {
   Repl repl = open_repl(options);
   write_out(repl.format_banner());
   if (options.commands) {
-    const std::vector<std::string_view> commands = split(*options.commands, ';');
-    std::size_t next = 0;
-    return run_step_script(repl, "--do: command", [&](std::string& line) {
-      if (next == commands.size()) return false;
-      line = commands[next++];
-      return true;
-    });
+    std::istringstream script(*options.commands);
+    return run_step_script(repl, script, ';', "--do: command");
   }
   if (::isatty(STDIN_FILENO) != 0) return run_interactive(repl);
-  return run_step_script(repl, "standard input: line", [](std::string& line) {
-    if (std::getline(std::cin, line)) return true;
-    if (std::ferror(stdin) != 0) throw InputError("step: cannot read standard input");
-    return false;
-  });
+  const ExitStatus status = run_step_script(repl, std::cin, '\n', "standard input: line");
+  if (std::ferror(stdin) != 0) throw InputError("step: cannot read standard input");
+  return status;
 }
 
 void declare(CLI::App& command, StepOptions& options) {

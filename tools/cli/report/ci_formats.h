@@ -11,13 +11,13 @@
 namespace slotlab::cli {
 
 struct TestReportCase {
-  std::string file;
-  std::string dialect;
+  std::string file = {};
+  std::string dialect = {};
   ExitStatus status = ExitStatus::success;
-  std::string summary;     // One-line description of the failure, if any.
-  std::string text;        // The full report.
-  std::uint32_t line = 0;  // Source line of the failure; 0 if unknown.
-  std::string note = {};   // Qualifies a success, for example with its delay bound.
+  std::string summary = {};  // One-line description of the failure, if any.
+  std::string text = {};     // The full report.
+  std::uint32_t line = 0;    // Source line of the failure; 0 if unknown.
+  std::string note = {};     // Qualifies a success, for example with its delay bound.
   std::optional<sim::Severity> severity = {};  // Of the violation that causes the failure.
 };
 

@@ -2,14 +2,12 @@
 // control a terminal or a CI runner.
 #include "tools/cli/report/output.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 
 #include "sim/base/atomic_file.h"
@@ -52,41 +50,41 @@ bool starts_workflow_command(std::string_view rest, bool is_first_word) {
   return is_first_word && rest.starts_with("::") && rest.find("::", 2) != rest.npos;
 }
 
-// Each iteration consumes `length` bytes: a colour sequence, a character, or an invalid byte.
+// Returns the bytes of the first character. REQUIRES: `text` is valid UTF-8, and not empty.
+std::string_view first_utf8_character(std::string_view text) {
+  return {text.begin(), std::find_if_not(text.begin() + 1, text.end(), is_utf8_continuation)};
+}
+
 void append_safe_line(std::string_view line, bool keeps_colours, std::string& out) {
   const bool is_utf8 = first_invalid_utf8(line) == line.size();
   bool is_first_word = true;
-  for (std::size_t length = 0; !line.empty(); line.remove_prefix(length)) {
-    length = measure_colour(line);
-    if (length > 0) {
-      if (keeps_colours) out += line.substr(0, length);
-      continue;
-    }
-    length = 1;
-    const char c = line[0];
-    const bool is_visible = c > ' ' && c <= '~';
-    if (starts_workflow_command(line, is_first_word)) {
-      out += fmt::format("\\u{:04x}", static_cast<int>(c));
-    } else if (is_visible || c == ' ' || c == '\t' || line == "\r") {  // Only a final CR is safe.
-      out += c;
-    } else if (is_utf8) {
-      while (length < line.size() && is_utf8_continuation(line[length])) ++length;
-      out += escape_character(line.substr(0, length));
+  while (!line.empty()) {
+    std::string_view piece = is_utf8 ? first_utf8_character(line) : line.substr(0, 1);
+    const bool is_visible = piece[0] > ' ' && piece[0] <= '~';
+    const bool is_safe_space = piece == " " || piece == "\t" || line == "\r";  // only a final CR
+    if (const std::size_t colour_length = measure_colour(line); colour_length > 0) {
+      piece = line.substr(0, colour_length);
+      if (keeps_colours) out += piece;
+    } else if (starts_workflow_command(line, is_first_word)) {
+      out += fmt::format("\\u{:04x}", static_cast<int>(piece[0]));
+    } else if (is_visible || is_safe_space) {
+      out += piece;
     } else {
-      out += printable(line.substr(0, 1));
+      out += is_utf8 ? escape_character(piece) : printable(piece);
     }
-    is_first_word = is_first_word && !is_visible;
+    if (is_visible) is_first_word = false;
+    line.remove_prefix(piece.size());
   }
 }
 
 // The escapes have the form \uNNNN, which has the same meaning within a JSON string.
 std::string make_safe(std::string_view text, bool keeps_colours) {
   std::string out;
-  for (std::size_t end; (end = text.find('\n')) != text.npos; text.remove_prefix(end + 1)) {
-    append_safe_line(text.substr(0, end), keeps_colours, out);
+  for (const std::string_view line : split(text, '\n')) {
+    append_safe_line(line, keeps_colours, out);
     out += '\n';
   }
-  append_safe_line(text, keeps_colours, out);
+  out.pop_back();  // No newline follows the last part.
   return out;
 }
 
@@ -134,14 +132,6 @@ void write_file(std::string_view flag, const std::string& path, std::string_view
   if (!is_root_rank()) return;
   const auto reason = sim::write_file_atomically(path, strip_colours(text));
   if (reason) throw InputError(fmt::format("{}: '{}' {}", flag, path, *reason));
-}
-
-void write_result(const std::optional<std::string>& out, std::string_view text) {
-  if (out) {
-    write_file("--out", *out, text);
-  } else {
-    write_out(text);
-  }
 }
 
 }  // namespace slotlab::cli

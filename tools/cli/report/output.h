@@ -2,7 +2,6 @@
 // files and servers, so control characters and CI workflow commands are escaped on both streams.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -28,7 +27,5 @@ void require_writable(std::string_view flag, const std::string& path);
 // Writes a file atomically, without colours. Under MPI, only rank 0 writes.
 // ERRORS: throws InputError that names `flag` and `path`.
 void write_file(std::string_view flag, const std::string& path, std::string_view text);
-// Writes to the --out file if one was given, otherwise to standard output.
-void write_result(const std::optional<std::string>& out, std::string_view text);
 
 }  // namespace slotlab::cli

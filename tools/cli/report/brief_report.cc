@@ -39,7 +39,8 @@ Json add_brief_answer(const BriefAnswer& brief, Json question, Report& report) {
 void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
                       const std::string& subject, Report& report) {
   BriefAnswer worst = answers[find_worst_answer(answers)];
-  if (worst.status != Status::failed && !report.unchecked.empty()) worst = {};  // inconclusive
+  // Without a failure, anything unchecked gives the default answer, which is INCONCLUSIVE.
+  if (worst.status != Status::failed && !report.unchecked.empty()) worst = BriefAnswer();
   std::string scope = format_count(answers.size(), noun);
   if (worst.answer == Answer::fail || worst.answer == Answer::documented_loss) {
     const auto count = std::ranges::count(answers, worst.answer, &BriefAnswer::answer);
@@ -71,8 +72,8 @@ Report make_dialects_report(std::span<const std::string> dialects,
     lines.push_back({colour_answer(brief, answer_name(brief.answer)), dialects[i], text});
   }
   const std::size_t worst = find_worst_answer(answers);
-  const auto first = lines.begin() + static_cast<std::ptrdiff_t>(worst);
-  std::rotate(lines.begin(), first, first + 1);
+  const auto worst_line = lines.begin() + static_cast<std::ptrdiff_t>(worst);
+  std::rotate(lines.begin(), worst_line, worst_line + 1);  // Moves that line to the top.
   report.status = answers[worst].status;
   report.text = format_table(lines);
   return report;

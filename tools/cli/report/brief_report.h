@@ -1,5 +1,5 @@
-// The parts that the reports on many answers of `check` share, and the report on a list of
-// dialects.
+// Some commands run `check` many times: once per dialect, crash point or order of steps. These
+// functions combine the results, each reduced to a BriefAnswer, into one report.
 #pragma once
 
 #include <span>

@@ -1,3 +1,4 @@
+// Converts the result of a check to a Report. docs/reference/formats.md defines the JSON keys.
 #include "tools/cli/report/check_summary.h"
 
 #include <fmt/format.h>
@@ -16,8 +17,8 @@ const char* search_stage_name(sim::SearchStage stage) {
 
 Json bounded_search_to_json(const CheckResult& result) {
   if (!result.bounded) return Json();
-  const std::vector<std::uint64_t>& levels = result.bounded->level_states;
-  return {{"requested_delays", result.max_delays ? Json(*result.max_delays) : Json()},
+  const std::vector<std::uint64_t>& levels = result.bounded->level_states;  // for 0, 1, ... delays
+  return {{"requested_delays", value_or_null(result.max_delays)},
           {"completed_delays", levels.empty() ? Json() : Json(levels.size() - 1)},
           {"level_states", levels},
           {"walks", result.bounded->walks}};
@@ -39,31 +40,29 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
                           property.found_by == sim::SearchStage::exhaustive;
   json["states"] = is_counted ? Json(property.states) : Json();
   json["found_by"] = property.run ? Json(search_stage_name(property.found_by)) : Json();
-  json["depth"] = property.depth ? Json(*property.depth) : Json();
+  json["depth"] = value_or_null(property.depth);
   json["explanation"] = property.explanation;
   const std::optional<ViolationSummary>& violation = result.violations[index];
   const bool may_be_worse = violation && property.severity != sim::Severity::permanent;
   json["severity"] = violation ? Json(severity_name(*property.severity)) : Json();
   json["severity_search"] = may_be_worse ? Json(describe_severity_search(result)) : Json();
   json["outcome"] = violation ? Json(violation->outcome) : Json();
-  json["cause"] = violation && !violation->cause.empty() ? Json(violation->cause) : Json();
-  json["mechanism"] =
-      violation && !violation->mechanism.empty() ? Json(violation->mechanism) : Json();
-  json["finding"] = violation && violation->finding ? Json(*violation->finding) : Json();
+  json["cause"] = violation ? text_or_null(violation->cause) : Json();
+  json["mechanism"] = violation ? text_or_null(violation->mechanism) : Json();
+  json["finding"] = violation ? value_or_null(violation->finding) : Json();
   json["delays"] = violation ? Json(violation->delays) : Json();
-  const RunOrigin* const origin =
-      property.run && !result.origins.empty() ? &result.origins[index] : nullptr;
-  json["min_delays"] = origin && violation ? Json(origin->delays) : Json();
-  json["order"] = origin && !origin->order.empty() ? Json(origin->order) : Json();
-  json["trace"] =
-      result.timelines[index] ? Json(format_event_labels(*result.timelines[index])) : Json();
-  const bool has_cycle = result.timelines[index] && result.timelines[index]->cycle_start;
-  json["cycle_start"] = has_cycle ? Json(*result.timelines[index]->cycle_start) : Json();
+  const bool has_origin = property.run && !result.origins.empty();
+  json["min_delays"] = has_origin && violation ? Json(result.origins[index].delays) : Json();
+  json["order"] = has_origin ? text_or_null(result.origins[index].order) : Json();
+  const auto& timeline = result.timelines[index];
+  json["trace"] = timeline ? Json(format_event_labels(*timeline)) : Json();
+  json["cycle_start"] = timeline ? value_or_null(timeline->cycle_start) : Json();
   return json;
 }
 
 double round_to_microseconds(double seconds) { return std::round(seconds * 1e6) / 1e6; }
 
+// Adds a finding if the property is violated or unexpected, and lists it as unchecked if undecided.
 void add_property_result(const CheckTarget& target, const CheckResult& result, std::size_t index,
                          Report& report) {
   const sim::PropertyResult& property = result.search.properties[index];
@@ -99,17 +98,15 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   Report report = make_target_report(target, "slotlab-check/3", result.status);
   report.assumptions = result.assumptions;
   if (!result.unchecked().empty()) report.unchecked.push_back(result.unchecked());
-  for (std::size_t i = 0; i < search.properties.size(); ++i) {
-    add_property_result(target, result, i, report);
-  }
   Json& json = report.details;
   json["answer"] = answer_name(result.answer);
   json["verdict"] = verdict_name(result.verdict);
   json["procedure_stop"] =
       result.stop ? Json{{"step", result.stop->step}, {"reply", result.stop->reply}} : Json();
-  json["as_expected"] = result.as_expected ? Json(*result.as_expected) : Json();
+  json["as_expected"] = value_or_null(result.as_expected);
   json["properties"] = Json::array();
   for (std::size_t i = 0; i < search.properties.size(); ++i) {
+    add_property_result(target, result, i, report);
     json["properties"].push_back(property_result_to_json(target, result, i));
   }
   json["tolerated"] = tolerated_to_json(result.tolerated);
@@ -123,8 +120,7 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   json["complete"] = search.complete;
   json["stopped_by"] = search.stopped_by ? Json(sim::to_text(*search.stopped_by)) : Json();
   json["frontier_size"] = search.frontier_size;
-  json["states_left_estimate"] =
-      search.estimated_states_left ? Json(*search.estimated_states_left) : Json();
+  json["states_left_estimate"] = value_or_null(search.estimated_states_left);
   json["bounds_hit"] = Json::array();
   json["bounds"] = Json::array();
   for (const sim::Bound& bound : search.bounds) {

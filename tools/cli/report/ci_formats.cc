@@ -11,14 +11,8 @@ namespace slotlab::cli {
 namespace {
 
 const char* sarif_rule_id(ExitStatus status) {
-  switch (status) {
-    case ExitStatus::bad_input:
-      return "bad-input";
-    case ExitStatus::inconclusive:
-      return "inconclusive";
-    default:
-      return "unexpected-verdict";
-  }
+  if (status == ExitStatus::bad_input) return "bad-input";
+  return status == ExitStatus::inconclusive ? "inconclusive" : "unexpected-verdict";
 }
 
 std::string format_test_case_name(const TestReportCase& test_case) {
@@ -26,13 +20,25 @@ std::string format_test_case_name(const TestReportCase& test_case) {
                                    : fmt::format("{} ({})", test_case.file, test_case.dialect);
 }
 
+// Returns the element within <testcase>, or "" for a success without a note.
+std::string format_junit_child(const TestReportCase& test_case) {
+  if (test_case.status == ExitStatus::success) {
+    if (test_case.note.empty()) return "";
+    return "<system-out>" + sim::escape_xml(test_case.note) + "</system-out>";
+  }
+  // Inconclusive is an error: CI systems show a skipped case as a pass.
+  const char* element = test_case.status == ExitStatus::failure ? "failure" : "error";
+  const std::string type =
+      test_case.severity ? fmt::format(" type=\"{}\"", severity_name(*test_case.severity)) : "";
+  return fmt::format("<{0}{1} message=\"{2}\">{3}</{0}>", element, type,
+                     sim::escape_xml(test_case.summary), sim::escape_xml(test_case.text));
+}
+
 }  // namespace
 
 std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
   const auto count = [&](ExitStatus status) {
-    return std::count_if(cases.begin(), cases.end(), [&](const TestReportCase& test_case) {
-      return test_case.status == status;
-    });
+    return std::ranges::count(cases, status, &TestReportCase::status);
   };
   std::string text = fmt::format(
       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
@@ -44,19 +50,8 @@ std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
     text +=
         fmt::format("    <testcase classname=\"{}\" name=\"{}\"", sim::escape_xml(test_case.file),
                     sim::escape_xml(format_test_case_name(test_case)));
-    if (test_case.status == ExitStatus::success) {
-      text += test_case.note.empty()
-                  ? "/>\n"
-                  : fmt::format(">\n      <system-out>{}</system-out>\n    </testcase>\n",
-                                sim::escape_xml(test_case.note));
-      continue;
-    }
-    // Inconclusive is an error: CI systems show a skipped case as a pass.
-    const char* element = test_case.status == ExitStatus::failure ? "failure" : "error";
-    const std::string type =
-        test_case.severity ? fmt::format(" type=\"{}\"", severity_name(*test_case.severity)) : "";
-    text += fmt::format(">\n      <{0}{1} message=\"{2}\">{3}</{0}>\n    </testcase>\n", element,
-                        type, sim::escape_xml(test_case.summary), sim::escape_xml(test_case.text));
+    const std::string child = format_junit_child(test_case);
+    text += child.empty() ? "/>\n" : ">\n      " + child + "\n    </testcase>\n";
   }
   return text + "  </testsuite>\n</testsuites>\n";
 }
@@ -75,15 +70,12 @@ Json make_sarif_report(const std::vector<TestReportCase>& cases) {
     Json location;
     location["physicalLocation"] = {{"artifactLocation", {{"uri", test_case.file}}},
                                     {"region", {{"startLine", std::max(test_case.line, 1u)}}}};
-    results.push_back(
-        {{"ruleId", sarif_rule_id(test_case.status)},
-         {"level", test_case.status == ExitStatus::inconclusive ? "warning" : "error"},
-         {"message",
-          {{"text", fmt::format("{}: {}", format_test_case_name(test_case), test_case.summary)}}},
-         {"locations", Json::array({location})}});
-    if (test_case.severity) {
-      results.back()["properties"] = {{"severity", severity_name(*test_case.severity)}};
-    }
+    Json& result = results.emplace_back();
+    result["ruleId"] = sarif_rule_id(test_case.status);
+    result["level"] = test_case.status == ExitStatus::inconclusive ? "warning" : "error";
+    result["message"]["text"] = format_test_case_name(test_case) + ": " + test_case.summary;
+    result["locations"] = Json::array({location});
+    if (test_case.severity) result["properties"]["severity"] = severity_name(*test_case.severity);
   }
   Json run;
   run["tool"] = {{"driver", {{"name", "slotlab"}, {"rules", rules}}}};

@@ -2,18 +2,15 @@
 
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdlib>
 
 namespace slotlab::cli {
 namespace {
 
-constexpr std::string_view kColourBegin = "\x1b[";
-
-std::string apply_colour(const char* code, std::string_view text) {
-  return std::string(kColourBegin) + code + "m" + std::string(text) + std::string(kColourBegin) +
-         "0m";
-}
+constexpr const char* kAnsiRed = "\x1b[31m";
+constexpr const char* kAnsiGreen = "\x1b[32m";
+constexpr const char* kAnsiYellow = "\x1b[33m";
+constexpr const char* kAnsiReset = "\x1b[0m";
 
 std::string_view getenv_or_empty(const char* name) {
   const char* const value = std::getenv(name);
@@ -22,12 +19,12 @@ std::string_view getenv_or_empty(const char* name) {
 
 }  // namespace
 
-std::string red(std::string_view text) { return apply_colour("31", text); }
-std::string green(std::string_view text) { return apply_colour("32", text); }
-std::string yellow(std::string_view text) { return apply_colour("33", text); }
+std::string red(std::string_view text) { return kAnsiRed + std::string(text) + kAnsiReset; }
+std::string green(std::string_view text) { return kAnsiGreen + std::string(text) + kAnsiReset; }
+std::string yellow(std::string_view text) { return kAnsiYellow + std::string(text) + kAnsiReset; }
 
 std::size_t measure_colour(std::string_view text) {
-  for (const std::string_view code : {"\x1b[31m", "\x1b[32m", "\x1b[33m", "\x1b[0m"}) {
+  for (const std::string_view code : {kAnsiRed, kAnsiGreen, kAnsiYellow, kAnsiReset}) {
     if (text.starts_with(code)) return code.size();
   }
   return 0;
@@ -35,13 +32,12 @@ std::size_t measure_colour(std::string_view text) {
 
 std::string strip_colours(std::string_view text) {
   std::string plain;
-  for (std::size_t position; (position = text.find(kColourBegin)) != text.npos;) {
-    const std::size_t length = measure_colour(text.substr(position));
-    const std::size_t kept = length == 0 ? position + 1 : position;  // Other sequences stay.
-    plain += text.substr(0, kept);
-    text.remove_prefix(kept + length);
+  while (!text.empty()) {
+    const std::size_t colour_length = text[0] == '\x1b' ? measure_colour(text) : 0;
+    if (colour_length == 0) plain += text[0];
+    text.remove_prefix(colour_length == 0 ? 1 : colour_length);
   }
-  return plain + std::string(text);
+  return plain;
 }
 
 bool should_use_colour() {

@@ -38,32 +38,36 @@ std::string format_crash(const crash_points::CrashSpec& crash) {
   return fmt::format("{}{} {}", crash.process, role, crash_kind_name(crash.kind));
 }
 
-// Splits the grid into several tables if it is wider than kGridColumns characters.
-std::string format_grid_rows(const CrashGrid& grid) {
-  std::vector<TableRow> start = {{"before or during step"}};  // The first column.
-  for (const crash_points::CrashSpec& crash : grid.rows) start.push_back({format_crash(crash)});
-  std::size_t first_width = 0;
-  for (const TableRow& row : start) first_width = std::max(first_width, kCellGap + row[0].size());
-  std::string text;
-  std::vector<TableRow> block = start;
-  std::size_t width = first_width;
-  for (std::size_t column = 0; column <= grid.points.back().column; ++column) {
-    const bool is_step = column < grid.steps().size();
-    const std::string heading =
-        fmt::format("{:<{}}", is_step ? grid.steps()[column].label.value : "after", kCellWidth);
-    if (width + kCellGap + heading.size() > kGridColumns && block[0].size() > 1) {
-      text += format_table(std::exchange(block, start), kCellGap) + "\n";
-      width = first_width;
-    }
-    width += kCellGap + heading.size();
-    for (TableRow& row : block) row.emplace_back("-");
-    block[0].back() = heading;
-    for (std::size_t cell = 0; cell < grid.cells.size(); ++cell) {
-      const crash_points::CrashPoint point = grid.points[cell];
-      if (point.column == column) block[point.row + 1].back() = format_grid_cell(grid.cells[cell]);
-    }
+// Returns the cell for a crash (the row) at a step (the column), or "-" if there is no such case.
+std::string format_cell_at(const CrashGrid& grid, std::size_t row, std::size_t column) {
+  for (std::size_t i = 0; i < grid.cells.size(); ++i) {
+    const crash_points::CrashPoint point = grid.points[i];
+    if (point.row == row && point.column == column) return format_grid_cell(grid.cells[i]);
   }
-  return text + format_table(block, kCellGap);
+  return "-";
+}
+
+// Formats the columns from `column` on. Those that exceed kGridColumns go into further tables.
+std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
+  TableRow headings = {"before or during step"};
+  std::vector<TableRow> rows;
+  for (const crash_points::CrashSpec& crash : grid.rows) rows.push_back({format_crash(crash)});
+  std::size_t width = kCellGap + headings[0].size();
+  for (const TableRow& row : rows) width = std::max(width, kCellGap + row[0].size());
+  const std::size_t first_column = column, last_column = grid.points.back().column;
+  for (; column <= last_column; ++column) {
+    const bool is_step = column < grid.steps().size();
+    const std::string label = is_step ? grid.steps()[column].label.value : "after";
+    const std::string heading = fmt::format("{:<{}}", label, kCellWidth);
+    width += kCellGap + heading.size();
+    if (width > kGridColumns && column > first_column) break;
+    headings.push_back(heading);
+    for (std::size_t i = 0; i < rows.size(); ++i)
+      rows[i].push_back(format_cell_at(grid, i, column));
+  }
+  rows.insert(rows.begin(), headings);
+  const std::string table = format_table(rows, kCellGap);
+  return column > last_column ? table : table + "\n" + format_grid_tables(grid, column);
 }
 
 std::string format_grid_legend(const CrashGrid& grid) {
@@ -121,7 +125,7 @@ std::string format_grid_details(const CrashGrid& grid) {
 }  // namespace
 
 std::string format_crash_grid(const CrashGrid& grid) {
-  return format_grid_rows(grid) + "\n" + format_grid_legend(grid);
+  return format_grid_tables(grid) + "\n" + format_grid_legend(grid);
 }
 
 Report make_grid_report(const CheckTarget& target, const CrashGrid& grid,

@@ -128,12 +128,12 @@ std::string format_finding(const PlanReport& report) {
 
 // Returns why there is no plan: the first instance of each unmet condition.
 std::vector<std::string> list_refusals(const Assessment& assessment) {
+  if (assessment.diagnosis.findings.empty()) return {};
   std::vector<std::string> refusals;
-  if (assessment.diagnosis.findings.empty()) return refusals;
   const std::vector<UnmetCondition>& unmet = assessment.plans.unmet;
   for (std::size_t i = 0; i < unmet.size(); ++i) {
-    if (i == 0 || unmet[i].condition != unmet[i - 1].condition)
-      refusals.push_back(describe_unmet_condition(unmet[i]));
+    const bool is_repeated = i > 0 && unmet[i].condition == unmet[i - 1].condition;
+    if (!is_repeated) refusals.push_back(describe_unmet_condition(unmet[i]));
   }
   return refusals;
 }
@@ -146,8 +146,10 @@ std::string suggest_next_step(const Assessment& assessment) {
     return "Run slotlab repair with the same options. It shows its plan and asks before it changes "
            "anything.";
   }
-  const auto condition = &UnmetCondition::condition;
-  if (std::ranges::count(diagnosis.unhealthy, repair::Condition::replies, condition) > 0) {
+  const auto has_no_reply = [](const auto& each) {
+    return each.condition == repair::Condition::replies;
+  };
+  if (std::ranges::any_of(diagnosis.unhealthy, has_no_reply)) {
     return "Check the access from this host: use --map for port-forwards, and see "
            "docs/reference/diagnose.md for the ACL rules.";
   }

@@ -2,6 +2,7 @@
 //   - The point of no return is the 1-based number of the event that makes the violation certain.
 //   - The safe run is equal to the violating run before that event, whose 0-based index is `fork`.
 //   - Each fault case lists faults, and the orders of events in which they cause the violation.
+// A run is a list of edges of the state graph. graph.label[edge] identifies the event of an edge.
 #include "tools/cli/report/explanation_report.h"
 
 #include <fmt/format.h>
@@ -33,14 +34,27 @@ std::string format_graph_edge(const ExplanationReport& report, std::uint32_t edg
 // For example "step 5 reaches A before step 4 reaches B".
 std::string format_ordering(const ExplanationReport& report, const sim::Ordering& ordering) {
   const std::string first = format_graph_event(report, ordering.before);
-  return ordering.after == sim::kNoLabel
-             ? first
-             : first + " before " + format_graph_event(report, ordering.after);
+  if (ordering.after == sim::kNoLabel) return first;
+  return first + " before " + format_graph_event(report, ordering.after);
 }
 
 bool involves_fault(const sim::FaultCase& fault_case, const sim::Ordering& ordering) {
   return std::ranges::count(fault_case.faults, ordering.before) > 0 ||
          std::ranges::count(fault_case.faults, ordering.after) > 0;
+}
+
+// Returns " after X and before Y" for the orderings that involve `fault`, or "" if none does.
+std::string format_fault_time(const ExplanationReport& report, sim::LabelId fault,
+                              const std::vector<sim::Ordering>& orderings) {
+  std::vector<std::string> limits;
+  for (const sim::Ordering& each : orderings) {
+    if (each.after == fault) limits.push_back(" after " + format_graph_event(report, each.before));
+  }
+  for (const sim::Ordering& each : orderings) {
+    if (each.before == fault && each.after != sim::kNoLabel)
+      limits.push_back(" before " + format_graph_event(report, each.after));
+  }
+  return fmt::format("{}", fmt::join(limits, " and"));
 }
 
 // Formats the faults and orderings of a case: "B crashes after step 5 reaches A and before step 4
@@ -50,18 +64,8 @@ std::string format_fault_case(const ExplanationReport& report, const sim::FaultC
   orderings.insert(orderings.end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
   std::vector<std::string> parts;
   for (const sim::LabelId fault : fault_case.faults) {
-    std::string text = format_graph_event(report, fault);
-    std::vector<std::string> constraints;
-    for (const sim::Ordering& ordering : orderings) {
-      if (ordering.after == fault)
-        constraints.push_back("after " + format_graph_event(report, ordering.before));
-    }
-    for (const sim::Ordering& ordering : orderings) {
-      if (ordering.before == fault && ordering.after != sim::kNoLabel)
-        constraints.push_back("before " + format_graph_event(report, ordering.after));
-    }
-    parts.push_back(
-        constraints.empty() ? text : fmt::format("{} {}", text, fmt::join(constraints, " and ")));
+    parts.push_back(format_graph_event(report, fault) +
+                    format_fault_time(report, fault, orderings));
   }
   for (const sim::Ordering& ordering : orderings) {
     if (!involves_fault(fault_case, ordering)) parts.push_back(format_ordering(report, ordering));
@@ -109,28 +113,11 @@ std::string format_point_of_no_return(const ExplanationReport& report) {
 // Says when the property first became false, if that was before the point of no return.
 std::string format_first_violation(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
-  if (explanation.violation_kind == sim::ViolationKind::any_state || !explanation.first_violation)
-    return "";
-  if (*explanation.first_violation >= explanation.point_of_no_return) return "";
-  const std::string when = *explanation.first_violation == 0
-                               ? std::string("in the initial state")
-                               : fmt::format("after event {}", *explanation.first_violation);
+  if (explanation.violation_kind == sim::ViolationKind::any_state) return "";
+  const auto event = explanation.first_violation;
+  if (!event || *event >= explanation.point_of_no_return) return "";
+  const auto when = *event == 0 ? "in the initial state" : fmt::format("after event {}", *event);
   return fmt::format("{} {}, but recovery is still possible", report.violation, when);
-}
-
-std::string format_safe_run(const ExplanationReport& report) {
-  const sim::Explanation& explanation = *report.explanation;
-  if (!explanation.safe_run) return "none";
-  const std::size_t fork = find_fork_index(explanation);
-  if (explanation.safe_run->size() <= fork) {
-    return fmt::format("identical up to event {}, where it ends", fork);
-  }
-  std::string text = fmt::format("identical up to event {}, then", fork);
-  for (std::size_t i = fork; i < explanation.safe_run->size(); ++i) {
-    text += fmt::format("{} {}", i == fork ? "" : ";",
-                        format_graph_event(report, report.graph.label[(*explanation.safe_run)[i]]));
-  }
-  return text;
 }
 
 Json event_to_json(const ExplanationReport& report, sim::LabelId label) {
@@ -142,10 +129,10 @@ Json orderings_to_json(const ExplanationReport& report,
                        const std::vector<sim::Ordering>& orderings) {
   Json json = Json::array();
   for (const sim::Ordering& ordering : orderings) {
+    Json after;
+    if (ordering.after != sim::kNoLabel) after = report.graph.event_labels[ordering.after].text();
     json.push_back({{"before", report.graph.event_labels[ordering.before].text()},
-                    {"after", ordering.after == sim::kNoLabel
-                                  ? Json()
-                                  : Json(report.graph.event_labels[ordering.after].text())},
+                    {"after", after},
                     {"text", format_ordering(report, ordering)}});
   }
   return json;
@@ -189,38 +176,28 @@ Json safe_run_to_json(const ExplanationReport& report) {
   Json json;
   json["first_difference"] = explanation.point_of_no_return;
   json["instead_of"] = event_to_json(report, report.graph.label[explanation.run[fork]]);
-  json["alternative"] =
-      explanation.safe_run->size() > fork
-          ? event_to_json(report, report.graph.label[(*explanation.safe_run)[fork]])
-          : Json();
-  json["text"] = format_safe_run(report);
+  std::vector<std::string> clauses;  // the events of the safe run from the fork on
+  json["alternative"] = Json();
+  for (std::size_t i = fork; i < explanation.safe_run->size(); ++i) {
+    const sim::LabelId label = report.graph.label[(*explanation.safe_run)[i]];
+    if (i == fork) json["alternative"] = event_to_json(report, label);
+    clauses.push_back(format_graph_event(report, label));
+  }
+  json["text"] = fmt::format("identical up to event {}, {}{}", fork,
+                             clauses.empty() ? "where it ends" : "then ", fmt::join(clauses, "; "));
   json["events"] = timeline_to_json(report.safe_run);
   return json;
 }
 
-const char* violation_kind_name(sim::ViolationKind kind) {
-  switch (kind) {
-    case sim::ViolationKind::permanent:
-      return "permanent";
-    case sim::ViolationKind::any_state:
-      return "any-state";
-    case sim::ViolationKind::fair_cycle:
-      return "fair-cycle";
-  }
-  return "";
-}
+struct ViolationKindText {
+  const char* name;    // for JSON
+  const char* suffix;  // follows a violation such as "slot 7 has no owner"
+};
 
-// For example "slot 7 has no owner (no recovery)".
-std::string format_violation_clause(const ExplanationReport& report) {
-  switch (report.explanation->violation_kind) {
-    case sim::ViolationKind::permanent:
-      return report.violation + " (no recovery)";
-    case sim::ViolationKind::any_state:
-      return report.violation + " in a reachable state";
-    case sim::ViolationKind::fair_cycle:
-      return report.violation + " (can persist forever)";
-  }
-  return report.violation;
+ViolationKindText describe_violation_kind(sim::ViolationKind kind) {
+  if (kind == sim::ViolationKind::permanent) return {"permanent", " (no recovery)"};
+  if (kind == sim::ViolationKind::any_state) return {"any-state", " in a reachable state"};
+  return {"fair-cycle", " (can persist forever)"};
 }
 
 // Whether the case is exact (its orderings suffice for the violation) and short enough to print.
@@ -240,12 +217,10 @@ std::string format_exact_condition(const ExplanationReport& report) {
   const bool holds_with_any_faults = explanation.exact.value_or(explanation.cases.size() == 1);
   std::string text = holds_with_any_faults ? "" : "without other faults, ";
   if (explanation.violation_kind == sim::ViolationKind::permanent) text += "permanently ";
-  text += "violated exactly when";
-  for (std::size_t i = 0; i < explanation.cases.size(); ++i) {
-    text += fmt::format("{}{}", i == 0 ? "\n" : "\nor ",
-                        format_fault_case(report, explanation.cases[i]));
-  }
-  return text;
+  std::vector<std::string> cases;
+  for (const auto& each : explanation.cases) cases.push_back(format_fault_case(report, each));
+  if (cases.empty()) return text + "violated exactly when";
+  return text + fmt::format("violated exactly when\n{}", fmt::join(cases, "\nor "));
 }
 
 std::string format_missing_explanation(const CheckTarget& target, const ExplanationReport& report) {
@@ -258,7 +233,10 @@ std::string format_missing_explanation(const CheckTarget& target, const Explanat
                      target.space->property_name(*report.property));
 }
 
-std::string format_explained_run(const CheckTarget& target, const ExplanationReport& report) {
+}  // namespace
+
+std::string format_explanation(const CheckTarget& target, const ExplanationReport& report) {
+  if (!report.explanation) return format_missing_explanation(target, report);
   const sim::Explanation& explanation = *report.explanation;
   std::string text = fmt::format(
       "Counterexample for {} ({}):\n{}\n", target.space->property_name(*report.property),
@@ -266,7 +244,8 @@ std::string format_explained_run(const CheckTarget& target, const ExplanationRep
   const auto append = [&](const char* label, const std::string& paragraph) {
     text += format_labelled_paragraph(label, paragraph);
   };
-  append("Violation:", format_violation_clause(report));
+  append("Violation:",
+         report.violation + describe_violation_kind(explanation.violation_kind).suffix);
   if (explanation.given_length > 0 && explanation.given_length < explanation.run.size()) {
     append("Extended:", fmt::format("the trace ends at event {}, where recovery is still "
                                     "possible; the later events were appended",
@@ -282,13 +261,6 @@ std::string format_explained_run(const CheckTarget& target, const ExplanationRep
   return text;
 }
 
-}  // namespace
-
-std::string format_explanation(const CheckTarget& target, const ExplanationReport& report) {
-  return report.explanation ? format_explained_run(target, report)
-                            : format_missing_explanation(target, report);
-}
-
 Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report) {
   const bool inconclusive = !report.inconclusive_reason.empty();
   Json json;
@@ -298,7 +270,7 @@ Json explanation_to_json(const CheckTarget& target, const ExplanationReport& rep
   json["inconclusive_reason"] = text_or_null(report.inconclusive_reason);
   if (!report.explanation) return json;
   const sim::Explanation& explanation = *report.explanation;
-  json["violation_kind"] = violation_kind_name(explanation.violation_kind);
+  json["violation_kind"] = describe_violation_kind(explanation.violation_kind).name;
   json["violation"] = report.violation;
   json["exact"] = value_or_null(explanation.exact);
   json["all_fault_sets_tried"] = explanation.cases_complete;

@@ -22,10 +22,8 @@ std::string format_order_constraints(const crash_points::OrderAnalysis& analysis
   for (const auto& [before, after] : is_sufficient ? analysis.sufficient : analysis.necessary) {
     constraints.push_back(fmt::format("step {} before step {}", before, after));
   }
-  return wrap_list(
-             is_sufficient ? "Necessary, and sufficient if all steps complete: " : "Necessary: ",
-             constraints) +
-         "\n";
+  if (!is_sufficient) return wrap_list("Necessary: ", constraints) + "\n";
+  return wrap_list("Necessary, and sufficient if all steps complete: ", constraints) + "\n";
 }
 
 std::string format_order_groups(const crash_points::OrderAnalysis& analysis) {

@@ -104,10 +104,10 @@ std::string describe_search(const VerificationResult& result) {
   const auto& delays = result.scenario.max_delays;  // deviations from the default schedule
   std::string scope = "all interleavings";
   if (delays) scope = (*delays == 0 ? "" : "up to ") + format_count(*delays, "delay");
-  const bool only_transient = !result.violations.empty() &&
-                              std::ranges::all_of(result.violations, [](const PlanViolation& each) {
-                                return each.severity == sim::Severity::transient;
-                              });
+  const auto transient_count =
+      std::ranges::count(result.violations, sim::Severity::transient, &PlanViolation::severity);
+  const bool only_transient =
+      transient_count > 0 && transient_count == std::ssize(result.violations);
   const char* meaning = only_transient ? ", but only transiently" : "";
   if (result.verdict == sim::Verdict::bounded) meaning = ", no violation found";
   return fmt::format("{}{} ({}, {})", verdict_name(result.verdict), meaning, scope,
@@ -169,12 +169,9 @@ std::vector<std::string> list_risks(const PlanReport& report) {
   const bool has_orphans = !std::ranges::includes(status.claimants, status.holders);
   if (repair.kind == repair::RepairKind::close_slot && !status.is_reachable() && has_orphans)
     risks.emplace_back("keys that clients have deleted reappear if an orphaned copy exists");
-  const auto is_bounded = [](const auto* search) {
-    return search->scenario.max_delays.has_value();
-  };
-  if (std::ranges::any_of(list_searches(repair), is_bounded)) {
-    risks.emplace_back("schedules with more delays or faults were not searched");
-  }
+  const bool limits_delays = repair.verification->fault_free.scenario.max_delays ||
+                             repair.verification->with_crash->scenario.max_delays;
+  if (limits_delays) risks.emplace_back("schedules with more delays or faults were not searched");
   return risks;
 }
 

@@ -49,8 +49,12 @@ std::string describe_refusal(const repair::Assessment& last) {
   return describe_unmet_condition(last.plans.unmet.front());
 }
 
-// Returns the headline, without a final period, and the next step.
-std::pair<std::string, std::string> summarize(const RepairResult& result) {
+struct RepairSummary {
+  std::string headline;  // without a final period
+  std::string next_step;
+};
+
+RepairSummary summarize(const RepairResult& result) {
   const auto reason_or = [&](const char* text) {
     return ": " + (result.reason.empty() ? text : result.reason);
   };

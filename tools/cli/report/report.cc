@@ -7,7 +7,6 @@
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/output.h"
-#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 
@@ -20,20 +19,6 @@ Report make_target_report(const CheckTarget& target, const char* format, Status 
   Report report{.format = format, .status = status, .details = make_json_header(target, format)};
   report.details.erase("format");  // report_to_json() writes this key itself.
   return report;
-}
-
-std::string format_finding_lines(const ReportedFinding& finding, const std::string& details) {
-  std::string text;
-  if (finding.severity) {
-    text += wrap_text("Severity:   ", fmt::format("{}: {}", sim::severity_name(*finding.severity),
-                                                  finding.outcome));
-  }
-  if (!finding.cause.empty()) text += wrap_text("Cause:      ", finding.cause);
-  text += details;
-  const auto& [reproduce, replay] = finding.commands;
-  if (!reproduce.empty()) text += fmt::format("Reproduce:  {}\n", reproduce);
-  if (!replay.empty()) text += fmt::format("Replay:     {}\n", replay);
-  return text + "\n";
 }
 
 std::string format_sample_banner(Status status, const std::string& damage,

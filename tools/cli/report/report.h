@@ -61,8 +61,6 @@ Json tolerated_to_json(const std::vector<Violation>& violations) {
   return json;
 }
 
-// Returns the lines "Severity:" and "Cause:", then `details`, then the finding's commands.
-std::string format_finding_lines(const ReportedFinding& finding, const std::string& details);
 // Returns the first lines of the report on a sample of runs, which is never a PASS. `damage`
 // describes the failure, or else a documented loss, or is empty. Each of `clauses` gets a line.
 std::string format_sample_banner(Status status, const std::string& damage,

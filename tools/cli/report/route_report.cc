@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -49,21 +50,18 @@ std::string format_serving_nodes(const std::vector<NodeReplies>& replies) {
 }  // namespace
 
 std::string format_key_groups(const repair::RoutingResult& result, bool by_slot) {
-  std::vector<std::pair<std::string, std::string>> groups;
+  std::vector<std::string> headings;  // in the order of their first keys
+  std::map<std::string, std::string> keys_by_heading;
   for (const repair::Route& route : result.routes) {
     std::string heading = format_serving_nodes(route.replies);
     // Keys that no node serves are grouped by slot: a multi-key command needs a single slot.
     if (by_slot || std::ranges::none_of(route.replies, &NodeReplies::serves))
       heading += fmt::format("  slot {}", route.slots.front());
-    const auto it = std::ranges::find(groups, heading, &std::pair<std::string, std::string>::first);
-    if (it == groups.end()) {
-      groups.emplace_back(heading, format_route_keys(route));
-    } else {
-      it->second += " " + format_route_keys(route);
-    }
+    if (!keys_by_heading.contains(heading)) headings.push_back(heading);
+    keys_by_heading[heading] += " " + format_route_keys(route);
   }
   std::string text;
-  for (const auto& [heading, keys] : groups) text += fmt::format("{}  {}\n", heading, keys);
+  for (const auto& heading : headings) text += heading + " " + keys_by_heading[heading] + "\n";
   return text + format_unconfirmed(result);
 }
 

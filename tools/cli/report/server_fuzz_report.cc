@@ -1,5 +1,6 @@
 // A campaign is a series of random runs on binaries. A signature identifies a violation across
 // runs: it has the property, the severity, and a detail or the kinds of operation that trigger it.
+// A violation is `tolerated` if it is milder than --fail-on, and `known` if --against also has it.
 #include "tools/cli/report/server_fuzz_report.h"
 
 #include <fmt/format.h>
@@ -64,10 +65,13 @@ std::string format_trigger(const fuzz::server::Finding& finding) {
   return text;
 }
 
-// `reported` is passed by value, because the text report also marks its cause as known or unknown.
-std::string format_server_finding(const fuzz::server::Finding& finding, ReportedFinding reported) {
-  reported.cause = fuzz::server::format_cause(finding.cause);
-  std::string text = wrap_text("Signature:  ", format_server_signature(finding.signature));
+std::string format_server_finding(const fuzz::server::Finding& finding,
+                                  const FindingCommands& commands) {
+  const std::string severity = severity_name(finding.signature.severity);
+  std::string text = wrap_text("Violation:  ", finding.signature.check);
+  text += wrap_text("Severity:   ", severity + ": " + format_outcome(finding));
+  text += format_labelled_paragraph("Cause:", fuzz::server::format_cause(finding.cause));
+  text += wrap_text("Signature:  ", format_server_signature(finding.signature));
   if (finding.occurrences.runs > 0) {
     text += wrap_text("Found in:   ", format_occurrences(finding.occurrences));
   }
@@ -75,8 +79,9 @@ std::string format_server_finding(const fuzz::server::Finding& finding, Reported
     text += fmt::format("Shrunk:     from {} to {}\n", finding.operations_before,
                         format_count(finding.operations_after, "operation"));
   }
-  return wrap_text("Violation:  ", reported.property) + format_finding_lines(reported, text) +
-         format_trigger(finding) + "\n";
+  if (!commands.reproduce.empty()) text += "Reproduce:  " + commands.reproduce + "\n";
+  if (!commands.replay.empty()) text += "Replay:     " + commands.replay + "\n";
+  return text + "\n" + format_trigger(finding) + "\n";
 }
 
 std::string describe_campaign_verdict(const fuzz::server::CampaignResult& result) {
@@ -138,17 +143,11 @@ std::string format_campaign_statistics(const fuzz::server::CampaignResult& resul
   return text + format_assumptions(result.assumptions);
 }
 
-Json server_signature_to_json(const fuzz::server::Signature& signature) {
-  return {{"property", signature.check},
-          {"severity", severity_name(signature.severity)},
-          {"detail", signature.detail},
-          {"operations", signature.operations}};
-}
-
-Json occurrences_to_json(Json json, const fuzz::server::Occurrences& occurrences) {
-  json["runs"] = occurrences.runs;
-  json["seed"] = occurrences.seed;
-  return json;
+Json occurrences_to_json(const fuzz::server::Signature& signature,
+                         const fuzz::server::Occurrences& occurrences) {
+  return {{"property", signature.check}, {"severity", severity_name(signature.severity)},
+          {"detail", signature.detail},  {"operations", signature.operations},
+          {"runs", occurrences.runs},    {"seed", occurrences.seed}};
 }
 
 Json server_events_to_json(const sim::Trace& trace) {
@@ -166,15 +165,38 @@ ReportedFinding report_server_finding(const fuzz::server::Finding& finding,
                            .outcome = format_outcome(finding),
                            .cause = finding.cause.text,
                            .commands = commands};
-  reported.text = format_server_finding(finding, reported);
+  reported.text = format_server_finding(finding, commands);
   Json& json = reported.details;
-  json = occurrences_to_json(server_signature_to_json(finding.signature), finding.occurrences);
+  json = occurrences_to_json(finding.signature, finding.occurrences);
   json["entry"] = text_or_null(finding.cause.entry);
   json["original"]["operations"] = finding.operations_before;
   json["shrunk"]["operations"] = finding.operations_after;
   json["scenario"] = finding.trace.scenario_text;
   json["events"] = server_events_to_json(finding.trace);
   return reported;
+}
+
+Json server_campaign_to_json(const std::optional<std::string>& file,
+                             const fuzz::server::CampaignResult& result) {
+  Json json;
+  json["target"] = value_or_null(file);
+  json["title"] = result.title;
+  json["server"] = result.server;
+  json["stopped_by"] = result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json();
+  json["checks"] = result.checks;
+  json["statistics"] = {{"runs", result.runs},
+                        {"simulated_us", result.virtual_time.us},
+                        {"operations", result.operations}};
+  json["counterexample"] = text_or_null(result.counterexample);
+  for (const char* key : {"tolerated", "known"}) json[key] = Json::array();
+  for (const auto& [signature, runs] : result.tolerated) {
+    json["tolerated"].push_back(occurrences_to_json(signature, runs));
+    json["tolerated"].back()["outcome"] = format_outcome(result.tolerated_outcomes.at(signature));
+  }
+  for (const auto& [signature, runs] : result.known) {
+    json["known"].push_back(occurrences_to_json(signature, runs));
+  }
+  return json;
 }
 
 std::string find_trace_setting(const sim::Trace& trace, const std::string& name) {
@@ -215,46 +237,26 @@ Report make_server_fuzz_report(const std::optional<std::string>& file,
   report.text = format_sample_banner(result.status, describe_campaign_damage(result), clauses) +
                 "\n" + wrap_text("Scenario:   ", printable(result.title) + ", " + result.server);
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
-    report.text +=
-        report.findings.emplace_back(report_server_finding(result.findings[i], commands[i])).text;
+    report.findings.push_back(report_server_finding(result.findings[i], commands[i]));
+    report.text += report.findings.back().text;
   }
   const std::string scope = format_campaign_statistics(result);
   report.text += scope;
-  add_check_cases(
-      report, result.checks,
-      {.file = {}, .dialect = result.server, .summary = verdict, .text = {}, .note = scope});
-
-  Json& json = report.details;
-  json["target"] = value_or_null(file);
-  json["title"] = result.title;
-  json["server"] = result.server;
-  json["stopped_by"] = result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json();
-  json["checks"] = result.checks;
-  json["statistics"] = {{"runs", result.runs},
-                        {"simulated_us", result.virtual_time.us},
-                        {"operations", result.operations}};
-  json["counterexample"] = text_or_null(result.counterexample);
-  for (const char* key : {"tolerated", "known"}) json[key] = Json::array();
-  for (const auto& [signature, runs] : result.tolerated) {
-    json["tolerated"].push_back(occurrences_to_json(server_signature_to_json(signature), runs));
-    json["tolerated"].back()["outcome"] = format_outcome(result.tolerated_outcomes.at(signature));
-  }
-  for (const auto& [signature, runs] : result.known) {
-    json["known"].push_back(occurrences_to_json(server_signature_to_json(signature), runs));
-  }
+  add_check_cases(report, result.checks,
+                  {.dialect = result.server, .summary = verdict, .note = scope});
+  report.details = server_campaign_to_json(file, result);
   return report;
 }
 
 std::string format_server_trace(const sim::Trace& trace, const std::string& path) {
-  return fmt::format(
-      "Recorded run on {}\n\n{}: {}\n\n{}\n{}Logs:       in the .log files beside this "
-      "trace\nReproduce:  {}\n",
-      find_trace_setting(trace, "server"), red("VIOLATED"), printable(trace.property),
-      format_server_events(trace, SIZE_MAX),
-      wrap_text("Severity:   ", find_trace_setting(trace, "severity") + ": " +
-                                    find_trace_setting(trace, "outcome")) +
-          wrap_text("Cause:      ", find_trace_setting(trace, "cause")),
-      make_reproduce_command(trace, path));
+  const auto setting = [&](const char* name) { return find_trace_setting(trace, name); };
+  std::string text = "Recorded run on " + setting("server") + "\n\n";
+  text += red("VIOLATED") + ": " + printable(trace.property) + "\n\n";
+  text += format_server_events(trace, /*max_count=*/SIZE_MAX) + "\n";
+  text += wrap_text("Severity:   ", setting("severity") + ": " + setting("outcome"));
+  text += wrap_text("Cause:      ", setting("cause"));
+  text += "Logs:       in the .log files beside this trace\n";
+  return text + "Reproduce:  " + make_reproduce_command(trace, path) + "\n";
 }
 
 Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {

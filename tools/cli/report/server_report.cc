@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "models/scenario/server_options.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
@@ -43,21 +45,21 @@ std::string format_replay_outcome(const ReplayResult& replay) {
                        replay.replies == 1 ? "reply" : "replies",
                        format_count(replay.packets, "packet"));
   }
-  const std::string cause =
-      replay.status == ReplayStatus::diverged
-          ? fmt::format("node {}, {}", replay.difference.node, replay.difference.field)
-          : replay.reason;
+  const std::string difference =
+      fmt::format("node {}, {}", replay.difference.node, replay.difference.field);
+  const std::string cause = replay.status == ReplayStatus::diverged ? difference : replay.reason;
   return printable(format_replay_position(replay) + ": " + cause);
 }
 
 // Returns the first lines after the banner of a crash report, or else the last lines of the log.
 std::vector<std::string_view> select_log_lines(std::string_view log) {
   constexpr std::size_t kMaxLines = 4;
-  const std::size_t crash = log.rfind("BUG REPORT START");
-  std::vector<std::string_view> lines = split(log.substr(crash == log.npos ? 0 : crash), '\n');
+  const std::size_t banner = log.rfind("BUG REPORT START");
+  const bool has_crashed = banner != log.npos;
+  std::vector<std::string_view> lines = split(has_crashed ? log.substr(banner) : log, '\n');
   std::erase(lines, "");
   if (lines.size() <= kMaxLines) return lines;
-  const auto first = crash == log.npos ? lines.end() - kMaxLines : lines.begin() + 1;
+  const auto first = has_crashed ? lines.begin() + 1 : lines.end() - kMaxLines;
   return {first, first + kMaxLines};
 }
 
@@ -143,7 +145,6 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
   ServerReport report;
   std::vector<TableRow> rows;
   Json replays = Json::array();
-  bool has_cycle = false;
   for (const Confirmation& confirmation : confirmations) {
     const ReplayStatus status = confirmation.replay.status;
     if (status == ReplayStatus::confirmed) ++report.confirmed;
@@ -154,7 +155,6 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
           fmt::format("{} on {}: {} {}", format_replay_name(confirmation), binary.description(),
                       replay_status_name(status), format_replay_outcome(confirmation.replay));
     }
-    has_cycle = has_cycle || confirmation.has_cycle;
     append_replay_rows(rows, format_replay_name(confirmation), confirmation.replay);
     replays.push_back(confirmation_to_json(confirmation));
   }
@@ -176,6 +176,7 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
     }
     report.verdicts = "Replayed on " + servers + ":\n" + format_table(rows, 2);
   }
+  const bool has_cycle = std::ranges::any_of(confirmations, &Confirmation::has_cycle);
   report.method = describe_replay_method(report, target, binary, has_cycle);
   report.json = {{"path", binary.path},
                  {"product", binary.product},

@@ -26,10 +26,9 @@ std::size_t count_cases(const std::vector<CaseReport>& reports, CaseStatus statu
 std::string describe_unexpected_result(const CheckTarget& target, const CheckResult& result) {
   const auto& properties = result.search.properties;
   for (std::size_t i = 0; i < properties.size(); ++i) {
-    const bool unexpected =
-        result.unexpected[i] ||
-        (!target.has_expectations && properties[i].verdict == sim::Verdict::violated);
-    if (!unexpected) continue;
+    const bool is_violated = properties[i].verdict == sim::Verdict::violated;
+    const bool is_unexpected = result.unexpected[i] || (is_violated && !target.has_expectations);
+    if (!is_unexpected) continue;
     const bool names_severity =
         target.has_expectations && target.expected_severity[i] && properties[i].severity;
     std::string actual = to_lower(verdict_label(properties[i].modality, properties[i].verdict));
@@ -243,9 +242,8 @@ std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports
 }
 
 ExitStatus to_exit_status(CaseStatus status) {
-  if (status == CaseStatus::passed) return ExitStatus::success;
-  if (status == CaseStatus::failed) return ExitStatus::failure;
-  return status == CaseStatus::bad_input ? ExitStatus::bad_input : ExitStatus::inconclusive;
+  if (status == CaseStatus::bad_input) return ExitStatus::bad_input;
+  return to_exit_status(to_status(status));
 }
 
 }  // namespace slotlab::cli

@@ -31,13 +31,11 @@ std::string format_table(const std::vector<TableRow>& rows, std::size_t indent) 
   std::string text;
   for (const TableRow& row : rows) {
     std::string line(indent, ' ');
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      if (i + 1 == row.size()) {
-        line += wrap_last_cell(strip_colours(line).size(), row[i]);
-      } else {
-        line += row[i] + std::string(widths[i] + 2 - strip_colours(row[i]).size(), ' ');
-      }
+    for (std::size_t i = 0; i + 1 < row.size(); ++i) {
+      const std::size_t padding = widths[i] - strip_colours(row[i]).size();
+      line += row[i] + std::string(padding, ' ') + "  ";
     }
+    if (!row.empty()) line += wrap_last_cell(strip_colours(line).size(), row.back());
     text += line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
   }
   return text;

@@ -18,6 +18,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/analysis/test/command_log.h"
+#include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/test_replay.h"
@@ -88,23 +89,19 @@ std::string format_test_violation(const test::TestViolation& violation) {
 
 std::string format_outcome(const ToolTestOptions& options, const TestOutcome& outcome) {
   std::string text;
-  // Wrap with the plain label, as colour codes would count as columns, then swap in the colour.
-  const auto add = [&](const std::string& label, bool fails, const std::string& detail) {
-    std::string line = wrap_text(label + "  ", detail);
-    text += line.replace(0, label.size(), fails ? red(label) : yellow(label));
-  };
   for (const test::TestViolation& each : outcome.violations) {
-    add(to_upper(sim::severity_name(each.severity)), each.severity >= options.fail_on,
-        format_test_violation(each) +
-            (each.excuse.empty() ? "" : ", because " + format_excuse(each.excuse)));
+    std::string detail = format_test_violation(each);
+    if (!each.excuse.empty()) detail += ", because " + format_excuse(each.excuse);
+    const auto colour = each.severity >= options.fail_on ? red : yellow;
+    text += format_banner(to_upper(sim::severity_name(each.severity)), colour, detail);
   }
   for (const std::string& reason : outcome.inconclusive)
-    add("INCONCLUSIVE", /*fails=*/false, reason);
+    text += format_banner("INCONCLUSIVE", yellow, reason);
   if (outcome.timed_out) {
-    add("TIMEOUT", /*fails=*/false,
-        fmt::format("the program made no progress for {} s; raise --timeout{}",
-                    options.timeout_seconds,
-                    options.controller ? "" : ", or use --controller if it never exits"));
+    std::string advice = fmt::format("the program made no progress for {} s; raise --timeout",
+                                     options.timeout_seconds);
+    if (!options.controller) advice += ", or use --controller if it never exits";
+    text += format_banner("TIMEOUT", yellow, advice);
   }
   return text;
 }
@@ -119,20 +116,21 @@ std::string format_run_faults(const TestRun& run) {
   return text + faults.back().text;
 }
 
+// Lists the causes of the runs' violations, the most frequent first.
 std::string format_causes(const RunGroup& group) {
-  using CauseCount = std::pair<std::string, std::size_t>;
-  std::vector<CauseCount> counts;
+  std::vector<std::string> causes;
+  std::map<std::string, std::size_t> counts;
   for (const TestRun* run : group) {
     for (const std::string& cause : run->outcome.causes) {
-      auto it = std::ranges::find(counts, cause, &CauseCount::first);
-      if (it == counts.end()) it = counts.emplace(it, cause, 0);
-      ++it->second;
+      if (++counts[cause] == 1) causes.push_back(cause);
     }
   }
-  std::ranges::stable_sort(counts, std::greater(), &CauseCount::second);
-  if (group.size() > 1 && counts.size() > kMaxCausesShown) counts.resize(kMaxCausesShown);
+  std::ranges::stable_sort(causes,
+                           [&](const auto& a, const auto& b) { return counts[a] > counts[b]; });
+  if (group.size() > 1 && causes.size() > kMaxCausesShown) causes.resize(kMaxCausesShown);
   std::string text;
-  for (const auto& [cause, count] : counts) {
+  for (const std::string& cause : causes) {
+    const std::size_t count = counts[cause];
     const std::string share = count < group.size() ? " (" + format_count(count, "run") + ")" : "";
     text += wrap_text(text.empty() ? "Cause:  " : "        ", cause + share);
   }
@@ -161,19 +159,18 @@ std::string format_fault_row(const RunGroup& row) {
 }
 
 std::string format_run_group(const ToolTestOptions& options, const RunGroup& group) {
-  std::vector<RunGroup> rows;
-  std::map<std::string, std::size_t> row_by_shape;
+  std::vector<std::string> shapes;  // A shape is a command without its slots and keys.
+  std::map<std::string, RunGroup> rows;
   for (const TestRun* run : group) {
-    const auto [entry, is_new] =
-        row_by_shape.emplace(run->request.faults.back().command_shape, rows.size());
-    if (is_new) rows.emplace_back();
-    rows[entry->second].push_back(run);
+    const std::string& shape = run->request.faults.back().command_shape;
+    if (!rows.contains(shape)) shapes.push_back(shape);
+    rows[shape].push_back(run);
   }
   std::string text = format_outcome(options, group.front()->outcome);
   text +=
       fmt::format("{} of this kind, by command and fault:\n", format_count(group.size(), "run"));
   for (std::size_t i = 0; i < std::min(rows.size(), kMaxRowsShown); ++i)
-    text += format_fault_row(rows[i]);
+    text += format_fault_row(rows[shapes[i]]);
   if (rows.size() > kMaxRowsShown) {
     text += fmt::format("      ({}; see --json)\n",
                         format_count(rows.size() - kMaxRowsShown, "other command"));
@@ -346,10 +343,10 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
     out.push_back(fmt::format("the end of {} stopped at least {} commands after the fault",
                               format_count(count, "run"), test::kShortenedTail));
   }
-  if (const std::size_t count =
-          count_runs(result, [](const TestOutcome& each) { return each.search_skipped; })) {
-    out.push_back("other orders of gossip after the program ends (" + format_count(count, "run") +
-                  ")");
+  const auto skips_search = [](const TestOutcome& each) { return each.search_skipped; };
+  if (const std::size_t count = count_runs(result, skips_search)) {
+    const std::string runs = format_count(count, "run");
+    out.push_back("other orders of gossip after the program ends (" + runs + ")");
   }
   return out;
 }
@@ -383,18 +380,22 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
           {"replay", format_replay_command(options, run)}};
 }
 
-// `report` must have its findings and what was not checked.
-std::string format_test_banner(const CampaignResult& result, const Report& report) {
-  std::string damage;
+// Describes the worst finding, or else the first documented loss, or returns "".
+std::string describe_test_damage(const CampaignResult& result, const Report& report) {
   if (!report.findings.empty())
-    damage = std::ranges::max_element(report.findings, {}, &ReportedFinding::severity)->outcome;
+    return std::ranges::max_element(report.findings, {}, &ReportedFinding::severity)->outcome;
   for (const auto* runs : {&result.baselines, &result.runs}) {
     for (const TestRun& run : *runs) {
       for (const test::TestViolation& each : run.outcome.violations) {
-        if (damage.empty() && each.is_documented_loss()) damage = properties::format_outcome(each);
+        if (each.is_documented_loss()) return properties::format_outcome(each);
       }
     }
   }
+  return "";
+}
+
+// `report` must have its findings and what was not checked.
+std::string format_test_banner(const CampaignResult& result, const Report& report) {
   std::vector<std::string> clauses;
   if (result.status == Status::inconclusive && !report.unchecked.empty())
     clauses = {report.unchecked.front()};
@@ -403,7 +404,7 @@ std::string format_test_banner(const CampaignResult& result, const Report& repor
   clauses.push_back(fmt::format("tested {} without faults and {} with faults",
                                 format_count(result.baselines.size(), "run"),
                                 format_number(result.runs.size())));
-  return format_sample_banner(result.status, damage, clauses);
+  return format_sample_banner(result.status, describe_test_damage(result, report), clauses);
 }
 
 std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/verdict_text.h"
@@ -46,16 +48,13 @@ std::string format_search_counts(const CheckResult& result) {
 std::string format_search_bounds(const sim::ExploreResult& result) {
   if (result.bounds.empty()) return "";
   std::vector<std::string> parts;
-  bool any_hit = false;
   for (const sim::Bound& bound : result.bounds) {
     parts.push_back(bound.name + (bound.hit ? "*" : ""));
-    any_hit = any_hit || bound.hit;
   }
   std::string text = format_labelled_list("Bounds:", parts);
-  if (any_hit)
-    text +=
-        fmt::format("{:{}}(* bound reached: behaviour beyond it was not explored)\n", "", kIndent);
-  return text;
+  if (std::ranges::none_of(result.bounds, &sim::Bound::hit)) return text;
+  return text +
+         format_labelled_list("", {"(* bound reached: behaviour beyond it was not explored)"});
 }
 
 std::string format_search_cost(const sim::ExploreResult& result) {

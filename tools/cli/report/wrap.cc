@@ -52,9 +52,8 @@ std::string format_labelled_paragraph(const std::string& label, const std::strin
   return text.empty() ? text : wrap_text(fmt::format("{:<12}", label), text);
 }
 
-std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts,
-                      std::size_t columns) {
-  LineWrapper lines(prefix, columns);
+std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts) {
+  LineWrapper lines(prefix, /*columns=*/100);
   for (std::size_t i = 0; i < parts.size(); ++i) {
     lines.add(parts[i] + (i + 1 < parts.size() ? ", " : ""));
   }

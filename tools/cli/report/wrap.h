@@ -14,7 +14,6 @@ std::string wrap_text(const std::string& prefix, const std::string& text,
 // Returns `text` as a paragraph after a `label` of up to 11 characters, or "" if `text` is empty.
 std::string format_labelled_paragraph(const std::string& label, const std::string& text);
 // Like wrap_text(), but joins `parts` with commas and breaks lines only between them.
-std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts,
-                      std::size_t columns = 100);
+std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts);
 
 }  // namespace slotlab::cli

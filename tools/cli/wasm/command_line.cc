@@ -2,6 +2,7 @@
 // output. The engine omits it because it accounts for a quarter of the size.
 #include <vector>
 
+#include "sim/base/text.h"
 #include "tools/cli/program.h"
 #include "tools/cli/wasm/request.h"
 
@@ -9,14 +10,8 @@ extern "C" {
 
 // Runs the command in the request buffer, one argument per line. Returns the exit status.
 [[clang::export_name("program")]] int slotlab_program() {
-  std::vector<std::string> args(1);
-  for (const char c : slotlab::cli::request_buffer()) {
-    if (c == '\n') {
-      args.emplace_back();
-    } else {
-      args.back() += c;
-    }
-  }
+  const auto lines = slotlab::split(slotlab::cli::request_buffer, '\n');
+  const std::vector<std::string> args(lines.begin(), lines.end());
   return static_cast<int>(slotlab::cli::run_program(args));
 }
 }

@@ -5,6 +5,6 @@
 
 namespace slotlab::cli {
 
-std::string& request_buffer();
+inline std::string request_buffer;
 
 }  // namespace slotlab::cli

@@ -1,7 +1,5 @@
 #include "tools/cli/web/cluster_json.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "models/node/migration/jobs.h"
@@ -24,19 +22,18 @@ Json node_name_to_json(const properties::ActorRoles& roles, protocol::NodeId id)
 // Returns [first, last, node] for each maximal range of assigned slots. Omits anchor slots, which
 // the model assigns to masters in addition to the slots that the scenario names.
 Json slot_map_to_json(const properties::ActorRoles& roles, const protocol::SlotMap& map) {
-  std::vector<std::pair<protocol::SlotRange, protocol::NodeId>> runs;
+  constexpr std::size_t kLast = 1, kNode = 2;  // positions in [first, last, node]
+  Json json = Json::array();
   for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
     if (map[slot] == protocol::kNoNode || roles.anchor_owner[slot] != sim::kNoActor) continue;
     const protocol::SlotRange range = roles.slots.range(slot);
-    if (runs.empty() || runs.back().second != map[slot] ||
-        runs.back().first.last + 1 != range.first) {
-      runs.emplace_back(range, map[slot]);
+    const Json name = roles.directory[map[slot]].name;
+    const bool is_adjacent = !json.empty() && json.back()[kLast].get<int>() + 1 == range.first;
+    if (is_adjacent && json.back()[kNode] == name) {
+      json.back()[kLast] = range.last;
+    } else {
+      json.push_back(Json::array({range.first, range.last, name}));
     }
-    runs.back().first.last = range.last;
-  }
-  Json json = Json::array();
-  for (const auto& [range, id] : runs) {
-    json.push_back(Json::array({range.first, range.last, roles.directory[id].name}));
   }
   return json;
 }
@@ -89,9 +86,29 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
   return json;
 }
 
-// Sends GET to copies of the nodes, and follows redirections as a cluster client does.
-Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::string& key) {
+// Returns a node's reply to GET. The command goes to a copy, so the session does not change.
+std::string send_probe(const learn::Driver& driver, sim::ActorId id, const std::string& key,
+                       bool is_asking) {
   const learn::Model& model = driver.model();
+  std::string reply = "no reply";
+  if (!model.system->is_up(driver.world().environment(), id)) return reply;
+  node::Node copy = driver.get_node(id);
+  protocol::Command command;
+  command.connection = kProbeConnection;
+  command.args = {"ASKING"};
+  sim::Effects ignored(false), effects(false);
+  if (is_asking) copy.receive(model.consoles.front(), 0, command, ignored);
+  command.args = {"GET", key};
+  copy.receive(model.consoles.front(), 0, command, effects);
+  for (const sim::Output& output : effects.outputs) {
+    const auto* answer = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
+    if (answer != nullptr) reply = learn::format_reply(answer->reply, model.roles->directory);
+  }
+  return reply;
+}
+
+// Sends GET to the node `first`, and follows redirections as a cluster client does.
+Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::string& key) {
   Json json{{"key", key}, {"hops", Json::array()}, {"loops", false}};
   std::set<std::pair<sim::ActorId, bool>> visited;  // each node, and whether ASKING was sent
   bool is_asking = false;
@@ -100,22 +117,8 @@ Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::s
       json["loops"] = true;
       break;
     }
-    std::string reply = "no reply";
-    if (model.system->is_up(driver.world().environment(), id)) {
-      node::Node copy = driver.get_node(id);
-      protocol::Command command;
-      command.connection = kProbeConnection;
-      command.args = {"ASKING"};
-      sim::Effects ignored(false), effects(false);
-      if (is_asking) copy.receive(model.consoles.front(), 0, command, ignored);
-      command.args = {"GET", key};
-      copy.receive(model.consoles.front(), 0, command, effects);
-      for (const sim::Output& output : effects.outputs) {
-        const auto* answer = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
-        if (answer != nullptr) reply = learn::format_reply(answer->reply, model.roles->directory);
-      }
-    }
-    json["hops"].push_back(Json::array({model.system->name(id), reply}));
+    const std::string reply = send_probe(driver, id, key, is_asking);
+    json["hops"].push_back(Json::array({driver.model().system->name(id), reply}));
     is_asking = reply.starts_with("(error) ASK ");
     if (!is_asking && !reply.starts_with("(error) MOVED ")) break;
     id = driver.find_actor(std::string(split_whitespace(reply).back()));
@@ -158,7 +161,7 @@ Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) 
   const std::vector<sim::ActorId>& nodes = driver.model().roles->nodes;
   Json json;
   json["ms"] = driver.now().us / 1000;
-  json["slot"] = slot ? Json(*slot) : Json();
+  json["slot"] = value_or_null(slot);
   json["probes"] = slot ? probes_to_json(driver, *slot) : Json::array();
   for (const char* key : {"nodes", "messages", "partitions", "held", "violations"}) {
     json[key] = Json::array();

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/scenario/build.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/check/trace_replay.h"
@@ -32,12 +30,9 @@ learn::Level read_page_level(const Json& request) {
 }
 
 // Returns a cache key: the members of a request that determine a session's initial state.
-std::string identify_page_session(const Json& request) {
-  Json key = Json::array();
-  for (const char* name : {"level", "scenario", "name", "dialect"}) {
-    key.push_back(request.value(name, ""));
-  }
-  return key.dump(-1, ' ', false, Json::error_handler_t::replace);
+std::vector<std::string> identify_page_session(const Json& request) {
+  return {request.value("level", ""), request.value("scenario", ""), request.value("name", ""),
+          request.value("dialect", "")};
 }
 
 std::optional<protocol::Slot> find_first_single_slot(
@@ -67,18 +62,13 @@ Json level_to_page_json(const learn::Level& level) {
   return json;
 }
 
-const char* page_status_name(Status status) {
-  constexpr const char* kStatuses[] = {"passed", "failed", "inconclusive"};
-  return kStatuses[static_cast<std::size_t>(status)];
-}
-
 // The answer_*() functions implement the operations that need no session (see page_api.h).
-Json answer_search(const Json& request, const AnalysisContext& context) {
+Json answer_search(const Json& request) {
   const std::string dialect = request.value("dialect", "");
   CheckTarget target =
       parse_target(request.value("name", "scenario"), request.value("scenario", ""),
                    dialect.empty() ? std::nullopt : std::optional(dialect), SearchKind::exact);
-  const show::SelectedRun run = show::select_checked_run(target, std::nullopt, {}, context);
+  const show::SelectedRun run = show::select_checked_run(target, std::nullopt, {}, /*context=*/{});
   Json response = selected_run_to_page_json(target, run);
   response["scenario"] = target.scenario_text;  // It states the run's order of epochs and IDs.
   return response;
@@ -94,20 +84,20 @@ Json answer_trace(const Json& request) {
           {"lines", learn::list_trace_lines(trace)}};
 }
 
-Json answer_procedure(const Json& request, const AnalysisContext& context) {
+Json answer_procedure(const Json& request) {
   const learn::ProcedureResult result =
-      learn::check_procedure(read_page_level(request), request.value("text", ""), context);
-  return {{"status", page_status_name(result.status)},
+      learn::check_procedure(read_page_level(request), request.value("text", ""), /*context=*/{});
+  return {{"status", result_status_name(result.status)},
           {"reason", result.reason},
           {"extent", result.extent},
           {"scenario", result.trace.scenario_text},
           {"lines", learn::list_trace_lines(result.trace)}};
 }
 
-Json answer_procedure_hint(const Json& request, const AnalysisContext& context) {
-  const learn::ProcedureHint hint =
-      learn::find_procedure_hint(read_page_level(request), request.value("text", ""), context);
-  return {{"status", page_status_name(hint.status)},
+Json answer_procedure_hint(const Json& request) {
+  const learn::ProcedureHint hint = learn::find_procedure_hint(
+      read_page_level(request), request.value("text", ""), /*context=*/{});
+  return {{"status", result_status_name(hint.status)},
           {"reason", hint.reason},
           {"advice", hint.advice},
           {"text", hint.procedure}};
@@ -168,7 +158,8 @@ class PageApi::Attempt {
     const learn::Line line = session_.parse(text, default_node);
     Json frames = Json::array();
     const auto add_frame = [&](learn::Driver& driver, const learn::EventRecord& record) {
-      if (!record.is_visible || (frames.size() >= kMaxFrames && record.answers.empty())) return;
+      if (!record.is_visible) return;
+      if (frames.size() >= kMaxFrames && record.answers.empty()) return;
       Json& frame = frames.emplace_back(session_event_to_json(record));
       frame["cluster"] = cluster_to_json(driver, choose_slot(line));
     };
@@ -193,12 +184,13 @@ class PageApi::Attempt {
     // The next commands of the scenario's operators and clients, and the faults that it allows.
     json["commands"] = json["faults"] = Json::array();
     for (const sim::Action action : world.enabled_actions()) {
-      if (action.kind() == sim::ActionKind::fault || action.kind() == sim::ActionKind::recovery) {
-        if (session_.setup().allows_all_faults) continue;
+      const sim::ActionKind kind = action.kind();
+      const bool is_fault = kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery;
+      if (is_fault && !session_.setup().allows_all_faults) {
         json["faults"].push_back(sim::format_event_id(world.identify(action)));
-      } else if (action.kind() == sim::ActionKind::step &&
+      } else if (kind == sim::ActionKind::step &&
                  action.a() >= driver.model().roles->nodes.size()) {
-        // The nodes have the lowest actor ids, so this is a step of an operator or a client.
+        // a() is the actor. The nodes have the lowest ids, so it is an operator or a client.
         const sim::EventLabel label = world.describe(action);
         json["commands"].push_back(
             Json::array({learn::format_event(label), "take " + sim::format_event_id(label.id)}));
@@ -266,7 +258,7 @@ class PageApi::Attempt {
 
   learn::Referee make_referee() const { return {*level_, session_.driver().model()}; }
 
-  std::string key_;
+  std::vector<std::string> key_;  // see identify_page_session()
   std::optional<learn::Level> level_;
   learn::Session session_;
   learn::Progress progress_;
@@ -275,7 +267,7 @@ class PageApi::Attempt {
   Json setup_answers_ = Json::array();
 };
 
-PageApi::PageApi(AnalysisContext context) : context_(std::move(context)) {}
+PageApi::PageApi() = default;
 PageApi::~PageApi() = default;
 
 // Returns the session that a request describes. Replays its lines unless it is the cached one.
@@ -308,12 +300,12 @@ Json PageApi::dispatch(const Json& request) {
   if (op == "open") return open(request);
   if (op == "run")
     return restore(request).run(request.value("input", ""), request.value("node", ""));
-  if (op == "hint" && request.contains("text")) return answer_procedure_hint(request, context_);
+  if (op == "hint" && request.contains("text")) return answer_procedure_hint(request);
   if (op == "hint") return restore(request).find_hint(request.value("quick", false));
   if (op == "export") return restore(request).export_trace();
-  if (op == "search") return answer_search(request, context_);
+  if (op == "search") return answer_search(request);
   if (op == "trace") return answer_trace(request);
-  if (op == "procedure") return answer_procedure(request, context_);
+  if (op == "procedure") return answer_procedure(request);
   if (op == "crashes") return answer_crashes(request);
   throw InputError("unknown operation " + quote_input(op));
 }

@@ -28,7 +28,6 @@
 #include <memory>
 #include <string>
 
-#include "tools/analysis/context.h"
 #include "tools/analysis/show/run_selection.h"
 #include "tools/cli/report/json_report.h"
 
@@ -36,7 +35,7 @@ namespace slotlab::cli {
 
 class PageApi {
  public:
-  explicit PageApi(AnalysisContext context = {});
+  PageApi();
   ~PageApi();
 
   // Takes and returns JSON text. A bad request gives an "error" response, not an exception.
@@ -50,7 +49,6 @@ class PageApi {
   Json open(const Json& request);
   Attempt& restore(const Json& request);  // replays the request's lines, unless they are cached
 
-  AnalysisContext context_;
   std::unique_ptr<Attempt> attempt_;  // the cached session
 };
 

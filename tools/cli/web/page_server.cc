@@ -27,7 +27,8 @@ constexpr std::size_t kMaxPageConnections = 64;  // beyond this, the oldest conn
 
 class PageServer {
  public:
-  explicit PageServer(std::optional<std::uint16_t> port) : page_(render_learn_page(true)) {
+  explicit PageServer(std::optional<std::uint16_t> port)
+      : page_(render_learn_page(/*is_served=*/true)) {
     bool is_listening = listen(port.value_or(kDefaultPagePort));
     if (!is_listening && !port) is_listening = listen(0);  // any free port
     if (!is_listening) {
@@ -119,7 +120,9 @@ class PageServer {
       return format_response("403 Forbidden", "Requests from other origins are refused.\n");
     }
     const std::string path(request.target());
-    if (path.size() < root_.size() || CRYPTO_memcmp(path.data(), root_.data(), root_.size()) != 0) {
+    const bool has_token = path.size() >= root_.size() &&  // The comparison takes constant time.
+                           CRYPTO_memcmp(path.data(), root_.data(), root_.size()) == 0;
+    if (!has_token) {
       return format_response("403 Forbidden", "Open the address that 'slotlab learn' printed.\n");
     }
     if (path == root_ && request.method() == http::verb::get) {  // NOLINT(vocabulary)

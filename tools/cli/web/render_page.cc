@@ -1,11 +1,13 @@
 #include "tools/cli/web/render_page.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "models/protocol/dialect.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
-#include "sim/base/assert.h"
+#include "sim/base/text.h"
 #include "tools/analysis/learn/level.h"
 #include "tools/cli/report/assumptions.h"
 #include "tools/cli/web/page_api.h"
@@ -14,35 +16,14 @@
 namespace slotlab::cli {
 namespace {
 
-// Escapes `<` so that untrusted text cannot close the script element.
-std::string escape_for_script(const std::string& json) {
-  std::string text;
-  text.reserve(json.size());
-  for (const char c : json) {
-    if (c == '<') {
-      text += "\\u003c";
-    } else {
-      text += c;
-    }
-  }
-  return text;
-}
-
 std::string fill_template(const Json& data, std::string_view engine) {
-  std::string_view rest = page_template();
-  std::string text;
-  const auto fill = [&](std::string_view placeholder, std::string_view value) {
-    const std::size_t offset = rest.find(placeholder);
-    SIM_ASSERT(offset != std::string_view::npos,
-               std::string("the page has no ") + std::string(placeholder));
-    text += rest.substr(0, offset);
-    text += value;
-    rest.remove_prefix(offset + placeholder.size());
-  };
-  fill("SLOTLAB_DATA",
-       escape_for_script(data.dump(-1, ' ', false, Json::error_handler_t::replace)));
-  fill("SLOTLAB_ENGINE", engine);
-  return text.append(rest);
+  std::string json = data.dump(-1, ' ', false, Json::error_handler_t::replace);
+  // Escape each '<', so that untrusted text cannot close the script element.
+  json = fmt::format("{}", fmt::join(split(json, '<'), "\\u003c"));
+  std::string page(page_template());
+  replace_all(page, "SLOTLAB_ENGINE", engine);
+  replace_all(page, "SLOTLAB_DATA", json);  // This comes last: the data can contain a placeholder.
+  return page;
 }
 
 // Lists the built-in findings that expect a violation, omitting those that are expected to pass.
@@ -86,7 +67,7 @@ std::string render_learn_page(bool is_served) {
   if (!is_served && page_engine().empty()) {
     throw InputError("this program was built without the WebAssembly engine; run ./dev wasm");
   }
-  Json data = make_page_catalog(true);
+  Json data = make_page_catalog(/*has_engine=*/true);
   data["served"] = is_served;
   return fill_template(data, is_served ? "" : page_engine());
 }

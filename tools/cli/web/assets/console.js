@@ -3,8 +3,7 @@
 import { byId, el, hues, nodeName, setChildren } from "./dom.js";
 import { finishAnimation, goTo, runLine } from "./controls.js";
 import { catalog, hasEngine } from "./engine.js";
-import { FAULT_RANK, NOTABLE_RANK } from "./narration.js";
-import { formatOperatorReply, narrateFrames, splitLine } from "./narration.js";
+import { RANK, formatOperatorReply, narrateFrames, splitLine } from "./narration.js";
 import { findNode } from "./slots.js";
 import { app, listPath, shows } from "./state.js";
 
@@ -12,6 +11,7 @@ const input = byId("input");
 const typed = []; // the history of the input line
 let historyIndex = 0;
 
+const isTaken = (entry) => entry.line.startsWith("take "); // one event, chosen by its ID
 const drawReply = (reply) =>
   el("div", { class: reply.startsWith("(error)") ? "error" : "reply" }, reply);
 
@@ -21,38 +21,39 @@ function drawLine(line, kind = "") {
   return el("div", { class: kind }, nodeName(node), `> ${command}`);
 }
 
-// Returns the log rows of an entry. The current entry shows only its first `frameCount` events.
+// Returns the log rows for an event that the user did not type: a command of the scenario's
+// operator or client, or a note. `sentence` and its rank come from narration.js.
+function drawEventRows(entry, frame, sentence) {
+  const isSentToNode = !findNode(frame.cluster, frame.from) && findNode(frame.cluster, frame.to);
+  if (isSentToNode) {
+    const replies = frame.replies.map((reply) => formatOperatorReply(reply).slice(0, 600));
+    return [drawLine(`${frame.to}> ${frame.description}`), replies.map(drawReply)];
+  }
+  const minRank = entry.frames.length > 3 ? RANK.notable : RANK.minor;
+  const repeatsLine = sentence.rank === RANK.fault && !isTaken(entry); // such as `crash B`
+  if (frame.answers.length > 0 || sentence.rank < minRank || repeatsLine) return [];
+  return el("div", { class: "note" }, sentence.text.replace(/[*`]/g, ""));
+}
+
+// Returns the log rows of an entry (see state.js), with only its first `frameCount` events.
 function drawEntry(entry, frameCount) {
-  const isTaken = entry.line.startsWith("take "); // `take EVENT-ID`; the log hides this line
-  const isCommand = Boolean(splitLine(entry.line).node);
-  const rows = isTaken ? [] : [drawLine(entry.line)];
+  const isRedisCommand = Boolean(splitLine(entry.line).node);
+  const rows = isTaken(entry) ? [] : [drawLine(entry.line)];
   const sentences = narrateFrames(entry);
-  entry.frames.slice(0, entry === app.current ? frameCount : Infinity).forEach((frame, i) => {
-    const isOperator = !findNode(frame.cluster, frame.from) && findNode(frame.cluster, frame.to);
-    // Ranks are listed in narration.js. A long entry omits routine events. A fault gets a note only
-    // after `take`, because a line such as `crash B` already describes it.
-    const { rank } = sentences[i];
-    const minRank = entry.frames.length > 3 ? NOTABLE_RANK : 1;
-    const isNotable = rank >= minRank && (isTaken || rank < FAULT_RANK);
-    if (!isCommand && isOperator) {
-      rows.push(drawLine(`${frame.to}> ${frame.description}`));
-      rows.push(frame.replies.map((reply) => drawReply(formatOperatorReply(reply).slice(0, 600))));
-    } else if (!isCommand && frame.answers.length === 0 && isNotable) {
-      rows.push(el("div", { class: "note" }, sentences[i].text.replace(/[*`]/g, "")));
-    }
+  for (const [i, frame] of entry.frames.slice(0, frameCount).entries()) {
+    if (!isRedisCommand) rows.push(drawEventRows(entry, frame, sentences[i]));
     for (const [line, reply] of frame.answers) {
       rows.push(line !== entry.line && drawLine(line, "earlier"), drawReply(reply));
     }
-  });
-  if ([entry, app.current].every(({ unanswered }) => unanswered.includes(entry.line))) {
-    rows.push(el("div", { class: "reply" }, "(no reply yet; let time pass)"));
   }
+  if (entry.unanswered.includes(entry.line) && app.current.unanswered.includes(entry.line)) {
+    rows.push(drawReply("(no reply yet; let time pass)"));
+  }
+  if (frameCount !== Infinity) return rows;
   // The log repeats the level's result, because a phone cannot show the task panel beside it.
-  const [was, now] = [entry.parent, entry].map(({ progress }) => progress ?? {});
-  if (entry !== app.current || frameCount === Infinity) {
-    rows.push(now.solved && !was.solved && el("div", { class: "success" }, "✓ Level solved."),
-      now.mistake && !was.mistake && el("div", { class: "error" }, "✗ Dead end. Undo it."));
-  }
+  const isNewly = (state) => entry.progress?.[state] && !entry.parent.progress?.[state];
+  if (isNewly("solved")) rows.push(el("div", { class: "success" }, "✓ Level solved."));
+  if (isNewly("mistake")) rows.push(el("div", { class: "error" }, "✗ Dead end. Undo it."));
   return rows;
 }
 
@@ -67,12 +68,13 @@ export function logError(line, text) {
 
 export function drawLog(frameCount = Infinity) {
   const earlier = app.info.setup.map(([line]) => drawLine(line, "earlier"));
+  const entries = listPath().slice(1); // without the initial state
   const note = (text) => el("div", { class: "earlier" }, `# ${text}`);
   setChildren(byId("log"),
     earlier.length > 0 && [note("Already sent:"), earlier],
     hasEngine && earlier.length === 0 && note("Type below and press Enter. Up repeats a command."),
     !hasEngine && note("This file only replays the run. To type commands, run: slotlab learn"),
-    listPath().slice(1).map((entry) => drawEntry(entry, frameCount)));
+    entries.map((each) => drawEntry(each, each === app.current ? frameCount : Infinity)));
   appendToLog(); // scrolls to the end
 }
 
@@ -145,7 +147,8 @@ function listCompletions() {
     candidates.unshift("GET", "SET", "CLUSTER", ...listControls().map(([name]) => name), "help");
   } else if (before.startsWith("CLUSTER SETSLOT ")) {
     const slots = shows("state") && slot != null ? [`${slot}`] : [];
-    candidates = [slots, ["IMPORTING", "MIGRATING", "NODE", "STABLE"], names][words.length - 2];
+    const choicesByArgument = [slots, ["IMPORTING", "MIGRATING", "NODE", "STABLE"], names];
+    candidates = choicesByArgument[words.length - 2];
   } else if (candidates.length === 0) {
     const isControl = catalog.controls.some(([name]) => name === words[0]);
     const keys = shows("state") ? nodes.flatMap((node) => node.keys.map(([key]) => key)) : [];

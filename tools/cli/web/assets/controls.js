@@ -3,7 +3,7 @@
 import { byId, el, isAnimated, setChildren, sleep } from "./dom.js";
 import { drawLog, logError, selectNode } from "./console.js";
 import { hasEngine } from "./engine.js";
-import { NOTABLE_RANK, narrateEntry, narrateFrames, splitLine } from "./narration.js";
+import { RANK, narrateEntry, narrateFrames, splitLine } from "./narration.js";
 import { animateArrival, drawStage } from "./stage.js";
 import { addEntry, app, askAboutSession, enqueue, findLast, listLeaves } from "./state.js";
 import { listPath, select, shows } from "./state.js";
@@ -94,8 +94,9 @@ export async function play() {
     if (!animationEnd) break;
     await animationEnd;
     // A replay pauses only briefly after minor events, because a failover has dozens of them.
-    const isMinor = isReplay && narrateFrames(app.current).every(({ rank }) => rank < NOTABLE_RANK);
-    await sleep(isMinor ? 100 : isAnimated() ? 1100 : 500);
+    const isMinor = isReplay && narrateFrames(app.current).every(({ rank }) => rank < RANK.notable);
+    const readingMs = isAnimated() ? 1100 : 500;
+    await sleep(isMinor ? 100 : readingMs);
   }
   if (isActive()) app.isPlaying = false;
   drawTimeControls();

@@ -25,20 +25,24 @@ function makeCrashRequest() {
 
 // Sends one request per cell, so that the cells appear one by one and the learner's commands can
 // run in between.
+async function addCrashRows(map, request, process) {
+  let previous = null;
+  for (let index = 0; !previous?.last; ++index) {
+    drawCrashMap();
+    const cell = await callEngine({ ...request, process, cell: index });
+    if (cell.kind !== previous?.kind) map.rows.push({ process, kind: cell.kind, cells: [] });
+    map.rows.at(-1).cells.push(cell);
+    ++map.count;
+    previous = cell;
+  }
+}
+
 async function computeCrashMap() {
   const request = makeCrashRequest();
   const map = { rows: [], count: 0, isRunning: true };
   crashMaps.set(JSON.stringify(request), map);
   try {
-    for (const process of app.level.crash_map) {
-      for (let index = 0, cell = null; !cell?.last; ++index, ++map.count) {
-        drawCrashMap();
-        const previous = cell;
-        cell = await callEngine({ ...request, process, cell: index });
-        if (cell.kind !== previous?.kind) map.rows.push({ process, kind: cell.kind, cells: [] });
-        map.rows.at(-1).cells.push(cell);
-      }
-    }
+    for (const process of app.level.crash_map) await addCrashRows(map, request, process);
   } catch (error) {
     map.error = error.text ?? `${error}`;
   }
@@ -92,6 +96,11 @@ function drawCrashTable(rows, procedure) {
       [...labels, null].map((label, column) => drawCrashCell(row, column, label)))));
 }
 
+const drawCrashOffer = () => el("div", { class: "offer" },
+  el("p", {}, rich("What if a node crashes or restarts at some step? What if the " +
+    "**operator**, who sends the steps, stops? Slotlab can try all of these.")),
+  el("button", { id: "map-crashes", onclick: computeCrashMap }, "Try every failure"));
+
 let drawnCrashMap = "";
 
 export function drawCrashMap() {
@@ -105,12 +114,9 @@ export function drawCrashMap() {
   const signature = JSON.stringify([request, map?.count, map?.isRunning, app.replay?.title]);
   if (signature === drawnCrashMap) return;
   drawnCrashMap = signature;
-  byId("crash-caption").textContent =
-    map?.isRunning ? "Trying every failure…" : (map?.error ?? (map ? CRASH_CAPTION : ""));
-  keepFocus(() => setChildren(byId("crash-grid"), map && !map.error
-    ? drawCrashTable(map.rows, request.text)
-    : el("div", { class: "offer" },
-      el("p", {}, rich("What if a node crashes or restarts at some step? What if the " +
-        "**operator**, who sends the steps, stops? Slotlab can try all of these.")),
-      el("button", { id: "map-crashes", onclick: computeCrashMap }, "Try every failure"))));
+  const hasTable = map && !map.error;
+  const caption = hasTable ? CRASH_CAPTION : (map?.error ?? "");
+  byId("crash-caption").textContent = map?.isRunning ? "Trying every failure…" : caption;
+  const content = hasTable ? drawCrashTable(map.rows, request.text) : drawCrashOffer();
+  keepFocus(() => setChildren(byId("crash-grid"), content));
 }

@@ -45,16 +45,18 @@ export function openNodeMenu(name) {
 export const openMessages = (name, messages, cluster) =>
   openDialog(`Messages to ${name}`, "small", messages.map((each) => drawMessage(each, cluster)));
 
-byId("open-levels").onclick = () => {
-  const solved = listSolved();
-  openDialog("Levels", "", el("div", { class: "tiles" }, catalog.levels.map(({ title }, i) =>
-    i > 0 && el("a", {
-      class: `button ${solved.includes(i) ? "done" : ""}`,
-      href: `#level=${i}`,
-      "aria-current": app.place.level === `${i}` && "page",
-    }, el("span", { class: "mark" }, i),
-    el("span", {}, title, solved.includes(i) && el("small", {}, "solved"))))));
-};
+function drawLevelTile({ title }, number) {
+  if (number === 0) return null; // the sandbox
+  const isDone = listSolved().includes(number);
+  return el("a", {
+    class: `button ${isDone ? "done" : ""}`,
+    href: `#level=${number}`,
+    "aria-current": app.place.level === `${number}` && "page",
+  }, el("span", { class: "mark" }, number),
+  el("span", {}, title, isDone && el("small", {}, "solved")));
+}
+byId("open-levels").onclick = () =>
+  openDialog("Levels", "", el("div", { class: "tiles" }, catalog.levels.map(drawLevelTile)));
 
 byId("open-findings").onclick = () => openDialog("Findings", "",
   el("p", {}, "Failures of real servers and tools. The checker finds each again and replays it."),

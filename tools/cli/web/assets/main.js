@@ -99,12 +99,13 @@ function listDialects() {
 }
 
 // Opens the session that the link parameters name. With `searches`, shows the checker's run of it.
-async function load({ do: typedLines, at, ...place }, searches) {
+async function load({ do: typedLines, at, ...place }, { searches } = {}) {
   app.isPlaying = false;
   const source = findSource(place);
   const isEmbedded = !source.level && !place.finding && !place.scenario;
-  if (place.dialect && hasEngine) source.dialect = place.dialect;
-  let run = isEmbedded && (!place.dialect || !hasEngine) ? catalog.run : null;
+  const changesDialect = place.dialect && hasEngine;
+  if (changesDialect) source.dialect = place.dialect;
+  let run = isEmbedded && !changesDialect ? catalog.run : null;
   if (searches || (place.finding && !typedLines)) {
     giveFeedback("", "The checker is searching for a counterexample…");
     run = await callEngine({ op: "search", ...source });
@@ -130,8 +131,8 @@ async function load({ do: typedLines, at, ...place }, searches) {
   if (matchMedia("(min-width: 861px)").matches && app.level) byId("input").focus();
 }
 
-export const openPlace = (place) => enqueue(() => load(place, false));
-export const findCounterexample = () => enqueue(() => load(app.place, true));
+export const openPlace = (place) => enqueue(() => load(place));
+export const findCounterexample = () => enqueue(() => load(app.place, { searches: true }));
 const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
 
 // Replays the user's lines in another dialect, and stops at the first that is not possible there.

@@ -1,17 +1,18 @@
 // Describes in one sentence what an event did, and why. An entry (state.js) has one frame for each
 // event. `before` and `after` are the cluster before and after the event; `was` and `now` are the
-// affected node in each. A node's `keys` are [key, value, slot]. The rank of a sentence is its
-// importance: 0 no known effect, 1-2 routine, 3 notable, 4 a command or an abandoned migration,
-// 5-8 a change of ownership, epoch or role, or a loss of keys, 9 a fault or recovery.
+// affected node in each. A node's `keys` are [key, value, slot].
 import { listNames } from "./dom.js";
 import { findNode, formatRange, listSegments, lookUp, summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
 
-export const NOTABLE_RANK = 3;
-const COMMAND_RANK = 4;
-export const FAULT_RANK = 9;
+// The importance of a sentence. Of an entry's events, the page describes the most important one.
+export const RANK = {
+  noEffect: 0, minor: 1, routine: 2, notable: 3, command: 4,
+  newClaim: 5, slotLoss: 6, demotion: 7, promotion: 8, fault: 9,
+};
 
 const say = (rank, text) => ({ rank, text });
+const subtractKeys = (keys, others) => keys.filter(([a]) => !others.some(([b]) => a === b));
 const listKeys = (keys) =>
   keys.length > 3 ? `${keys.length} keys` : keys.map(([key]) => `\`${key}\``).join(" and ");
 
@@ -26,12 +27,13 @@ function explainError(node, reply, cluster) {
   const peer = findNode(cluster, target) ? `**${target}**` : "another node";
   switch (code) {
     case "MOVED":
-      return lookUp(findNode(cluster, node).importing, Number(slot)) && shows("state")
-        ? `**${node}** is only importing slot ${slot}. Without \`ASKING\` right before the ` +
-            `command, it replies **MOVED** and names the owner, ${peer}.`
-        : `**${node}** replies **MOVED**: the key is in slot ${slot}, which ` +
-            `${shows("views") ? "in its view " : ""}belongs to ${peer}. Send the command to ` +
-            `${peer} instead.`;
+      if (lookUp(findNode(cluster, node).importing, Number(slot)) && shows("state")) {
+        return `**${node}** is only importing slot ${slot}. Without \`ASKING\` right before the ` +
+          `command, it replies **MOVED** and names the owner, ${peer}.`;
+      }
+      return `**${node}** replies **MOVED**: the key is in slot ${slot}, which ` +
+        (shows("views") ? "in its view " : "") +
+        `belongs to ${peer}. Send the command to ${peer} instead.`;
     case "ASK":
       return `**${node}** replies **ASK**: it is migrating slot ${slot} and does not have the ` +
         `key, so the client must try ${peer}, after \`ASKING\`.`;
@@ -121,24 +123,25 @@ function explainOwnerChange(event, was, now, after, lostKeys) {
   );
   if (!segment) return null;
   const [old, owner] = [was, now].map((node) => lookUp(node.owners, segment.first));
+  const name = `**${now.name}**`;
   const range = formatRange(segment.first, segment.last);
   const slots = `slot${segment.first === segment.last ? "" : "s"} ${range}`;
-  if (!owner) return say(3, `**${now.name}** no longer knows an owner of ${slots}.`);
+  if (!owner) return say(RANK.notable, `${name} no longer knows an owner of ${slots}.`);
   if (owner === now.name) {
-    return say(5, `**${owner}** takes over ${slots}. The other nodes do not know yet.`);
+    return say(RANK.newClaim, `**${owner}** takes over ${slots}. The other nodes do not know yet.`);
   }
   const [winner, loser] = [now.epochs[owner], now.epochs[old] ?? was.epochs[old]];
   const why = shows("epochs") && winner > loser ? `, because epoch ${winner} beats ${loser}` : "";
   if (old === now.name) {
-    return say(6, `**${old}** loses ${slots} to **${owner}**${why}.` +
+    return say(RANK.slotLoss, `**${old}** loses ${slots} to **${owner}**${why}.` +
       (lostKeys.length > 0 ? ` It deletes ${listKeys(lostKeys)}.` : ""));
   }
   const wasKnownAsMaster = was.epochs[owner] >= 0; // `epochs` lists only masters
   if (!wasKnownAsMaster) {
-    return say(1, `**${now.name}** learns that **${owner}** has replaced **${old}**.`);
+    return say(RANK.minor, `${name} learns that **${owner}** has replaced **${old}**.`);
   }
   const source = event.from === owner || event.kind !== "deliver" ? "" : ` from **${event.from}**`;
-  return say(2, `**${now.name}** learns${source} that **${owner}** owns ${slots}${why}.`);
+  return say(RANK.routine, `${name} learns${source} that **${owner}** owns ${slots}${why}.`);
 }
 
 function explainMigrationJob(was, now) {
@@ -147,11 +150,13 @@ function explainMigrationJob(was, now) {
   const name = `**${now.name}**`;
   if (!job) {
     const after = was.writes_paused ? " It accepts writes for the slot again." : "";
-    return say(4, `${name} gives up the migration.${after}`);
+    return say(RANK.command, `${name} gives up the migration.${after}`);
   }
-  if (now.writes_paused) return say(2, `${name} pauses writes and hands the slot over.`);
-  if (!job.import) return say(2, `${name} sends **${job.peer}** a copy of the slot's keys.`);
-  return say(2, now.key_count > was.key_count
+  if (now.writes_paused) return say(RANK.routine, `${name} pauses writes and hands the slot over.`);
+  if (!job.import) {
+    return say(RANK.routine, `${name} sends **${job.peer}** a copy of the slot's keys.`);
+  }
+  return say(RANK.routine, now.key_count > was.key_count
     ? `${name} has a copy of the keys, but does not serve them yet.`
     : `${name} requests the slot from **${job.peer}**.`);
 }
@@ -164,67 +169,75 @@ function explainFailover(event, was, now, after) {
     (each) => !now.failed.includes(each) && !now.suspects.includes(each),
   );
   if (failed && event.args[0] === "FAIL") {
-    return say(1, `${name} learns from **${event.from}** that **${failed}** has failed.`);
+    return say(RANK.minor, `${name} learns from **${event.from}** that **${failed}** has failed.`);
   }
-  if (failed) return say(3, `${name} declares **${failed}** failed: most masters cannot reach it.`);
-  if (suspect) return say(2, `${name} suspects **${suspect}**, which has been silent too long.`);
-  if (now.voted > was.voted) return say(2, `${name} votes for **${event.from}**.`);
+  if (failed) {
+    return say(RANK.notable,
+      `${name} declares **${failed}** failed: most masters cannot reach it.`);
+  }
+  if (suspect) {
+    return say(RANK.routine, `${name} suspects **${suspect}**, which has been silent too long.`);
+  }
+  if (now.voted > was.voted) return say(RANK.routine, `${name} votes for **${event.from}**.`);
   const startsElection = now.votes === 0 && was.votes !== 0; // `votes` is -1 without an election
   if (startsElection) {
-    return say(3, `${name} asks the masters to let it replace **${now.master}**.`);
+    return say(RANK.notable, `${name} asks the masters to let it replace **${now.master}**.`);
   }
-  if (now.votes > was.votes) return say(1, `${name} has a vote, and needs a majority.`);
-  if (back) return say(1, `${name} sees that **${back}** is back.`);
+  if (now.votes > was.votes) return say(RANK.minor, `${name} has a vote, and needs a majority.`);
+  if (back) return say(RANK.minor, `${name} sees that **${back}** is back.`);
   const peer = findNode(after, event.from);
   if (event.kind === "deliver" && peer && was.epochs[peer.name] !== now.epochs[peer.name]) {
-    return say(1, shows("epochs") && !peer.master
+    return say(RANK.minor, shows("epochs") && !peer.master
       ? `${name} learns that **${peer.name}** has epoch ${now.epochs[peer.name]}. No owner changes.`
       : `${name} receives the latest claim of **${peer.name}**.`);
   }
-  if (was.ok !== now.ok) return say(1, `${name} ${now.ok ? "serves" : "stops serving"} clients.`);
-  return null;
+  if (was.ok === now.ok) return null;
+  return say(RANK.minor, `${name} ${now.ok ? "serves" : "stops serving"} clients.`);
+}
+
+function explainPromotion(was, now, after) {
+  const epoch = shows("epochs") ? ` with epoch ${now.epoch}` : "";
+  const { kind, owners, text } = summarizeSlot(after, after.slot);
+  let ending = ".";
+  if (owners.includes(now.name)) ending = `, including slot ${after.slot}.`;
+  else if (after.slot != null && ["unowned", "open"].includes(kind)) {
+    ending = `. Slot ${after.slot} is not among them: it ${text}.`;
+  }
+  const running = after.nodes.filter((node) => node.status !== "down");
+  const gone = subtractKeys(findNode(after, was.master).keys, running.flatMap((node) => node.keys));
+  if (gone.length > 0) ending += ` Only **${was.master}** had ${listKeys(gone)}.`;
+  return `**${now.name}** replaces **${was.master}**${epoch}. It inherits the slots that ` +
+    `it knew **${was.master}** to own${ending}`;
 }
 
 function explainChange(event, before, after) {
   const name = event.kind === "deliver" ? event.to : event.from;
   const [was, now] = [findNode(before, name), findNode(after, name)];
   if (!now) return null;
-  const missing = (a, b) => a.keys.filter(([key]) => !b.keys.some(([other]) => other === key));
-  const lostKeys = missing(was, now);
-  if (was.master && !now.master) {
-    const epoch = shows("epochs") ? ` with epoch ${now.epoch}` : "";
-    const { kind, owners, text } = summarizeSlot(after, after.slot);
-    let ending = ".";
-    if (owners.includes(name)) ending = `, including slot ${after.slot}.`;
-    else if (after.slot != null && ["unowned", "open"].includes(kind)) {
-      ending = `. Slot ${after.slot} is not among them: it ${text}.`;
-    }
-    const running = after.nodes.filter((node) => node.status !== "down");
-    const gone = missing(findNode(after, was.master), { keys: running.flatMap((n) => n.keys) });
-    if (gone.length > 0) ending += ` Only **${was.master}** had ${listKeys(gone)}.`;
-    return say(8, `**${name}** replaces **${was.master}**${epoch}. It inherits the slots that ` +
-      `it knew **${was.master}** to own${ending}`);
-  }
+  const lostKeys = subtractKeys(was.keys, now.keys);
+  if (was.master && !now.master) return say(RANK.promotion, explainPromotion(was, now, after));
   if (now.master !== was.master) {
-    return say(7, `**${name}** becomes a replica of **${now.master}**, which has won the slots.`);
+    return say(RANK.demotion,
+      `**${name}** becomes a replica of **${now.master}**, which has won the slots.`);
   }
   const owners = explainOwnerChange(event, was, now, after, lostKeys);
-  const hasNotableOwnerChange = owners?.rank >= NOTABLE_RANK;
+  const hasNotableOwnerChange = owners?.rank >= RANK.notable;
   if (event.notes.includes("epoch collision: moved to a new epoch") && !hasNotableOwnerChange) {
-    return say(5, `**${name}** finds that **${event.from}** has the same epoch, ${was.epoch}, ` +
-      `and moves to epoch ${now.epoch}.`);
+    return say(RANK.newClaim, `**${name}** finds that **${event.from}** has the same epoch, ` +
+      `${was.epoch}, and moves to epoch ${now.epoch}.`);
   }
   const other = owners ?? explainMigrationJob(was, now);
   if (other) return other;
   if (lostKeys.length > 0) {
     const why = now.master ? `, to match its master **${now.master}**` : "";
-    return say(now.master && event.args[0] !== "replicate" ? 7 : 1,
-      `**${name}** deletes ${listKeys(lostKeys)}${why}.`);
+    const isFullSync = now.master && event.args[0] !== "replicate";
+    const rank = isFullSync ? RANK.demotion : RANK.minor;
+    return say(rank, `**${name}** deletes ${listKeys(lostKeys)}${why}.`);
   }
   const written = now.keys.filter((key) => !was.keys.some((old) => `${old}` === `${key}`));
   if (written.length > 0) {
     const how = now.master ? "copies" : "receives";
-    return say(1, `**${name}** ${how} ${listKeys(written)} from **${event.from}**.`);
+    return say(RANK.minor, `**${name}** ${how} ${listKeys(written)} from **${event.from}**.`);
   }
   return explainFailover(event, was, now, after);
 }
@@ -235,26 +248,25 @@ export const formatOperatorReply = (reply) => reply.replace(/^-/, "(error) ").re
 export function narrateFrame(frame, before) {
   const after = frame.cluster;
   const fault = explainFault(frame);
-  if (fault) return say(FAULT_RANK, fault);
+  if (fault) return say(RANK.fault, fault);
   const isCommand = frame.kind === "step" && !findNode(after, frame.from); // not a node's step
   const change = isCommand ? null : explainChange(frame, before, after);
-  if (frame.answers.length > 0 && !(change?.rank > COMMAND_RANK)) {
+  if (frame.answers.length > 0 && !(change?.rank > RANK.command)) {
     const [line, reply] = frame.answers.at(-1); // `answers` are the replies to typed commands
     const { node, words } = splitLine(line);
-    return say(COMMAND_RANK, explainCommand(node, words, reply, before, after));
+    return say(RANK.command, explainCommand(node, words, reply, before, after));
   }
-  if (isCommand && findNode(after, frame.to)) {
-    if (frame.replies.length === 0) {
-      const [name, target] = frame.description.split(/\s+/);
-      return say(0, /^migrate$/i.test(name) && findNode(after, target)
-        ? `**${frame.to}** sends the keys to **${target}**, and keeps them until it gets OK.`
-        : `**${frame.to}** receives \`${frame.description}\`.`);
-    }
-    const words = frame.description.split(/\s+/);
+  if (change) return change;
+  if (!isCommand || !findNode(after, frame.to)) return say(RANK.noEffect, `${frame.text}.`);
+  const words = frame.description.split(/\s+/);
+  if (frame.replies.length > 0) {
     const reply = formatOperatorReply(frame.replies[0]);
-    return say(COMMAND_RANK, explainCommand(frame.to, words, reply, before, after));
+    return say(RANK.command, explainCommand(frame.to, words, reply, before, after));
   }
-  return change ?? say(0, `${frame.text}.`);
+  const [name, target] = words;
+  return say(RANK.noEffect, /^migrate$/i.test(name) && findNode(after, target)
+    ? `**${frame.to}** sends the keys to **${target}**, and keeps them until it gets OK.`
+    : `**${frame.to}** receives \`${frame.description}\`.`);
 }
 
 export const narrateFrames = (entry) =>

@@ -90,16 +90,15 @@ function drawPins(cluster) {
 }
 
 function drawView(node, was, slot) {
-  const [owner, target, source] = ["owners", "migrating", "importing"].map((part) => ({
-    name: lookUp(node[part], slot),
-    isNew: lookUp(node[part], slot) !== lookUp(was[part], slot),
-  }));
+  const owner = lookUp(node.owners, slot);
+  const target = lookUp(node.migrating, slot);
+  const source = lookUp(node.importing, slot);
+  const isNew = (part) => lookUp(node[part], slot) !== lookUp(was[part], slot);
+  const badge = tag(owner ? `owner ${hues.get(owner)}` : "bad", isNew("owners"), owner ?? "none");
   return el("p", { class: "row" },
-    el("span", { class: "view" }, "thinks ",
-      tag(owner.name ? `owner ${hues.get(owner.name)}` : "bad", owner.isNew, owner.name ?? "none"),
-      ` owns ${slot}`),
-    target.name && tag("warn", target.isNew, `migrating to ${target.name}`),
-    source.name && tag("warn", source.isNew, `importing from ${source.name}`));
+    el("span", { class: "view" }, "thinks ", badge, ` owns ${slot}`),
+    target && tag("warn", isNew("migrating"), `migrating to ${target}`),
+    source && tag("warn", isNew("importing"), `importing from ${source}`));
 }
 
 // If there are too many keys, prefers those that have changed, then those in the shown slot.
@@ -169,7 +168,8 @@ function drawEpoch(node, was) {
   if (node.version) return tag("", node.version !== was.version, `version ${node.version}`);
   if (!shows("epochs") || node.master) return null;
   const isNew = node.epoch !== was.epoch;
-  return tag("", isNew, `epoch ${isNew && !was.master ? `${was.epoch} → ` : ""}${node.epoch}`);
+  const previous = isNew && !was.master ? `${was.epoch} → ` : "";
+  return tag("", isNew, `epoch ${previous}${node.epoch}`);
 }
 
 function drawCardBody(node, was, cluster, slots) {

@@ -42,9 +42,10 @@ export function findLast(entry = app.current) {
   while (entry.next) entry = entry.next;
   return entry;
 }
-export function listLeaves() {
+export function listLeaves() { // the last entry of each branch
   const leaves = [];
-  for (const pending = [app.root]; pending.length > 0; ) {
+  const pending = [app.root];
+  while (pending.length > 0) {
     const entry = pending.shift();
     if (entry.children.length === 0) leaves.push(entry);
     pending.unshift(...entry.children);

@@ -21,15 +21,17 @@ export function giveFeedback(kind, text, lines) { // the `kind` "stuck" adds an 
   drawTask();
 }
 
-// Returns the arguments of giveFeedback() for a hint, with at most `count` lines of the solution.
-function describeHint({ result, lines }, count) {
+// Shows the result of a hint search, with at most `count` lines of the solution.
+function giveHint({ result, lines }, count) {
   if (result === "unknown") {
-    return ["", "The search ran out of its budget. It cannot tell whether the goal is reachable."];
+    giveFeedback("", "The search ran out of its budget. " +
+      "It cannot tell whether the goal is reachable.");
+  } else if (result === "unreachable") {
+    giveFeedback("stuck", "The goal can no longer be reached with this level's commands.");
+  } else {
+    const text = count === 1 ? "Try this next:" : "One solution from here:";
+    giveFeedback("", text, lines.slice(0, count));
   }
-  if (result === "unreachable") {
-    return ["stuck", "The goal can no longer be reached with this level's commands."];
-  }
-  return ["", count === 1 ? "Try this next:" : "One solution from here:", lines.slice(0, count)];
 }
 
 // Whether the level asks to remove a rule, and the learner has not yet done so.
@@ -38,7 +40,7 @@ const hasAllRules = () => app.level.without.length > 0 && byId("dialect").select
 const requestHint = (count) => enqueue(async () => {
   if (hasAllRules()) return giveFeedback("", "First remove a rule, in the menu at the top.");
   giveFeedback("", "Searching…");
-  giveFeedback(...describeHint(await askAboutSession({ op: "hint" }), count));
+  giveHint(await askAboutSession({ op: "hint" }), count);
 });
 
 let reachabilityTimer = 0;
@@ -52,8 +54,7 @@ export function scheduleReachabilityCheck() {
   if (app.level.goals.length === 0 || app.level.procedure || hasAllRules()) return;
   reachabilityTimer = setTimeout(async () => {
     const hint = await askAboutSession({ op: "hint", quick: true }).catch(() => ({}));
-    if (entry !== app.current || app.feedback || hint.result !== "unreachable") return;
-    giveFeedback(...describeHint(hint));
+    if (entry === app.current && !app.feedback && hint.result === "unreachable") giveHint(hint);
   }, 800);
 }
 
@@ -103,11 +104,14 @@ byId("procedure-text").onscroll = ({ target }) =>
 
 let drawnFeedback = null;
 
-function drawFeedback() {
+function chooseFeedback() {
   const mistake = app.current.progress?.mistake;
-  const feedback =
-    mistake ? { kind: "stuck", text: `**The goal can no longer be reached.** ${mistake}` }
-      : (app.feedback ?? (app.replay ? null : app.verdict) ?? {});
+  if (mistake) return { kind: "stuck", text: `**The goal can no longer be reached.** ${mistake}` };
+  if (app.feedback) return app.feedback;
+  return app.verdict && !app.replay ? app.verdict : {};
+}
+
+function drawFeedback(feedback) {
   if (feedback === drawnFeedback) return; // a screen reader would repeat it
   const { kind, text, lines, apply } = (drawnFeedback = feedback);
   const findLastGood = () =>
@@ -130,6 +134,18 @@ function findOfferedStep({ steps, solution }, done) {
   return order.find((i) => i >= 0 && !hasBit(done, i)) ?? -1;
 }
 
+const drawGoal = (text, isDone) => el("li", { class: isDone ? "done" : "" },
+  el("span", { class: "mark", role: "img", "aria-label": isDone ? "reached" : "open" },
+    isDone && "✓"),
+  el("span", {}, rich(text)));
+
+function drawStep([text, line], i, doneSteps, offeredStep) {
+  const pendingClass = i === offeredStep ? "current" : "";
+  return el("li", { class: hasBit(doneSteps, i) ? "done" : pendingClass },
+    el("button", { "data-key": `step ${i}`, title: line, onclick: () => fillConsole(line) },
+      el("span", { class: "mark" }, i + 1), el("span", {}, text, el("code", {}, line))));
+}
+
 // drawLevel(), drawCrashReplay() and drawScenario() fill the task panel and return its buttons.
 function drawLevel() {
   const { level } = app;
@@ -142,18 +158,10 @@ function drawLevel() {
   byId("title").textContent = level.title;
   setChildren(byId("intro"), solved && el("h3", {}, "What you have learned"),
     paragraphs(solved ? level.lesson : level.intro));
-  setChildren(byId("goals"), level.goals.map((text, i) => {
-    const isDone = solved || hasBit(goals, i);
-    return el("li", { class: isDone ? "done" : "" },
-      el("span", { class: "mark", role: "img", "aria-label": isDone ? "reached" : "open" },
-        isDone && "✓"),
-      el("span", {}, rich(text)));
-  }));
+  setChildren(byId("goals"), level.goals.map((text, i) =>
+    drawGoal(text, solved || hasBit(goals, i))));
   const next = solved || mistake ? -1 : findOfferedStep(level, steps);
-  setChildren(byId("steps"), level.steps.map(([text, line], i) =>
-    el("li", { class: hasBit(steps, i) ? "done" : i === next ? "current" : "" },
-      el("button", { "data-key": `step ${i}`, title: line, onclick: () => fillConsole(line) },
-        el("span", { class: "mark" }, i + 1), el("span", {}, text, el("code", {}, line))))));
+  setChildren(byId("steps"), level.steps.map((step, i) => drawStep(step, i, steps, next)));
   const restart = action("restart", "Restart", () => goTo(() => app.root));
   if (solved) {
     const [href, label] = number < last ? [number + 1, "Next level →"] : ["sandbox", "Sandbox →"];
@@ -224,13 +232,13 @@ export function drawTask() {
   if (!app.current) return (byId("feedback").textContent = app.feedback?.text ?? "");
   keepFocus(() => {
     byId("task").className = app.level && !app.replay && isSolved() ? "solved" : "";
+    const drawSession = app.level ? drawLevel : drawScenario;
+    const actions = el("div", {}, app.replay ? drawCrashReplay() : drawSession());
     // Replacing a button can discard a click on it, so replace the buttons only if they change.
-    const actions = el("div", {},
-      app.replay ? drawCrashReplay() : app.level ? drawLevel() : drawScenario());
     const signature = `${app.place.level} ${actions.innerHTML}`;
     if (signature !== drawnActions) setChildren(byId("task-actions"), [...actions.children]);
     drawnActions = signature;
-    drawFeedback();
+    drawFeedback(chooseFeedback());
   });
   shrinkToFit(byId("task-body"));
 }

@@ -1,5 +1,5 @@
 // Runs the WebAssembly engine in a Web Worker so that it does not block the page. Implements the
-// imports of the engine: the progress callback and a few WASI calls.
+// few system calls (WASI) that the engine imports. Each returns 0 or an error number.
 
 const decoder = new TextDecoder();
 let engine = null;
@@ -8,9 +8,6 @@ const bytes = (pointer, length) => new Uint8Array(engine.memory.buffer, pointer,
 
 const EBADF = 8; // returned by all unimplemented WASI calls
 const host = {
-  progress(states) {
-    postMessage({ progress: states });
-  },
   clock_time_get(clock, precision, pointer) {
     memory().setBigUint64(pointer, BigInt(Math.round(performance.now() * 1e6)), true);
     return 0;
@@ -46,7 +43,7 @@ const host = {
 async function start(module) {
   const imports = {};
   for (const { module: from, name } of WebAssembly.Module.imports(module)) {
-    imports[from] = imports[from] || {};
+    imports[from] ??= {};
     imports[from][name] = host[name] || (() => EBADF);
   }
   engine = (await WebAssembly.instantiate(module, imports)).exports;

@@ -18,6 +18,7 @@
 #include "models/protocol/rules.h"
 #include "models/scenario/load.h"
 #include "sim/os/pinned_workers.h"
+#include "tests/live/backend_transport.h"
 #include "tools/analysis/repair/executor.h"
 #include "tools/cluster/process/process_cluster.h"
 
@@ -141,8 +142,7 @@ class FaultRun final : public Transport, public RepairObserver {
         writer_(writer),
         reference_(reference),
         starts_stranded_(starts_stranded),
-        backend_(
-            make_backend_transport(cluster, {.timeout = milliseconds(500), .pipelined = true})) {
+        backend_(make_backend_transport(cluster, milliseconds(500))) {
     options_.probe.seeds = {{"127.0.0.1", 7003}, {"127.0.0.1", 7001}};
     options_.plan = {.migrate = {.batch = 4, .timeout_ms = 400}, .cache = &reference.cache};
     options_.max_wait = seconds(3);

@@ -14,6 +14,7 @@
 #include "models/scenario/load.h"
 #include "models/scenario/server_options.h"
 #include "sim/os/pinned_workers.h"
+#include "tests/live/backend_transport.h"
 #include "tools/analysis/fuzz/server/generator.h"
 #include "tools/analysis/fuzz/server/script_runner.h"
 #include "tools/analysis/repair/executor.h"
@@ -141,8 +142,7 @@ std::string name_outcome(const RepairResult& result) {
 // Returns the outcome, or an empty string if no slot is broken.
 std::string repair_state(ProcessCluster& cluster, const cluster::Endpoint& entry,
                          const Names& names, std::uint64_t seed, VerificationCache& cache) {
-  const auto transport =
-      make_backend_transport(cluster, {.timeout = sim::seconds(1), .pipelined = true});
+  const auto transport = make_backend_transport(cluster, sim::seconds(1));
   RepairOptions options{.plan = {.cache = &cache}, .max_wait = sim::seconds(15)};
   options.probe.seeds.push_back(*parse_address(entry.address()));
   const Diagnosis diagnosis = diagnose(probe_cluster(*transport, options.probe));

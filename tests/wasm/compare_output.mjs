@@ -19,7 +19,7 @@ async function runInWasm(engine, command) {
   const wasi = new WASI({ version: "preview1", preopens: { ".": root } });
   const module = await WebAssembly.compile(fs.readFileSync(engine));
   const instance = await WebAssembly.instantiate(
-      module, { wasi_snapshot_preview1: wasi.wasiImport, slotlab: { progress() {} } });
+      module, { wasi_snapshot_preview1: wasi.wasiImport });
   wasi.initialize(instance);
   const { memory, request, program } = instance.exports;
   const text = new TextEncoder().encode(command.join("\n"));

@@ -4,7 +4,6 @@
 
 #include "sim/base/text.h"
 #include "sim/parallel/worker_pool.h"
-#include "tools/cluster/cluster.h"
 
 namespace slotlab::repair {
 namespace {
@@ -100,57 +99,6 @@ class SocketTransport final : public Transport {
   ConnectionOptions options_;
 };
 
-class BackendSession final : public Session {
- public:
-  BackendSession(cluster::Cluster& cluster, std::string node, std::uint32_t connection,
-                 BackendOptions options)
-      : cluster_(cluster), node_(std::move(node)), connection_(connection), options_(options) {}
-  ~BackendSession() override { cluster_.disconnect(node_, connection_); }
-
-  std::vector<Reply> call_all(const std::vector<Args>& commands, sim::Duration grace) override {
-    std::vector<Reply> replies;
-    std::vector<cluster::CallId> calls;
-    for (const Args& command : commands) {
-      calls.push_back(cluster_.send_async(node_, command, connection_));
-      if (options_.pipelined && &command != &commands.back()) continue;  // await all at the end
-      cluster_.advance(options_.timeout + grace,
-                       [&] { return cluster_.poll(calls.back()).complete; });
-      for (const cluster::CallId call : calls) {
-        std::optional<Reply> reply = cluster_.poll(call).reply;
-        if (!reply) throw ConnectionError("no reply");
-        replies.push_back(*std::move(reply));
-      }
-      calls.clear();
-    }
-    return replies;
-  }
-
- private:
-  cluster::Cluster& cluster_;
-  std::string node_;
-  std::uint32_t connection_;
-  BackendOptions options_;
-};
-
-class BackendTransport final : public Transport {
- public:
-  BackendTransport(cluster::Cluster& cluster, BackendOptions options)
-      : cluster_(cluster), options_(options) {}
-
-  std::unique_ptr<Session> connect(const Address& address) override {
-    const std::string node = cluster_.find_name(address.text());
-    if (node.empty()) throw ConnectionError("no node has this address");
-    return std::make_unique<BackendSession>(cluster_, node, next_connection_++, options_);
-  }
-
-  void wait(sim::Duration time) override { cluster_.advance(time); }
-
- private:
-  cluster::Cluster& cluster_;
-  std::uint32_t next_connection_ = 1000;  // leaves the lower numbers to the cluster's other users
-  BackendOptions options_;
-};
-
 }  // namespace
 
 void Transport::run_tasks(std::size_t count, const std::function<void(std::size_t)>& task) {
@@ -159,11 +107,6 @@ void Transport::run_tasks(std::size_t count, const std::function<void(std::size_
 
 std::unique_ptr<Transport> make_socket_transport(ConnectionOptions options) {
   return std::make_unique<SocketTransport>(std::move(options));
-}
-
-std::unique_ptr<Transport> make_backend_transport(cluster::Cluster& cluster,
-                                                  BackendOptions options) {
-  return std::make_unique<BackendTransport>(cluster, options);
 }
 
 }  // namespace slotlab::repair

@@ -1,5 +1,4 @@
-// The connections over which the probe and the repair reach nodes: sockets for a production
-// cluster, or any cluster::Cluster.
+// The connections over which the probe and the repair reach nodes. Tests replace the sockets.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +13,6 @@
 #include "sim/time/instant.h"
 #include "tools/analysis/diagnose/evidence/address.h"
 #include "tools/cluster/connection.h"
-
-namespace slotlab::cluster {
-class Cluster;
-}
 
 namespace slotlab::repair {
 
@@ -66,14 +61,5 @@ struct ConnectionOptions {
 };
 
 std::unique_ptr<Transport> make_socket_transport(ConnectionOptions options);
-
-struct BackendOptions {
-  sim::Duration timeout = sim::seconds(5);  // for each reply, or for a whole pipeline
-  bool pipelined = false;  // send all commands before waiting; the backend must allow that
-};
-
-// Addresses are those of Cluster::endpoints(). REQUIRES: `cluster` outlives the transport.
-std::unique_ptr<Transport> make_backend_transport(cluster::Cluster& cluster,
-                                                  BackendOptions options = {});
 
 }  // namespace slotlab::repair

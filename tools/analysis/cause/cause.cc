@@ -1,5 +1,9 @@
-// Searches a history for a change that matches a row of the table in mechanisms.cc. The violation
-// determines which changes and groups of rows are tried, and the first match is the cause.
+// Finds a cause by matching the changes of a run against the table in mechanisms.cc. Each
+// find_for_* function handles one kind of violation: it tries groups of rows (mechanisms.h) from
+// the most specific to the least, and returns the first match. For example, the cause of a lost key
+// is the last change that puts the key at risk and matches a `decisive` or a `risk` row.
+// The damage is the slot or key that the violation names. A view is a node's CLUSTER NODES table. A
+// history is complete if it comes from the model; that of server binaries lacks some changes.
 #include "tools/analysis/cause/cause.h"
 
 #include <algorithm>
@@ -133,7 +137,7 @@ class MechanismFinder {
     return {};
   }
 
-  Result find_since(std::size_t start, const Damage& damage) const {
+  Result find_harmful_change_since(std::size_t start, const Damage& damage) const {
     return find_first({Group::decisive, Group::risk}, damage, /*filter=*/{}, start);
   }
 
@@ -162,13 +166,22 @@ class MechanismFinder {
       return find_for_open_slot();
     }
     if (violates(properties::kReplicasHaveMaster) && violation_.nodes.size() == 2) {
-      const Node& replica = *history_.find_node(violation_.nodes[0]);
-      const Result result =
-          replica.view ? match_view(Group::master, replica, violation_.nodes[1]) : Result();
-      return result ? result : find_in_any_view();
+      return find_for_masterless_replica();
     }
     if (!damage_ && history_.is_complete()) return find_for_stalled_progress();
-    if (!damage_ || !damage_->key.empty()) {
+    return find_for_damage();
+  }
+
+  Result find_for_masterless_replica() const {
+    const Node& replica = *history_.find_node(violation_.nodes[0]);
+    const Result result =
+        replica.view ? match_view(Group::master, replica, violation_.nodes[1]) : Result();
+    return result ? result : find_in_any_view();
+  }
+
+  Result find_for_damage() const {
+    const bool may_concern_key = !damage_ || !damage_->key.empty();
+    if (may_concern_key) {
       if (const Result result = find_first({Group::payload}, kAnyDamage)) return result;
     }
     if (damage_ && !violates(properties::kScriptAssertion)) {
@@ -192,9 +205,10 @@ class MechanismFinder {
       const auto start = std::ranges::find_if(changes_, [&](const Change& change) {
         return change.time + kMaxReplyLatency >= damage.write->time;
       });
-      result = find_since(static_cast<std::size_t>(start - changes_.begin()), damage);
+      result =
+          find_harmful_change_since(static_cast<std::size_t>(start - changes_.begin()), damage);
     }
-    if (!result) result = find_since(0, damage);
+    if (!result) result = find_harmful_change_since(0, damage);
     if (!result && history_.is_complete()) result = find_symptom(damage);
     return result;
   }
@@ -208,13 +222,13 @@ class MechanismFinder {
     for (std::size_t i = 0; i < changes_.size(); ++i) {
       if (changes_[i].takes_slot(slot)) last_claim = i;
     }
-    Result result = find_since(last_claim, {slot});
+    Result result = find_harmful_change_since(last_claim, {slot});
     if (!result) result = find_in_views(Group::rival, claimant, slot);
     if (!result && history_.is_complete()) {
       result = find_in_views(Group::symptom, claimant, slot);
       if (!result) result = find_symptom({slot});
     }
-    if (!result) result = find_since(0, {slot});
+    if (!result) result = find_harmful_change_since(0, {slot});
     if (!result) result = find_last({Group::departure}, {slot});
     for (const Node* owner : running_) {
       if (!result && is_claimed(owner->view, slot))

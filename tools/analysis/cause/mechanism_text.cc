@@ -1,6 +1,9 @@
-// The placeholders in the texts of the table in mechanisms.cc. {name} is replaced with the result
-// of its function in a table below, and {Name} also capitalizes it. A function omits the null
-// checks that the predicates of its rows imply. `node` and `peer` are members of the Candidate `c`.
+// Expands the texts of the table in mechanisms.cc. For example, "{node} restarts without {key}."
+// becomes "B restarts without the key foo." kNames and kClauses, at the end, map each {placeholder}
+// to a function; {Placeholder} also capitalizes the result.
+// Each function describes a Candidate `c`: a change of `c.node` that involves `c.peer`. It omits
+// the null checks that the predicate of its row has made. A bump is a change of a config epoch, and
+// mention() marks a node's name, so that a report can add its role.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -55,7 +58,7 @@ Text name_last_command(C c) {
 // Config epochs.
 
 // Says why a node got the config epoch of `bump`: "an epoch collision". Empty if null or unknown.
-Text describe_origin(C c, const Change* bump) {
+Text describe_epoch_origin(C c, const Change* bump) {
   if (bump == nullptr) return {};
   if (bump->kind == Kind::promotion) return "its promotion";
   if (bump->reason == Reason::collision) return "an epoch collision";
@@ -74,7 +77,7 @@ Text compare_epochs(C c, const Change& change) {
   const protocol::NodeLine* const loser = change.before->find_owner(c.damage.slot);
   const protocol::NodeLine* const winner = change.after->find_owner(c.damage.slot);
   if (!loser || !winner || loser->id == winner->id || winner->epoch <= loser->epoch) return {};
-  const Text origin = describe_origin(c, c.find_new_epoch(change.peer, winner->epoch));
+  const Text origin = describe_epoch_origin(c, c.find_new_epoch(change.peer, winner->epoch));
   return fmt::format(" with a higher config epoch ({} > {}{})", winner->epoch, loser->epoch,
                      origin.empty() ? "" : ", from " + origin);
 }
@@ -98,10 +101,10 @@ Text describe_missing_bump(C c, const Change* gain) {
                             : " takes the slot without a new config epoch. ");
 }
 
-Text describe_epoch_origins(C c) {
+Text describe_both_epoch_origins(C c) {
   return fmt::format("{} from {} and {} from {}", mention(c.peer),
-                     describe_origin(c, c.find_new_epoch(c.peer)), mention(c.node),
-                     describe_origin(c, c.find_new_epoch(c.node)));
+                     describe_epoch_origin(c, c.find_new_epoch(c.peer)), mention(c.node),
+                     describe_epoch_origin(c, c.find_new_epoch(c.node)));
 }
 
 // Releases: `node` gives up its claim to the slot.
@@ -228,7 +231,7 @@ Text describe_defeat(C c) {
 
 Text describe_too_low_epoch(C c) {
   const protocol::Epoch rival = c.find_listed_owner()->epoch;
-  const Text origin = describe_origin(c, c.find_new_epoch(c.peer, rival));
+  const Text origin = describe_epoch_origin(c, c.find_new_epoch(c.peer, rival));
   return fmt::format(
       "config epoch {0}, which does not beat {1}'s {2}{3}, so {1} takes its slots back",
       get_epoch(*c.find_undone_promotion()), mention(c.peer), rival,
@@ -271,7 +274,7 @@ Text describe_unassignment(C c) {
                      mention(c.node), name_id(c, former->id));
 }
 
-Text describe_ignorance(C c) {
+Text describe_unknown_owner(C c) {
   const Text reverted = describe_reverted_view(c);
   return reverted.empty() ? expand(c, "{node} has not heard that {peer} owns {slot}") : reverted;
 }
@@ -416,7 +419,7 @@ const Phrases kClauses = {
     {"deletion", describe_deletion},
     {"discard", describe_discard},
     {"drop", describe_drop},
-    {"epoch_origins", describe_epoch_origins},
+    {"epoch_origins", describe_both_epoch_origins},
     {"if_released",
      [](C c) { return expand(c, c.kind == Kind::release && !c.peer.empty() ? " {Yield}." : ""); }},
     {"if_retried",
@@ -424,7 +427,7 @@ const Phrases kClauses = {
        return expand(c,
                      c.reason == Reason::retry ? " The client only ever retries on {node}." : "");
      }},
-    {"ignorance", describe_ignorance},
+    {"ignorance", describe_unknown_owner},
     {"import", describe_import},
     {"late_claim", describe_late_claim},
     {"missing_claim", describe_missing_claim},

@@ -1,8 +1,15 @@
-// The predicates come first, and then the table, kMechanisms. Each predicate takes a Candidate `c`:
-// a change of the node `c.node`, with `c.peer` as change.h defines it for each kind. "The slot" and
-// "the key" are the damaged ones. Within a group, the first row that matches wins, so a row may
-// assume that those above it do not match. "The node" is `c.node`. History::is_complete()
-// is true for the model, which records every event, and false for server binaries.
+// The known ways in which servers damage a cluster: first the predicates, then the table that uses
+// them, kMechanisms. Within a group of rows (mechanisms.h), the first row that matches wins.
+//
+// A predicate tests a Candidate `c`: one change of "the node", `c.node`, as the cause of the damage
+// to "the slot" and "the key". For example, if B imports slot 7 and then yields it back to A,
+// `c.kind` is `release`, `c.node` is B, `c.peer` is A, and undoes_import(c) is true.
+//   c.before, c.after    the node's view (its CLUSTER NODES table) before and after the change
+//   c.has_slot/key()     the change concerns the slot, or puts the key at risk
+//   c.find_*()           a related change, usually an earlier one, or null
+//   gain, release        the node starts or stops to claim the slot; change.h has all kinds
+//   closure, rollback    it stops importing or migrating the slot, and its claims stay the same
+//   fix                  redis-cli --cluster fix
 #include "tools/analysis/cause/mechanisms.h"
 
 #include <algorithm>
@@ -30,6 +37,7 @@ constexpr sim::Duration kCancelToClaimWindow = sim::milliseconds(600);
 constexpr sim::Duration kLongCancelToClaimWindow = sim::seconds(60);
 
 bool always(C) { return true; }
+bool is_model(C c) { return c.history->is_complete(); }  // Runs of binaries record fewer changes.
 
 bool is_about_key(C c) { return !c.damage.key.empty(); }
 bool has_lost_key(C c) { return is_about_key(c) && c.has_key(); }
@@ -43,9 +51,7 @@ bool ends_import(const Change* change) {
 }
 
 // Whether the node still has the key at the end. Also true on binaries, or if no key is damaged.
-bool strands_key(C c) {
-  return !c.history->is_complete() || !is_about_key(c) || keeps_key(c, c.node);
-}
+bool strands_key(C c) { return !is_model(c) || !is_about_key(c) || keeps_key(c, c.node); }
 
 // Predicates on a promotion, in which the node replaces its master `peer`.
 
@@ -69,7 +75,7 @@ bool misses_import(C c) {
 }
 
 bool misses_migration(C c) {
-  const bool may_be_read = c.damage.write || (is_about_key(c) && c.history->is_complete());
+  const bool may_be_read = c.damage.write || (is_about_key(c) && is_model(c));
   return may_be_read && c.has_slot() && c.is_migrating(c.peer_view) && !c.is_migrating(c.after);
 }
 
@@ -88,7 +94,9 @@ bool misses_data(C c) {
 bool undoes_failover(C c) { return c.find_undone_promotion() != nullptr; }
 bool undoes_import(C c) { return c.find_undone_gain() != nullptr; }
 bool is_lost_with_slot(C c) { return !is_about_key(c) || c.has_key(); }
-bool has_bumped(C c) { return c.find_winning_epoch() && c.find_request(c.peer, {"BUMPEPOCH"}); }
+bool wins_by_bumpepoch(C c) {
+  return c.find_winning_epoch() && c.find_request(c.peer, {"BUMPEPOCH"});
+}
 
 bool is_by_promotion(const Change* bump) {
   return bump && (bump->kind == promotion || bump->reason == Reason::takeover);
@@ -104,7 +112,7 @@ bool is_outranked_at_once(C c) {
 // Whether the replaced master restarts, and then completes an import without SETSLOT NODE.
 bool completes_import_after_restart(C c) {
   const Change *const bump = c.find_winning_epoch(), *const restart = c.find_last(c.peer, start);
-  const bool is_prompted = c.history->is_complete() && !c.find_last(c.peer, unprompted_claim);
+  const bool is_prompted = is_model(c) && !c.find_last(c.peer, unprompted_claim);
   return undoes_failover(c) && has_reason(bump, Reason::import) && !is_prompted &&
          is_after(restart, c.find_undone_promotion()) && is_after(bump, restart);
 }
@@ -128,6 +136,7 @@ const Change* find_cancellation(C c) {
   return c.find_request(c.node, {"MIGRATION CANCEL", "CANCELSLOTMIGRATIONS"});
 }
 
+// Whether the source has acknowledged the lost write after its write pause timed out.
 bool has_write_after_timeout(C c) {
   const Change* const timeout = c.find_last(c.node, pause_timeout);
   const Change* const cancel = find_cancellation(c);
@@ -155,21 +164,21 @@ bool yields_to_promotion(C c) {
 
 // Whether `fix` deletes the slot only to add it again. A binary shows both steps as one.
 bool is_added_again(C c) {
-  return c.reason == Reason::fix && c.history->is_complete() &&
-         find_claimant(*c.history, c.damage.slot);
+  return c.reason == Reason::fix && is_model(c) && find_claimant(*c.history, c.damage.slot);
 }
 
 // Whether the node has acknowledged a write that the new owner lacks.
 bool yields_with_write(C c) {
-  return has_write_after_claim(c) && (!c.history->is_complete() || c.damage.write->time <= c.time);
+  return has_write_after_claim(c) && (!is_model(c) || c.damage.write->time <= c.time);
 }
 
 // Whether `peer` does not claim the slot, and either lacks the key or no node takes the slot later.
-bool yields_in_vain(C c) {
+bool yields_to_non_claimant(C c) {
   const auto takes_slot = [&](const Change& each) { return each.kind == gain && c.has_slot(each); };
   return !c.peer.empty() && !c.peer_claims() && (c.has_key() || !c.find_next(takes_slot));
 }
 
+// Whether `peer`, promoted in another shard, has later taken the slot from its old master.
 bool yields_to_source_successor(C c) {
   const Change* const promoted = c.find_last(c.peer, promotion);
   const Change* const claim = c.find_new_claim();
@@ -238,7 +247,7 @@ bool follows_reset_replica(C c) {
 }
 
 bool deletes_unowned_key_at_start(C c) {
-  if (c.reason != Reason::restart || !has_lost_key(c) || !c.history->is_complete()) return false;
+  if (c.reason != Reason::restart || !has_lost_key(c) || !is_model(c)) return false;
   return c.after->myself().master && !is_claimed(c.after, c.damage.slot) &&
          !c.is_importing(c.after);
 }
@@ -285,8 +294,7 @@ bool has_running_replica(C c) {
 
 bool lists_replica(C c) {
   // In the model, other rows give a better reason if the slot has no owner or is being imported.
-  const bool has_other_reason =
-      c.history->is_complete() && (c.peer.empty() || c.is_importing(c.after));
+  const bool has_other_reason = is_model(c) && (c.peer.empty() || c.is_importing(c.after));
   return c.find_listed_owner() && c.find_listed_owner()->replica && !has_other_reason;
 }
 
@@ -383,7 +391,8 @@ constexpr const char* kNoElection = "A replica wins no election";
 constexpr const char* kUnfinished = "A migration is left unfinished";
 constexpr const char* kLateClaim = "A claim does not reach a node";
 
-// See Mechanism for the columns. mechanism_text.cc expands the {placeholders} of each text.
+// A row is {name, number in docs/findings.md, group, kinds of change, predicate, text}.
+// mechanism_text.cc expands the {placeholders} of the text.
 // clang-format off
 const std::vector<Mechanism> kMechanisms = {
     // Promotions. SOURCE: Redis 7.0.15, clusterHandleSlaveFailover; Valkey 9.1.0,
@@ -478,7 +487,7 @@ const std::vector<Mechanism> kMechanisms = {
        return undoes_failover(c) && has_reason(c.find_winning_epoch(), Reason::collision);
      }, "{Unaware}, {peer} resolves an epoch collision and {bump}. {Defeat}."},
     {"BUMPEPOCH undoes a failover", kUnlisted, decisive, {release},
-     [](C c) { return undoes_failover(c) && has_bumped(c); },
+     [](C c) { return undoes_failover(c) && wins_by_bumpepoch(c); },
      "{Unaware}, {peer} executes BUMPEPOCH and {bump}. {Defeat}."},
     {"A new config epoch undoes a failover", kUnlisted, decisive, {release}, undoes_failover,
      "{Unaware}, {peer} gets config epoch {winning_epoch}. {Defeat}."},
@@ -509,7 +518,7 @@ const std::vector<Mechanism> kMechanisms = {
      [](C c) { return undoes_import(c) && ends_import(c.find_winning_epoch()); },
      "{Import}{Yield}."},
     {"The source outranks the destination after BUMPEPOCH", kUnlisted, decisive, {release},
-     [](C c) { return undoes_import(c) && has_bumped(c); },
+     [](C c) { return undoes_import(c) && wins_by_bumpepoch(c); },
      "{Import}{Yield}."},
     {"The source outranks the destination", kUnlisted, decisive, {release},
      [](C c) { return undoes_import(c) && (c.find_winning_epoch() || is_outranked(c)); },
@@ -623,10 +632,10 @@ const std::vector<Mechanism> kMechanisms = {
      "{Drop}."},
     {"SETSLOT gives a slot to a node that does not take it", kUnlisted, risk, {release},
      [](C c) {
-       return !yields_to_promotion(c) && yields_in_vain(c) && c.reason == Reason::command;
+       return !yields_to_promotion(c) && yields_to_non_claimant(c) && c.reason == Reason::command;
      }, "{Command} makes {node} give {slot} to {peer}, but {peer} {missing_claim}."},
     {"A master yields to a claim that is no longer made", kUnlisted, risk, {release},
-     [](C c) { return !yields_to_promotion(c) && yields_in_vain(c); },
+     [](C c) { return !yields_to_promotion(c) && yields_to_non_claimant(c); },
      "{Yield}."},
     {"A slot changes its owner without its keys", kUnlisted, risk, {release},
      [](C c) {

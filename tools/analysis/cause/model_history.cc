@@ -1,3 +1,8 @@
+// Walks through a run of the model, compares each node before and after each event, and records the
+// differences as changes (change.h). For example, SETSLOT 7 NODE B on B yields a `request`, a
+// `gain` of slot 7 and perhaps a new `epoch`. The constructor lists the phases.
+// A position is the number of an event, and `position_` is the event being recorded. `index` is the
+// number of a node. "The slot" and "the key" are those that the violation concerns.
 #include "tools/analysis/cause/model_history.h"
 
 #include <algorithm>
@@ -45,6 +50,17 @@ bool has_migrate_timeout(const RunHistory& run) {
     if (std::ranges::any_of(run.event(position).replies, is_timeout)) return true;
   }
   return false;
+}
+
+// Whether the clients send several requests, all of them to `node`.
+bool retries_only_on(const RunHistory& run, const std::string& node) {
+  std::size_t requests = 0;
+  for (std::size_t p = 1; p <= run.size(); ++p) {
+    if (!run.is_client(p) || run.event(p).label.to.empty()) continue;
+    if (run.event(p).label.to != node) return false;
+    ++requests;
+  }
+  return requests > 1;
 }
 
 // Whether all live nodes list the same owner for the slot, and the slot is claimed.
@@ -181,8 +197,8 @@ std::size_t ModelHistory::find_wrong_read() const {
 void ModelHistory::find_last_write() {
   const sim::ActorId clients = run_.roles().clients;
   if (clients == sim::kNoActor) return;
-  for (std::size_t p = wrong_read_ > 0 ? wrong_read_ : run_.run().first_violation;
-       p > 0 && last_write_ == 0; --p) {
+  const std::size_t end = wrong_read_ > 0 ? wrong_read_ : run_.run().first_violation;
+  for (std::size_t p = end; p > 0 && last_write_ == 0; --p) {
     // A node can postpone a write, so any event that replies to a client may have executed one.
     if (!run_.is_client(p) && !has_reply(run_.event(p), run_.target().system->name(clients)))
       continue;
@@ -225,6 +241,7 @@ void ModelHistory::record_initial_state() {
     set_view(node, make_view(state.config));
     observe_keys(node, protocol::kEverySlot);
   }
+  // Record each master that starts with keys in the slot of another.
   for (const Node& node : nodes_) {
     const State& state = get_state(node);
     const protocol::NodeId owner = state.config.owner[run_.slot()];
@@ -379,15 +396,7 @@ void ModelHistory::record_redirections() {
   const Node* const node = find_node(event.label.to);
   if (node == nullptr || violation_.slots || violation_.property != properties::kBoundedRedirects)
     return;
-  // Reason::retry applies if the client sends all its requests to this one node.
-  std::size_t requests = 0, requests_to_node = 0;
-  for (std::size_t p = 1; p <= run_.size(); ++p) {
-    if (!run_.is_client(p) || run_.event(p).label.to.empty()) continue;
-    ++requests;
-    if (run_.event(p).label.to == node->name) ++requests_to_node;
-  }
-  const Reason reason =
-      requests > 1 && requests == requests_to_node ? Reason::retry : Reason::other;
+  const Reason reason = retries_only_on(run_, node->name) ? Reason::retry : Reason::other;
   for (const TimelineEvent::Reply& reply : event.replies) {
     const auto words = split_whitespace(reply.text);  // "-MOVED 7 B"
     if (words.empty()) continue;

@@ -1,3 +1,9 @@
+// execute() passes a console line, such as "A> GET k", "crash A" or "settle", to its run()
+// overload. That selects actions of the model: a delivery on a link, a step of an actor, or a
+// fault. take() executes one, and record() reports it. The model has no clock, so `deadlines_`
+// gives each timer a time, and pass_time() fires them in that order.
+// An event is visible if it changes something that the user sees, and routine otherwise. To tell
+// which a message will be, it is first delivered to a copy of its receiver.
 #include "tools/analysis/learn/driver.h"
 
 #include <fmt/format.h>
@@ -87,6 +93,8 @@ std::string format_reply_value(const protocol::Reply& reply, std::size_t indent)
 sim::Action make_step_action(sim::ActorId actor, sim::StepCode code) {
   return sim::Action::make(sim::ActionKind::step, static_cast<std::uint32_t>(actor), code);
 }
+
+sim::ActorId get_stepping_actor(sim::Action step) { return static_cast<sim::ActorId>(step.a()); }
 
 sim::Action make_delivery(sim::LinkId link) {
   return sim::Action::make(sim::ActionKind::deliver, link);
@@ -202,7 +210,7 @@ void Driver::run(const Line& line, const RedisCommand& command) {
   if (status != sim::Status::up) {
     throw InputError(fmt::format("{} is {}", command.node, cluster::format_status(status)));
   }
-  const auto call = std::ranges::find(calls_, std::string(), &Call::line);
+  const auto call = std::ranges::find(calls_, std::string(), &Call::line);  // a free console
   if (call == calls_.end()) {
     throw InputError(fmt::format("{} commands still wait for a reply", calls_.size()));
   }
@@ -268,11 +276,12 @@ void Driver::run(const Line&, const TakeEvent& request) {
   std::optional<sim::Action> action = id ? sim::find_action(world_, *id) : std::nullopt;
   if (!action) action = find_event_by_keywords(world_, request.query);
   if (action->kind() == sim::ActionKind::step) {
-    const auto actor = static_cast<sim::ActorId>(action->a());
+    const auto actor = get_stepping_actor(*action);
+    const auto code = action->b();
     for (const sim::EnabledStep& step : world_.enabled_steps(actor)) {
       // Advance the clock to the deadline of the step's timer. A heartbeat, recognized by a guard
       // that needs link capacity, may be sent at any time and does not advance the clock.
-      if (step.code != action->b() || sim::needs_capacity(step.guard)) continue;
+      if (step.code != code || sim::needs_capacity(step.guard)) continue;
       now_ = std::max(now_, find_deadline(actor, step));
     }
   }
@@ -342,9 +351,10 @@ void Driver::run(const Line&, const serve::StepOperator& request) {
 
 bool Driver::take(sim::Action action) {
   sim::ActorId actor = sim::kNoActor;
-  if (action.kind() == sim::ActionKind::step) actor = static_cast<sim::ActorId>(action.a());
+  if (action.kind() == sim::ActionKind::step) actor = get_stepping_actor(action);
   if (action.kind() == sim::ActionKind::deliver) {
-    actor = world_.system().spec().links[action.a()].to;
+    const auto link = action.a();
+    actor = world_.system().spec().links[link].to;
     now_ = now_ + kLatency;
   }
   std::optional<node::NodeState> before;

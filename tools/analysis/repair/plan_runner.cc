@@ -1,6 +1,10 @@
-// For each command of the operator, drive() calls before_command(), which may wait or check, and
-// then send(), which calls execute() and inspect_reply(). The functions for hidden keys (keys in a
-// slot that the node neither owns nor imports) do not use the operator.
+// Executes a repair plan on a live cluster. The operator `op` is the model's interpreter of plans,
+// and chooses each command. drive() surrounds each one with these steps:
+//   1. before_command() waits between polls, and checks that the cluster is still as planned.
+//   2. send() calls execute(), which also writes each mutating command to the journal.
+//   3. inspect_reply() backs up duplicate keys, and detects a migration without progress.
+// A batch is one GETKEYSINSLOT and its MIGRATE. Any problem throws RepairStop. locate_hidden_keys()
+// is separate: it finds keys in slots that a node neither owns nor imports.
 #include "tools/analysis/repair/plan_runner.h"
 
 #include <fmt/format.h>
@@ -203,16 +207,16 @@ void PlanRunner::drive(oper::Plan plan) {
 void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
   environment_.check_interrupt();
   const oper::Step& step = current_step(op);
-  if (step.until && polled_ && !polls.wait(environment_)) {
+  if (step.until && is_polling_ && !polls.wait(environment_)) {
     throw RepairStop{.reason = fmt::format("timed out waiting until {} {}", step.to.value,
                                            describe_condition(step, *step.until))};
   }
-  polled_ = step.until.has_value();
+  is_polling_ = step.until.has_value();
   // The runner's own queries must not fall into a transaction, or between ASKING and its command.
   const bool starts_batch = op.state().cursor.next_purpose(step) == Purpose::list_keys;
   const bool may_query = starts_batch || op.state().finished == 0;
-  if (++commands_ >= kCommandsPerActivityCheck && may_query) {
-    commands_ = 0;
+  if (++commands_since_check_ >= kCommandsPerActivityCheck && may_query) {
+    commands_since_check_ = 0;
     sessions_.require_no_other_tool();
   }
   if (starts_batch) before_batch(op);
@@ -224,7 +228,7 @@ void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
 void PlanRunner::sync_slot_states(const oper::Plan& plan) {
   for (const oper::Step& step : plan) {
     const std::string& node = step.to.value;
-    if (!synced_.insert(node).second) continue;
+    if (!saved_nodes_.insert(node).second) continue;
     const Reply reply =
         sessions_.call_all(node, {{"CLUSTER", "SAVECONFIG"}}, kCommandGrace).front();
     if (reply.is_error())
@@ -253,23 +257,24 @@ void PlanRunner::before_batch(const oper::Operator& op) {
     if (is_cluster_command(step, "NODES")) checks.push_back(step);
   }
   drive(std::move(checks));
-  environment_.context.on_progress(fmt::format("{}: {} moved", title_, format_count(keys_, "key")));
+  environment_.context.on_progress(
+      fmt::format("{}: {} moved", title_, format_count(listed_keys_, "key")));
 }
 
 // Before each batch and the change of owner, waits until the target's replicas have the moved keys.
 void PlanRunner::require_replication(const Member& target) try {
-  const std::uint64_t dropped_before = dropped_;
-  dropped_ = await_replicas(environment_, topology_, sessions_, target);
+  const std::uint64_t losses_before = replica_losses_;
+  replica_losses_ = await_replicas(environment_, topology_, sessions_, target);
   const bool has_moved_keys = !last_key_list_.items.empty();
-  if (has_moved_keys && dropped_ > dropped_before) {
+  if (has_moved_keys && replica_losses_ > losses_before) {
     throw RepairStop{.reason =
                          "a replica of " + target.name +
                          " has rejected a command or evicted a key, so it may lack moved keys. "
                          "Read its log, and give it a full sync before any failover"};
   }
-  first_key_.reset();
+  first_key_backup_.reset();
 } catch (RepairStop& stop) {
-  if (const std::optional<LosingCopy> copy = std::exchange(first_key_, std::nullopt)) {
+  if (const std::optional<LosingCopy> copy = std::exchange(first_key_backup_, std::nullopt)) {
     environment_.observer.save(*copy);
     if (!stop.reason.empty()) stop.reason += ". The last key moved is also in the duplicates file";
   }
@@ -280,11 +285,11 @@ Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
   const oper::Step& step = current_step(op);
   const oper::Request request = op.next_request();
   const bool migrates = request.purpose == Purpose::migrate;
-  const bool routed = routed_.contains(request.node);
+  const bool is_route_tested = tested_sources_.contains(request.node);
   if (migrates) require_database(sessions_, step.move->to.value, op.state().cursor.database());
-  Reply reply =
-      migrates && !routed ? migrate_first_key(op, request, args) : execute(op, request, args);
-  if (request.purpose == Purpose::list_keys && !routed && reply.items.size() > 1)
+  Reply reply = migrates && !is_route_tested ? migrate_first_key(op, request, args)
+                                             : execute(op, request, args);
+  if (request.purpose == Purpose::list_keys && !is_route_tested && reply.items.size() > 1)
     reply.items.resize(1);  // a single key tests the route; see migrate_first_key()
   inspect_reply(op, request, reply);
   if (migrates) environment_.wait(environment_.options.batch_pause);
@@ -305,8 +310,8 @@ Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Reques
   Reply reply = execute(op, request, args);
   // Without statistics the route cannot be tested, and is accepted.
   if (!before || sessions_.count_restores(target.name) != before) {
-    routed_.insert(request.node);
-    if (reply == Reply::ok()) first_key_ = copy;
+    tested_sources_.insert(request.node);
+    if (reply == Reply::ok()) first_key_backup_ = copy;
   } else if (reply == Reply::ok()) {
     if (copy) environment_.observer.save(*copy);
     throw RepairStop{
@@ -340,7 +345,7 @@ Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request
         printable(protocol::to_text(reply).substr(0, kMaxJournalledReplyBytes)));
   }
   if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
-    synced_.erase(request.node);  // sync_slot_states() must save the newly opened slot
+    saved_nodes_.erase(request.node);  // sync_slot_states() must save the newly opened slot
   return reply;
 }
 
@@ -356,7 +361,7 @@ void PlanRunner::inspect_reply(const oper::Operator& op, const oper::Request& re
         {request.node, op.state().cursor.database(), request.args[1].text, ttl_ms_, reply.text});
     ++environment_.result.duplicates;
   } else if (request.purpose == Purpose::list_keys) {
-    keys_ += reply.items.size();
+    listed_keys_ += reply.items.size();
     const bool repeated = !reply.items.empty() && reply == last_key_list_;
     repeated_key_lists_ = repeated ? repeated_key_lists_ + 1 : 0;
     last_key_list_ = reply;

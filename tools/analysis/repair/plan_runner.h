@@ -62,17 +62,17 @@ class PlanRunner {
   Sessions& sessions_;
   oper::OperatorConfig config_;
   oper::ReportedEpochs epochs_;  // from the replies to CLUSTER NODES, by node ID
-  Names synced_;                 // nodes whose open slots are on disk
-  Names routed_;                 // nodes from which a MIGRATE has reached the target
+  Names saved_nodes_;            // nodes whose open slots are on disk
+  Names tested_sources_;         // nodes from which a MIGRATE has reached the target
   std::string title_;
-  std::uint64_t commands_ = 0, batches_ = 0, keys_ = 0;  // the first two schedule periodic checks
-  bool polled_ = false;            // the last command belonged to a step with `until`
+  std::uint64_t commands_since_check_ = 0, batches_ = 0, listed_keys_ = 0;
+  bool is_polling_ = false;        // the last command belonged to a step with `until`
   std::uint64_t ttl_ms_ = 0;       // of the duplicate key that is being backed up
   protocol::Reply last_key_list_;  // to detect a migration without progress
   unsigned repeated_key_lists_ = 0;
-  std::uint64_t dropped_ = 0;  // commands rejected and keys evicted by the target's replicas
-  std::optional<std::string> dumped_key_;  // the last duplicate backed up or found missing
-  std::optional<LosingCopy> first_key_;    // backup of the first moved key, until it is replicated
+  std::uint64_t replica_losses_ = 0;  // commands rejected and keys evicted by the target's replicas
+  std::optional<std::string> dumped_key_;       // the last duplicate backed up or found missing
+  std::optional<LosingCopy> first_key_backup_;  // kept until that key is replicated
 };
 
 // Returns the slots in which the node of `plan` has keys, although it neither owns nor imports

@@ -1,5 +1,9 @@
-// SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState in
-// src/cluster.c.
+// Makes a server's timers fire in the model's order, by choosing when each one starts; clock_plan.h
+// has an example. append() takes three steps for each activation (one event at one node):
+//   1. advance_clock() moves the node's clock past the deadline of the timer that fires, if any.
+//   2. keep_running() postpones the start of its other timers, so that they do not fire too.
+//   3. update_timers() notes the timers that the activation starts or cancels.
+// SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState.
 #include "tools/analysis/replay/clock_plan.h"
 
 #include <algorithm>
@@ -131,10 +135,12 @@ bool counts_reports(const Activation& activation, const Timing& timing, node::No
     return node::step_node(activation.step) == subject;
   }
   const auto* packet = message_as<protocol::Packet>(activation.message);
-  return (timing.retries_election || has_packet_timer_elapsed(activation).value_or(false)) &&
-         packet != nullptr && std::ranges::any_of(packet->gossip, [&](const auto& entry) {
-           return entry.node == subject && (entry.pfail || entry.fail);
-         });
+  const bool has_short_timeout =
+      timing.retries_election || has_packet_timer_elapsed(activation).value_or(false);
+  if (packet == nullptr || !has_short_timeout) return false;
+  return std::ranges::any_of(packet->gossip, [&](const auto& entry) {
+    return entry.node == subject && (entry.pfail || entry.fail);
+  });
 }
 
 }  // namespace
@@ -174,34 +180,34 @@ void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   if (!clock.timers.contains(code)) return;
   const Timer timer = clock.timers.extract(code).mapped();
   check_duration(static_cast<std::uint64_t>(timer.duration));
-  Entry& origin = entries_[timer.started_in];
-  if (!origin.is_fixed && timer.has_deadline) {
+  Entry& starter = entries_[timer.started_in];
+  if (!starter.is_start_final && timer.has_deadline) {
     const WallTime start_to_fire_now = clock.now + kMargin - timer.duration;
-    origin.timing.start = std::max(origin.earliest_start, start_to_fire_now);
+    starter.timing.start = std::max(starter.earliest_start, start_to_fire_now);
   }
-  origin.is_fixed = true;
-  const WallTime deadline = origin.timing.start + timer.duration;
+  starter.is_start_final = true;
+  const WallTime deadline = starter.timing.start + timer.duration;
   const bool is_coarse = !timer.has_deadline || is_blacklist_timer(code);
   clock.now = std::max(clock.now, deadline) + (is_coarse ? kCoarseMargin : kMargin);
   const std::size_t current_activation = entries_.size();  // its entry is added afterwards
-  if (origin.setslot) origin.setslot->expires_in = current_activation;
+  if (starter.setslot) starter.setslot->expires_in = current_activation;
 }
 
 // Postpones the timer's start, unless that is fixed, so that the timer still runs at time `until`.
 void ClockPlan::keep_running(const Timer& timer, WallTime until) {
-  Entry& origin = entries_[timer.started_in];
+  Entry& starter = entries_[timer.started_in];
   WallTime needed_start = until - timer.duration;
-  if (origin.setslot) {
+  if (starter.setslot) {
     // A start in the future would expire other timers, so the start stays at or before `now`.
     // resolve_conflicts() gives the SETSLOT a longer TIMEOUT instead.
     const std::size_t current_activation = entries_.size() - 1;  // its entry has just been added
-    origin.setslot->outlasts.push_back(current_activation);
-    needed_start = std::min(needed_start, origin.timing.now - kMargin);
+    starter.setslot->pending_in.push_back(current_activation);
+    needed_start = std::min(needed_start, starter.timing.now - kMargin);
   }
-  if (origin.is_fixed) return;
+  if (starter.is_start_final) return;
   if (timer.has_deadline) needed_start += kMargin;
-  origin.earliest_start = std::max(origin.earliest_start, needed_start);
-  origin.timing.start = std::max(origin.timing.start, needed_start);
+  starter.earliest_start = std::max(starter.earliest_start, needed_start);
+  starter.timing.start = std::max(starter.timing.start, needed_start);
 }
 
 // Starts the timers that the activation enables or rearms, and drops those that it disables.
@@ -229,13 +235,12 @@ void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
   for (const sim::EnabledStep& step : enabled) {
     const std::optional<WallTime> duration = find_duration(step);
     if (!duration) continue;
-    // A timer that already runs keeps its start: the emplace() below then has no effect.
-    running.insert(clock.timers.extract(step.code));
-    const bool is_report = node::step_kind(step.code) == StepKind::report_timeout;
-    const bool is_new =
-        running.emplace(step.code, Timer{activation.number, *duration, !is_report}).second;
-    if (is_new && node::step_kind(step.code) == StepKind::setslot_timeout &&
-        sends_setslot(activation)) {
+    running.insert(clock.timers.extract(step.code));  // one that already runs keeps its start
+    if (running.contains(step.code)) continue;
+    const StepKind kind = node::step_kind(step.code);
+    const bool has_deadline = kind != StepKind::report_timeout;
+    running.emplace(step.code, Timer{activation.number, *duration, has_deadline});
+    if (kind == StepKind::setslot_timeout && sends_setslot(activation)) {
       entries_.back().setslot = SetslotWait{*duration, {activation.number}};
     }
   }
@@ -254,8 +259,8 @@ void ClockPlan::resolve_conflicts() {
   std::vector<Entry*> waits;
   for (Entry& entry : entries_) {
     if (entry.setslot) waits.push_back(&entry);
-    if (entry.outage.empty()) continue;
-    const WallTime rejoin_time = find_latest_time(entry.outage) + kRejoinDelay + kMargin;
+    if (entry.ended_outage.empty()) continue;
+    const WallTime rejoin_time = find_latest_time(entry.ended_outage) + kRejoinDelay + kMargin;
     entry.timing.end = std::max(entry.timing.end, rejoin_time);
   }
   // Take the waits in the order of their expiry, and those that never expire last: a wait that
@@ -264,7 +269,7 @@ void ClockPlan::resolve_conflicts() {
       waits, {}, [](const Entry* entry) { return entry->setslot->expires_in.value_or(SIZE_MAX); });
   for (Entry* entry : waits) {
     const SetslotWait& wait = *entry->setslot;
-    const WallTime deadline = find_latest_time(wait.outlasts) + kMargin;
+    const WallTime deadline = find_latest_time(wait.pending_in) + kMargin;
     const WallTime needed_timeout = deadline - entry->timing.start;
     if (needed_timeout <= wait.duration) continue;
     entry->timing.setslot_timeout = needed_timeout;
@@ -297,9 +302,10 @@ void ClockPlan::append(const Activation& activation) {
     entry.timing.retries_election = std::exchange(clock.has_expired_election, false);
   }
   // An election ignores earlier votes, so keep_running() must not postpone it for a failure report.
-  entry.is_fixed = schedules_election(activation) && activation.kind == Activation::Kind::receive &&
-                   message_as<protocol::Packet>(activation.message) != nullptr;
-  if (rejoins_cluster(activation)) entry.outage = clock.outage;
+  entry.is_start_final = schedules_election(activation) &&
+                         activation.kind == Activation::Kind::receive &&
+                         message_as<protocol::Packet>(activation.message) != nullptr;
+  if (rejoins_cluster(activation)) entry.ended_outage = clock.outage;
   if (activation.after.memory.state_ok) {
     clock.outage.clear();
   } else {

@@ -1,5 +1,5 @@
-// Decides what each server's wall clock shows in each activation of a replay. An activation is one
-// call of a model node's handler: a step, a received message, a crash or a restart (model_run.h).
+// A replay makes server binaries repeat a run of the model. This file plans what each server's
+// clock shows in each activation: one step, received message, crash or restart of a model node.
 //
 // The model's timers fire in any order, but a server derives all its deadlines from one clock. That
 // clock is therefore paused, and moves only when a timer must fire. The activation that starts a
@@ -35,7 +35,7 @@ struct Timing {
   WallTime before{};              // the clock when the activation begins
   WallTime now{};                 // `before` plus the time that must pass, as for a timer
   WallTime start{};               // when the server receives an input that starts timers
-  WallTime end{};                 // when it ends; after `now` only for a rejoin delay (below)
+  WallTime end{};                 // `now` plus the rejoin delay; see resolve_conflicts()
   bool retries_election = false;  // it schedules an election after one has timed out
   // The TIMEOUT that its SETSLOT needs, if the default would expire while the model still waits.
   std::optional<WallTime> setslot_timeout = {};
@@ -69,18 +69,18 @@ class ClockPlan {
   // The time for which a SETSLOT waits for replicas. Activations are given by their numbers.
   struct SetslotWait {
     WallTime duration;
-    std::vector<std::size_t> outlasts = {};      // the activations during which it must not expire
+    std::vector<std::size_t> pending_in = {};    // the activations during which it must not expire
     std::optional<std::size_t> expires_in = {};  // the activation in which the model times out
   };
   // The plan of one activation. While its timers must keep running, keep_running() raises
   // `earliest_start` and `timing.start`. When the first one fires, expire() chooses the final
-  // start, no earlier than `earliest_start`, and sets `is_fixed`.
+  // start, no earlier than `earliest_start`, and sets `is_start_final`.
   struct Entry {
     Timing timing;
     WallTime earliest_start = INT64_MIN;  // keeps its timers from firing too soon
-    bool is_fixed = false;                // `timing.start` is final
+    bool is_start_final = false;
     std::optional<SetslotWait> setslot = {};
-    std::vector<std::size_t> outage = {};  // if it has a rejoin delay: the Clock::outage it ends
+    std::vector<std::size_t> ended_outage = {};  // Clock::outage, if the master rejoins here
   };
   struct Timer {
     std::size_t started_in;  // Activation::number

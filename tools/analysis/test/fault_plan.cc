@@ -1,3 +1,7 @@
+// Plans runs that each repeat a finished run, the parent, with one more fault. A point is one fault
+// at one command: "A crashes at command 12". Points that differ only in slots, keys and numbers
+// form a group. FaultPlanner sorts all points by priority, and select() takes them until the budget
+// is used up: first one point of each group, and then the others.
 #include "tools/analysis/test/fault_plan.h"
 
 #include <array>
@@ -9,7 +13,8 @@
 namespace slotlab::test {
 namespace {
 
-constexpr std::size_t kMinShortenedCommands = 1000;  // runs of a longer parent are shortened
+// If the parent has more commands, a run is shortened: it stops soon after its fault.
+constexpr std::size_t kMinShortenedCommands = 1000;
 
 std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t number,
                                    const ToolCommand& command) {
@@ -105,7 +110,7 @@ class FaultPlanner {
   FaultPlan select(std::uint64_t budget) {
     sim::Random random(options_.seed);  // shuffles each priority, as far as the budget reaches
     std::vector<FaultPoint> selected;
-    for (std::vector<FaultPoint>& points : points_) {
+    for (std::vector<FaultPoint>& points : points_by_priority_) {
       for (std::size_t i = 0; i < points.size() && budget > 0; ++i) {
         std::swap(points[i], points[i + random.below(points.size() - i)]);
         selected.push_back(points[i]);
@@ -113,9 +118,10 @@ class FaultPlanner {
       }
     }
     std::ranges::sort(selected);
-    FaultPlan plan{.runs = {},
-                   .point_count = group_count_ + points_[kRepeated].size() + omitted_count_,
-                   .group_count = group_count_};
+    FaultPlan plan{
+        .runs = {},
+        .point_count = group_count_ + points_by_priority_[kRepeated].size() + omitted_count_,
+        .group_count = group_count_};
     for (const FaultPoint& point : selected)
       plan.runs.push_back({make_request(point), point.group});
     return plan;
@@ -136,7 +142,8 @@ class FaultPlanner {
     if (!run.outcome.inapplicable.empty()) return;
     const std::vector<TestFault>& faults = run.request.faults;
     const std::uint64_t last_fault = faults.empty() ? 0 : faults.back().command();
-    std::string fault_context, previous, before_previous;
+    std::string fault_context;              // the parent's last fault, which later contexts include
+    std::string previous, before_previous;  // the shapes of the last two mutating commands
     bool depends_on_seed = false;
     for (std::uint32_t number = 1; number <= run.first_commands().size(); ++number) {
       const ToolCommand& command = run.commands[number - 1];
@@ -153,19 +160,21 @@ class FaultPlanner {
     }
   }
 
-  void add_command(std::uint32_t parent, std::uint32_t number, const std::string& key,
+  void add_command(std::uint32_t parent, std::uint32_t number, const std::string& context,
                    bool depends_on_seed) {
-    const auto [entry, is_new] = groups_.try_emplace(key);
+    const auto [entry, is_new] = groups_by_context_.try_emplace(context);
     CommandGroups& groups = entry->second;
     if (is_new) groups = make_groups(parents_[parent], number);
-    if (groups.seed != parents_[parent].request.seed && !depends_on_seed) {
+    const bool is_known_from_other_seed = groups.seed != parents_[parent].request.seed;
+    if (is_known_from_other_seed && !depends_on_seed) {
       omitted_count_ += groups.fault_count;
       return;
     }
     if (is_new) group_count_ += groups.fault_count;
     const Priority priority = is_new ? prioritize_command(parents_[parent], number) : kRepeated;
     for (std::uint32_t i = 0; i < groups.fault_count; ++i) {
-      points_[priority].push_back({parent, number, groups.first_fault + i, groups.first_group + i});
+      points_by_priority_[priority].push_back(
+          {parent, number, groups.first_fault + i, groups.first_group + i});
     }
   }
 
@@ -207,8 +216,8 @@ class FaultPlanner {
 
   const ToolTestOptions& options_;
   std::span<const TestRun> parents_;
-  std::map<std::string, CommandGroups> groups_;
-  std::array<std::vector<FaultPoint>, kPriorityCount> points_;
+  std::map<std::string, CommandGroups> groups_by_context_;
+  std::array<std::vector<FaultPoint>, kPriorityCount> points_by_priority_;
   std::uint32_t group_count_ = 0;
   std::uint64_t omitted_count_ = 0;  // points that repeat those of an earlier seed
 };

@@ -1,5 +1,9 @@
-// While the program runs, observe() samples the cluster to find the command at which each violation
-// begins. Only check_end_state() gets a verdict from the monitor; attribute() adds that command.
+// Checks one run of the program under test. While it runs, observe() samples the cluster and notes
+// in `invariants_` the command at which each violation begins; `position_` is the last mutating
+// command. At the end, check_end_state() gets the verdict from the monitor, and attribute() joins
+// the two: slot 7 has no owner in the end, and has had none since command 12.
+// The baseline is the run without faults, and `baseline_` is null in that run. The goal is the
+// final state that --goal requires. `traffic_` stands for the clients, which read and write keys.
 #include "tools/analysis/test/run_checks.h"
 
 #include <fmt/format.h>
@@ -91,9 +95,9 @@ void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
   position_ = {Origin::command, number};
   last_slot_ = find_command_slot(args);
   if (!command.is_migrate() && !equals_ignore_case(args[0], "CLUSTER")) traffic_.watch_ttls();
-  const bool is_empty_slot =
+  const bool is_slot_without_keys =
       last_slot_ && !std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
-  remaining_samples_ = is_empty_slot ? 1 : kSamplesPerMutation;
+  remaining_samples_ = is_slot_without_keys ? 1 : kSamplesPerMutation;
   // A model node turns SHUTDOWN into an injected crash, so it is not recorded as a command too.
   if (!server_.has_model_nodes() || !equals_ignore_case(args[0], "SHUTDOWN")) {
     monitor_.record_command(command.node, args);
@@ -143,8 +147,8 @@ void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
 
 properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) const {
   if (*options_.goal == kUnchangedGoal) {
-    if (position_.command == 0 || encode_topology(snapshot) == initial_topology_)
-      return {Verdict::holds};
+    const bool has_mutated = position_.command != 0;
+    if (!has_mutated || encode_topology(snapshot) == initial_topology_) return {Verdict::holds};
     const bool has_failover =
         std::ranges::any_of(monitor_.history().failovers(), &cluster::Failover::follows_fault);
     if (baseline_ == nullptr || !has_failover) return {Verdict::violated};
@@ -184,9 +188,9 @@ properties::LossFacts RunChecks::describe_task(const std::string& property) cons
   const auto& active = invariants_.active();
   const bool is_initial =
       active.contains(property) && active.at(property).origin == Origin::initial_state;
-  const bool is_task =
+  const bool is_work_of_program =
       is_initial || starts_without_slots_ || property == properties::kReplicasHaveMaster;
-  return {.is_unfinished = is_task, .was_interrupted = !must_be_complete_};
+  return {.is_unfinished = is_work_of_program, .was_interrupted = !must_be_complete_};
 }
 
 // Adds the position at which the property was last seen to become false, and the names of nodes.

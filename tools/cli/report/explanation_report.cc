@@ -1,7 +1,9 @@
-// Formats a sim::Explanation, which describes a violating run in three parts:
-//   - The point of no return is the 1-based number of the event that makes the violation certain.
-//   - The safe run is equal to the violating run before that event, whose 0-based index is `fork`.
-//   - Each fault case lists faults, and the orders of events in which they cause the violation.
+// Formats a sim::Explanation, which compares a violating run with all other runs. Its parts are:
+//   - The point of no return: the event that makes the violation certain, such as "B crashes".
+//     Reports number events from 1; `fork` is the index of that event from 0.
+//   - The safe run, which is the same up to that event, but then avoids the violation.
+//   - The fault cases. Each has faults and the orderings ("X before Y") in which they cause the
+//     violation. A case is exact if these suffice for it.
 // A run is a list of edges of the state graph. graph.label[edge] identifies the event of an edge.
 #include "tools/cli/report/explanation_report.h"
 

@@ -1,5 +1,7 @@
-// Shows a repair plan as numbered commands that an operator could type, followed by the result of
-// model checking it and the risks that remain. The JSON form has the same parts.
+// Shows a repair plan as numbered actions, such as "1. On B: CLUSTER SETSLOT 7 STABLE", followed by
+// its verification and the risks that remain. The verification is two searches of the model
+// checker: one without faults, and one with a crash. An unsafe action is a command that an operator
+// might try instead, and that does damage in the model. The JSON form has the same parts.
 #include "tools/cli/report/plan_report.h"
 
 #include <fmt/format.h>
@@ -115,14 +117,14 @@ std::string describe_search(const VerificationResult& result) {
 }
 
 std::string describe_verification(const repair::Repair& repair) {
-  const VerificationResult& first = repair.verification->fault_free;
-  const auto& nodes = first.scenario.nodes;
+  const VerificationResult& fault_free = repair.verification->fault_free;
+  const auto& nodes = fault_free.scenario.nodes;
   const auto replicas = static_cast<std::size_t>(
       std::ranges::count_if(nodes, [](const auto& node) { return node.replica_of.has_value(); }));
   std::string text =
       fmt::format("on a model of {} and {}, with a stop at any step.\nWithout a further fault: {}.",
                   format_count(nodes.size() - replicas, "master"),
-                  format_count(replicas, "replica"), describe_search(first));
+                  format_count(replicas, "replica"), describe_search(fault_free));
   if (const auto& crash = repair.verification->with_crash) {
     text += fmt::format("\nWith one crash{} and restart: {}.", replicas > 0 ? ", failover" : "",
                         describe_search(*crash));
@@ -144,14 +146,14 @@ std::vector<const VerificationResult*> list_searches(const repair::Repair& repai
 std::string describe_crash_risk(const VerificationResult& with_crash) {
   if (with_crash.verdict == sim::Verdict::inconclusive)
     return "the effect of a crash during the repair is unknown: that search was inconclusive";
-  const char* documented = with_crash.scenario.servers.persist_keys
-                               ? " (asynchronous replication)"
-                               : " (no append-only file, or asynchronous replication)";
+  const char* excuse = with_crash.scenario.servers.persist_keys
+                           ? " (asynchronous replication)"
+                           : " (no append-only file, or asynchronous replication)";
   std::vector<std::string> effects;
   for (const PlanViolation& violation : with_crash.violations) {
     if (violation.severity == sim::Severity::transient) continue;
     effects.push_back(repair::describe_violation(violation) +
-                      (violation.severity == sim::Severity::documented ? documented : ""));
+                      (violation.severity == sim::Severity::documented ? excuse : ""));
   }
   if (effects.empty()) return "";
   return fmt::format("a crash before the cluster has converged {}. No candidate plan does better",

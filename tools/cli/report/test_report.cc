@@ -1,6 +1,9 @@
-// A campaign has baselines, which are runs without faults, and runs with injected faults. The text
-// (format_campaign()) shows the worst baseline, the other runs grouped by outcome, the coverage,
-// and what was not checked. make_test_report() adds the JSON details, findings and JUnit cases.
+// The report of `slotlab test`, which runs a program many times (a campaign): first without faults
+// (the baselines), and then once per selected fault point, such as "A crashes at command 12".
+// format_campaign() shows the worst baseline, the other runs grouped by outcome, the coverage, and
+// what was not checked. make_test_report() adds the JSON details, findings and JUnit cases.
+// A violation is transient, documented (it has an excuse, such as asynchronous replication) or
+// permanent, in ascending severity. A run is inapplicable if its fault could not be injected.
 #include "tools/cli/report/test_report.h"
 
 #include <fmt/format.h>

@@ -1,7 +1,11 @@
-// A risk is a KeyContent that a crash or a failover may have destroyed. The on_* and record_*
-// functions add risks, and observe() marks those whose content has survived. The rate_* functions
-// accept an unmarked risk as the excuse for a loss. For example, if A1 replaces the crashed A
-// without the value "x", then "x" is at risk, until a healthy owner is seen to have it.
+// Tracks what each node stores, to decide whether a fault excuses a lost write. For example, A
+// acknowledges SET k x and crashes, and A1 replaces it without "x". The loss of "x" is then
+// excused, unless a healthy owner is later seen to have it.
+//   content  a key's value, one of its elements, its existence (kKeyExists) or absence (nullopt)
+//   risk     a content that a crash or a failover may have destroyed on a node, the holder
+//   stale    a master that has been replaced, but still claims its slots
+// The on_* and record_* functions add risks. observe() queries a node, and marks the risks whose
+// content has survived. The rate_* functions accept an unmarked risk as the excuse for a loss.
 #include "tools/cluster/monitor/history.h"
 
 #include <algorithm>
@@ -338,7 +342,8 @@ void History::record_command(const std::string& node, const protocol::Args& args
     was_disrupted_ = was_disrupted_ || is_forced;
   }
   // Read the keys before MIGRATE, because a server does not reply while it executes that command.
-  if (command == "MIGRATE" || record.is_stale() || !risks_.empty()) observe(node, keys_);
+  const bool may_affect_risks = record.is_stale() || !risks_.empty();
+  if (command == "MIGRATE" || may_affect_risks) observe(node, keys_);
   observe_keys_at_risk();
 }
 

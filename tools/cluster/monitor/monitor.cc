@@ -1,3 +1,10 @@
+// During a run, the monitor only records what happens. At the end, finish() takes three steps:
+//   1. Take a snapshot of the members: the nodes that belong to the checked cluster.
+//   2. Run the built-in checks (check_*), such as whether each replica has its master's data.
+//   3. judge() each property: evaluate_check() finds a violation, and rate() looks for an excuse.
+// An excuse is documented behaviour that lowers the severity. For example, a slot without an owner
+// is excused if its master is permanently down and had no replica. The task is the work of the
+// run's operators, such as a migration; `participants_` tells whether it was interrupted.
 #include "tools/cluster/monitor/monitor.h"
 
 #include <fmt/format.h>
@@ -23,7 +30,7 @@ using properties::SnapshotResult;
 
 constexpr const char* kUnknownKeys = "the keys of a node are unknown";
 
-bool hides_notices(std::string_view option, std::string_view value) {
+bool hides_log_notices(std::string_view option, std::string_view value) {
   return equals_ignore_case(option, "loglevel") &&
          (equals_ignore_case(value, "warning") || equals_ignore_case(value, "nothing"));
 }
@@ -99,11 +106,21 @@ SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const Cluster
   return subtract_ranges(std::move(others), own);
 }
 
+// Erases from `unjoined` the nodes that `links` connect to a member, directly or through others.
+void erase_linked_nodes(const std::vector<std::vector<std::string>>& links,
+                        std::set<std::string>& unjoined) {
+  for (std::size_t before = 0; before != unjoined.size();) {
+    before = unjoined.size();
+    for (const std::vector<std::string>& nodes : links) {
+      const auto is_unjoined = [&](const std::string& node) { return unjoined.contains(node); };
+      if (std::ranges::all_of(nodes, is_unjoined)) continue;
+      for (const std::string& node : nodes) unjoined.erase(node);
+    }
+  }
+}
+
 }  // namespace
 
-// Until the end, the monitor only records what happens. finish() then calls judge() for each check
-// that has a predicate: evaluate_check() finds a violation, and rate() looks for an excuse. The
-// check_* functions are the built-in checks, which need no predicate.
 Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, properties::Backends backend,
                  std::vector<scenario::CheckSpec> named)
     : cluster_(cluster),
@@ -123,7 +140,7 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, propertie
     if (!node.joined) unjoined_.insert(node.name.value);
     for (const auto* options : {&scenario.servers.options, &node.options}) {
       for (const scenario::ServerOption& option : *options) {
-        if (hides_notices(option.name.value, option.value))
+        if (hides_log_notices(option.name.value, option.value))
           incomplete_logs_.insert(node.name.value);
       }
     }
@@ -151,7 +168,7 @@ void Monitor::record_command(const std::string& node, const protocol::Args& args
   }
   if (command == "CONFIG SET") {
     for (std::size_t i = 3; i < args.size(); i += 2) {
-      if (hides_notices(args[i - 1], args[i])) incomplete_logs_.insert(node);
+      if (hides_log_notices(args[i - 1], args[i])) incomplete_logs_.insert(node);
     }
   }
   history_.record_command(node, args);
@@ -159,7 +176,7 @@ void Monitor::record_command(const std::string& node, const protocol::Args& args
 
 bool Monitor::has_incomplete_log(const std::string& node) {
   return incomplete_logs_.contains(node) ||
-         hides_notices("loglevel", query_setting(cluster_, node, "loglevel").value_or(""));
+         hides_log_notices("loglevel", query_setting(cluster_, node, "loglevel").value_or(""));
 }
 
 void Monitor::record_removal(const std::string& node) {
@@ -243,15 +260,7 @@ void Monitor::select_formed_cluster() {
 
 Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
   if (scenario_.script) select_formed_cluster();
-  // A node has joined if record_link() connects it to a member, directly or through other nodes.
-  for (std::size_t before = 0; before != unjoined_.size();) {
-    before = unjoined_.size();
-    for (const std::vector<std::string>& nodes : links_) {
-      const auto is_unjoined = [&](const std::string& node) { return unjoined_.contains(node); };
-      if (std::ranges::all_of(nodes, is_unjoined)) continue;
-      for (const std::string& node : nodes) unjoined_.erase(node);
-    }
-  }
+  erase_linked_nodes(links_, unjoined_);
   options.node_timeout = sim::milliseconds(scenario_.servers.node_timeout_ms);
   options.was_disrupted = history_.was_disrupted();
   options.has_forgotten_node = has_forgotten_node_;

@@ -1,3 +1,10 @@
+// Relays commands between clients (`transport_`) and simulated nodes (`nodes_`). A command passes
+// through submit(), execute_or_intercept() and execute(), and its reply through deliver_events(),
+// send_reply() and finish_command(). Two kinds of fault can interfere:
+//   CommandFault  applies to a node's next commands of some name, for example to delay the reply.
+//   FaultTrigger  fires at a command's number, as in "at 9 crash A"; if `midway`, inside a MIGRATE.
+// now() is the session's clock. The cluster's clock follows it, unless the clock is manual. It then
+// moves only on request, to complete a command, and by a set time per command, the pace.
 #include "tools/cluster/serve/cluster_server.h"
 
 #include <fmt/format.h>
@@ -249,6 +256,7 @@ void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args a
   execute(id, client, std::move(args));
 }
 
+// Lets time pass before a command. A repeated command indicates polling, and doubles that time.
 void ClusterServer::apply_pace(const Client& client, const Args& args) {
   constexpr sim::Duration kMaxPace = sim::seconds(1);
   constexpr std::size_t kMaxPollingCycle = 1000;  // longer cycles, as over all slots, are not polls
@@ -266,12 +274,12 @@ void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
     const bool is_midway = entry.trigger.timing == FaultTrigger::Timing::midway;
     if (is_midway && entry.trigger.command == client.command_number) midway.push_back(&entry);
   }
-  const std::size_t keys = midway.empty() ? 0 : key_count();
+  const std::size_t keys_before = midway.empty() ? 0 : key_count();
   const bool advances_clock = manual_clock_ && !waits_for_clients(args[0]);
   client.awaiting_reply = true;
   nodes_->submit(id, client.node, std::move(args));
   deliver_events();
-  if (advances_clock) run_until_reply(id, std::move(midway), keys);
+  if (advances_clock) run_until_reply(id, std::move(midway), keys_before);
 }
 
 std::size_t ClusterServer::key_count() const {
@@ -280,12 +288,12 @@ std::size_t ClusterServer::key_count() const {
   return count;
 }
 
-// Advances a manual clock until a blocking command, such as MIGRATE, completes. `keys` is the key
-// count before the command: a higher count means that a key has been copied, and fires `midway`.
+// Advances a manual clock until a blocking command, such as MIGRATE, completes. Fires the `midway`
+// triggers once a key has been copied, that is, once the nodes have more keys than `keys_before`.
 void ClusterServer::run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway,
-                                    std::size_t keys) {
+                                    std::size_t keys_before) {
   const sim::Instant deadline = now() + kCommandTimeout;
-  const auto is_midway = [&] { return !midway.empty() && key_count() > keys; };
+  const auto is_midway = [&] { return !midway.empty() && key_count() > keys_before; };
   const auto is_pending = [&] {
     const auto it = clients_.find(id);
     return it != clients_.end() && it->second.awaiting_reply;

@@ -1,3 +1,10 @@
+// Turns the time for which a real program waits into simulated time, through options_.on_wait().
+// run() calls poll() until the program ends. The program is in one of three states:
+//   sleeping  It has called sleep(), and `sleep_` holds that call. try_skip_sleep() reports the
+//             duration and ends the call at once, so that `sleep 5` takes no real time.
+//   waiting   No thread was runnable in the last samples, as during a Go timer (`is_waiting_`).
+//             That cannot be shortened, so sample_activity() reports the real time that passes.
+//   busy      Otherwise. Nothing is reported. Input from the program leads here; see end_wait().
 #include "tools/cluster/serve/program_runner.h"
 
 #include <algorithm>
@@ -25,7 +32,7 @@ ProgramRunner::ProgramRunner(boost::asio::io_context& io, const ProgramOptions& 
       process_(options.args, output_.descriptor(), &interceptor_),
       exit_event_(io, process_.open_exit_descriptor()),
       sleep_event_(io),
-      accounted_us_(os::monotonic_us()) {
+      wait_start_us_(os::monotonic_us()) {
   exit_event_.async_wait(kReadable, [this](auto error) {
     if (!error) exited_ = true;
   });
@@ -86,8 +93,8 @@ void ProgramRunner::try_skip_sleep() {
 
 void ProgramRunner::report_real_wait() {
   const std::uint64_t now = os::monotonic_us();
-  const sim::Duration waited = sim::microseconds(now - accounted_us_);
-  accounted_us_ = now;
+  const sim::Duration waited = sim::microseconds(now - wait_start_us_);
+  wait_start_us_ = now;
   options_.on_wait(waited, /*is_real=*/true);
 }
 
@@ -96,7 +103,7 @@ void ProgramRunner::end_wait() {
   if (std::exchange(is_waiting_, false) && !killed_) report_real_wait();
   idle_samples_ = 0;
   busy_time_ = {};
-  accounted_us_ = os::monotonic_us();
+  wait_start_us_ = os::monotonic_us();
 }
 
 // Handles an event or samples the program's threads. Returns the time that counts towards the
@@ -112,7 +119,7 @@ sim::Duration ProgramRunner::poll() {
   }
   const sim::Duration interval = is_waiting_ ? kWaitingSampleInterval : kSampleInterval;
   // Output does not postpone a sample, because a program may log while it waits.
-  const std::uint64_t due = std::max(accounted_us_, sampled_us_) + interval.us;
+  const std::uint64_t due = std::max(wait_start_us_, sampled_us_) + interval.us;
   const sim::Duration remaining = sim::microseconds(due > start ? due - start : 0);
   const bool had_event = io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0;
   return had_event ? std::min(measure_elapsed(), remaining) : sample_activity(remaining);

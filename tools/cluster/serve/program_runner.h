@@ -59,7 +59,7 @@ class ProgramRunner {
   bool exited_ = false, killed_ = false;
   bool is_waiting_ = false;       // the program is in a wait that takes real time
   unsigned idle_samples_ = 0;     // consecutive samples without a runnable thread
-  std::uint64_t accounted_us_;    // real time of the last input, or of the last reported wait
+  std::uint64_t wait_start_us_;   // real time of the last input, or of the last reported wait
   std::uint64_t sampled_us_ = 0;  // real time of the last sample
   sim::Duration cpu_time_ = {};   // at the last sample
   sim::Duration busy_time_ = {};  // CPU time used since the program last sent data or waited

@@ -1,3 +1,12 @@
+// Runs many seeds on server binaries, and reduces their failures to a few findings:
+//   1. search() sorts the failures by signature: the violation, and its cause or else the kinds of
+//      operation in the run.
+//   2. shrink_unexplained_failures() removes operations from a run for as long as it still fails.
+//      The result "explains" each failure with the same violation and at least its operations: a
+//      key loss with {migration} explains one with {migration, crash}.
+//   3. collect_findings() repeats and records each shrunk run that no simpler one explains.
+// A failure's origin tells whether the old binary (--against) has it too. Workers are threads or
+// MPI ranks; members() lists the fields of a result that are sent between ranks.
 #include "tools/analysis/fuzz/server/campaign.h"
 
 #include <fmt/format.h>
@@ -93,9 +102,6 @@ void require_bound_binaries(const scenario::Scenario& scenario,
   }
 }
 
-// search() groups the failures of all runs by signature, and one run per signature is shrunk. A
-// shrunk run "explains" each failure with the same violation and at least its kinds of operation
-// (Signature::covers). Each shrunk run that no simpler one explains becomes a finding.
 class Campaign {
  public:
   Campaign(const CampaignOptions& options, const AnalysisContext& context)
@@ -104,7 +110,7 @@ class Campaign {
         workers_{.threads = options.threads, .ranks = context.communicator, .is_pinned = true} {}
 
   CampaignResult run() {
-    describe();
+    describe_setup();
     if (options_.breakpoint) run_to_breakpoint();
     if (options_.runs > 0) search();
     while (shrink_unexplained_failures()) merge_shrunk_runs();
@@ -121,7 +127,7 @@ class Campaign {
   }
 
  private:
-  struct FailureClass {
+  struct RunsWithSignature {
     std::vector<FailingRun> examples;  // the first kMaxShrinkAttempts runs
     std::uint64_t runs = 0;
 
@@ -193,7 +199,7 @@ class Campaign {
                                  format_count(outcome.events.size(), "event")));
   }
 
-  void describe() {
+  void describe_setup() {
     result_.title = options_.scenario ? options_.scenario->title : "Random cluster operations";
     for (const auto& [name, binary] : options_.binaries) {
       result_.server += (name.empty() ? "" : ", " + name + " = ") + binary.description();
@@ -456,7 +462,7 @@ class Campaign {
   }
 
   // Repeats the shrunk run on new servers, as the user will. An interrupt does not cancel this.
-  Finding record(const ShrunkRun& shrunk) const {
+  Finding record_finding(const ShrunkRun& shrunk) const {
     const Reduction& reduction = shrunk.reduction;
     const scenario::Scenario original = make_scenario(shrunk.original.seed);
     Finding finding;
@@ -493,8 +499,9 @@ class Campaign {
 
   // Failing runs count for the finding shrunk from them, or else for the first that explains them.
   void collect_findings() {
-    result_.findings = sim::run_local_batch(workers_, shrunk_runs_.size(),
-                                            [&](std::size_t i) { return record(shrunk_runs_[i]); });
+    result_.findings = sim::run_local_batch(workers_, shrunk_runs_.size(), [&](std::size_t i) {
+      return record_finding(shrunk_runs_[i]);
+    });
     for (const auto& [signature, failure] : failures_) {
       std::optional<std::size_t> position = find_explanation(signature);
       for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
@@ -511,7 +518,7 @@ class Campaign {
   std::set<std::string> covered_;  // the coverage goals that some run has achieved
   std::map<std::size_t, std::string> ignored_errors_;  // the first one of each script step
   std::uint64_t runs_without_verdict_ = 0;
-  std::map<Signature, FailureClass> failures_;  // reportable, by signature before shrinking
+  std::map<Signature, RunsWithSignature> failures_;  // reportable, by signature before shrinking
   bool has_unknown_origin_ = false;  // a failure may or may not exist in the old binaries
   std::vector<ShrunkRun> shrunk_runs_;
 };

@@ -1,3 +1,9 @@
+// Connects a run on server binaries to cluster::Monitor, which judges the nodes. This class adds
+// what the monitor cannot see: the actors (operators and clients) and the workloads. The sample_*
+// functions run between steps, and check_end_state() reports the worst violation at the end.
+// To rate a violation is to set its severity and its documented excuse, if any. A register is the
+// history of a key, from which its valid values follow. A check counts as covered once it has
+// reached a verdict, and a pass requires that each check is covered in some run.
 #include "tools/analysis/fuzz/server/property_checks.h"
 
 #include <fmt/format.h>
@@ -84,7 +90,7 @@ cluster::SlotRanges PropertyChecks::list_assigned_slots(const ClusterSnapshot& m
   return needs_all ? protocol::kEverySlot : owned;
 }
 
-// Returns the scenario's slots, except those of permanently down nodes in ActorRoles::anchor_owner.
+// Returns the scenario's slots, except the anchor (never migrated) slots of permanently down nodes.
 cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) const {
   if (roles_.slots.count() == 0) return list_assigned_slots(members);
   std::set<sim::ActorId> lost;
@@ -99,6 +105,7 @@ cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) c
   return slots;
 }
 
+// Tells whether the operators' work was interrupted, which may excuse a violation of `property`.
 properties::LossFacts PropertyChecks::describe_task(const std::string& property) const {
   const auto holds = [&](const char* goal) {
     return monitor_.evaluate(goal, {}).verdict == Verdict::holds;
@@ -168,6 +175,7 @@ void PropertyChecks::sample_invariants() {
   if (context_.request.samples_every_run) sample(properties::kStateOk);
 }
 
+// Rates the first wrong read of each key, against the values that were valid just before it.
 void PropertyChecks::rate_wrong_reads() {
   if (roles_.clients == sim::kNoActor) return;
   std::map<std::string, Violation>& wrong_reads = monitor_.values().wrong_reads;

@@ -1,5 +1,9 @@
-// A step becomes a Task, which an execute() overload starts and callbacks of the event loop
-// continue. It has one part per addressed node, and ends when finish_part() has closed all parts.
+// Runs the steps of a scenario's script on server binaries. A step becomes a Task, which an
+// execute() overload starts and callbacks of the event loop continue. For example, the step {to:
+// [A, B], send: PING} has one part per node, and ends when finish_part() has closed both.
+// An Operation is a failover or an atomic migration, which continues after its step has ended. A
+// tool is `redis-cli --cluster`. A goal, such as the success of step 3, is something that at least
+// one run must achieve for a pass; `outcome.covered` lists those that this run has achieved.
 #include "tools/analysis/fuzz/server/script_runner.h"
 
 #include <fmt/format.h>
@@ -156,6 +160,7 @@ std::string ScriptRunner::expand_placeholders(std::string text) const {
   return text;
 }
 
+// Returns the forms in which a server may print `text`, or none if it names an unknown old ID.
 std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) const {
   const std::string literal = expand_placeholders(text);
   if (literal.find(".old.id>") != std::string::npos) return {};  // <A.old.id> has no value
@@ -228,6 +233,7 @@ void ScriptRunner::note_call(Task& task, const protocol::Args& command) {
   }
 }
 
+// Returns the errors (or "") of the slot's atomic migrations in `state`; nullopt if there are none.
 std::optional<std::string> ScriptRunner::find_migration(protocol::Slot slot,
                                                         const char* state) const {
   const auto has_state = [&](const protocol::Reply& reply) {
@@ -305,6 +311,7 @@ void ScriptRunner::note_operations() {
   }
 }
 
+// Tests the step's assertion, if any, and repeats the command until it holds or `within` is over.
 void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
                             const std::optional<protocol::Reply>& reply) {
   using Status = oper::StepResult::Status;
@@ -393,7 +400,7 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
     context_.monitor.history().observe_all();  // the monitor does not see the tool's commands
   }
   if (moves_slots(subcommand)) {
-    for (const auto& open : list_open_slots()) {
+    for (const RunContext::LeftOpenSlot& open : list_open_slots()) {
       if (subcommand != "fix") task.already_open.insert(open.slot);  // `fix` must close all
     }
     note_concurrent_tools(task);

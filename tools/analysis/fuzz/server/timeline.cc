@@ -1,3 +1,9 @@
+// After each event, update() reads the new log lines and the nodes.conf (the view) of each server
+// that has run. The view shows what has changed, and the log shows why. For example, "Failover
+// election won" sets Node::promotion, which compare_views() uses once the view shows a master.
+// The functions from join_clusters() on detect accidental merges. Nodes have the same `cluster`
+// number once they were asked to meet, and the same `component` number once they have met. A
+// meeting is such a request in progress: a CLUSTER MEET, or a run of `redis-cli --cluster`.
 #include "tools/analysis/fuzz/server/timeline.h"
 
 #include <algorithm>
@@ -101,7 +107,8 @@ void Timeline::catch_up(Node& node) {
 void Timeline::update(Node& node) {
   Server& server = get_server(node);
   const std::uint64_t activations = cluster_.simulation().activation_count(server.host);
-  if (std::exchange(server.activations, activations) == activations) return;
+  if (activations == server.activations) return;  // the process has not run since the last update
+  server.activations = activations;
   server.update_time = cluster_.now();
   // Handling a log line can query the server, which may then log more. Read until no line is left,
   // so that the log is not behind the nodes.conf that is read next.
@@ -194,7 +201,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
   using enum Change::Reason;
   Server& server = get_server(node);
   const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
-  const auto quote = [&](Change::Kind kind, protocol::Epoch epoch = 0) {
+  const auto add_line = [&](Change::Kind kind, protocol::Epoch epoch = 0) {
     add(node, {.kind = kind, .epoch = epoch, .text = std::string(line)});
   };
   if (has("Ready to accept connections")) {
@@ -210,12 +217,12 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     server.failover = has("Forced") ? forced : manual;
   } else if (has("Manual failover timed out")) {
     server.failover = election;
-    quote(Change::Kind::logged_error);
+    add_line(Change::Kind::logged_error);
   } else if (has("Currently unable to failover: Disconnected")) {
     add(node, {.kind = Change::Kind::stale_data});
   } else if (has("Starting a failover election")) {
     server.has_candidacy = true;
-    quote(Change::Kind::candidacy);
+    add_line(Change::Kind::candidacy);
   } else if (has("Failover election won")) {
     node.promotion = server.has_candidacy ? server.failover : old_votes;
   } else if (has("Taking over the ")) {
@@ -229,19 +236,19 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
   } else if (has("successfully received slot snapshot")) {
     add(node, {.kind = Change::Kind::snapshot_end});
   } else if (has("Write pause timeout") || has("Write loss risk")) {
-    quote(Change::Kind::pause_timeout);
+    add_line(Change::Kind::pause_timeout);
   } else if (has("payload version or checksum are wrong")) {
-    quote(Change::Kind::rejected_payload);
+    add_line(Change::Kind::rejected_payload);
   } else if (has("== CRITICAL ==")) {
-    quote(Change::Kind::logged_error);
+    add_line(Change::Kind::logged_error);
   } else if (has("Failover auth granted")) {  // "... to ID for epoch 5"
-    quote(Change::Kind::vote,
-          read_number<protocol::Epoch>(line.substr(line.rfind(' ') + 1)).value_or(0));
+    add_line(Change::Kind::vote,
+             read_number<protocol::Epoch>(line.substr(line.rfind(' ') + 1)).value_or(0));
   } else if (has("Clear my importing source")) {
-    quote(Change::Kind::unprompted_claim);
+    add_line(Change::Kind::unprompted_claim);
   } else if (has("as failing (quorum") || has("Sending MEET") || has("Ignore stale message") ||
              has("Address updated for node") || has("User requested shutdown")) {
-    quote(Change::Kind::log_line);
+    add_line(Change::Kind::log_line);
   }
 }
 

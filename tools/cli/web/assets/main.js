@@ -3,6 +3,10 @@
 //   level=8, level=sandbox, finding=NAME or scenario=YAML; none of them for the embedded run
 //   dialect=NAME
 //   do=LINES (the user's input, one action per line), or at=N for N lines of the checker's run
+//
+// These parameters, without `do` and `at`, are a place. load() turns a place into a source (the
+// text of a level or scenario), and has the engine, Slotlab in WebAssembly, execute the lines. A
+// page without an engine can only show the embedded run, `catalog.run`. state.js describes `app`.
 
 import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js";
 import { drawLog, resetConsole } from "./console.js";
@@ -52,8 +56,9 @@ app.onChange = ({ isArriving } = {}) => {
   classes.toggle("has-procedure", Boolean(app.level?.procedure));
   byId("procedure").hidden = !app.level?.procedure;
   byId("console").hidden = Boolean(app.level?.procedure);
-  byId("open-editor").hidden = app.level?.goals.length > 0;
-  byId("dialect").hidden = byId("open-editor").hidden && app.level.without.length === 0;
+  const hasGoals = app.level?.goals.length > 0;
+  byId("open-editor").hidden = hasGoals;
+  byId("dialect").hidden = hasGoals && app.level.without.length === 0;
   drawLog(isArriving ? 0 : Infinity);
   drawTimeControls();
   if (!app.replay) updateLink();
@@ -90,7 +95,7 @@ function findSource(place) {
 
 // Returns the name and label of each dialect in the menu.
 function listDialects() {
-  const rules = app.level?.without ?? [];
+  const rules = app.level?.without ?? []; // the protocol rules that the learner may switch off
   if (rules.length === 0) {
     return [...new Set([...catalog.dialects, app.info.dialect])].map((name) => [name, name]);
   }
@@ -120,6 +125,10 @@ async function load({ do: typedLines, at, ...place }, { searches } = {}) {
   app.accepted = app.replay = null;
   adopt(source, response);
   if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
+  drawNewSession();
+}
+
+function drawNewSession() {
   setChildren(byId("dialect"), listDialects().map(([value, label]) =>
     el("option", { value, selected: value === app.info.dialect }, label)));
   if (app.level?.procedure) {

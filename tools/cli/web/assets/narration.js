@@ -1,6 +1,8 @@
-// Describes in one sentence what an event did, and why. An entry (state.js) has one frame for each
-// event. `before` and `after` are the cluster before and after the event; `was` and `now` are the
-// affected node in each. A node's `keys` are [key, value, slot].
+// Describes what a console line did, in Markdown: "**A** loses slot 7 to **B**." The result of a
+// line is an entry, which has a frame for each event. narrateFrame() gives each frame a sentence
+// and a rank, and narrateEntry() picks the highest. An explain* function returns nothing if it does
+// not apply. `before` and `after` are the cluster around the event, and `was` and `now` the
+// affected node in each. Its `keys` are [key, value, slot], and its `master` is set on a replica.
 import { listNames } from "./dom.js";
 import { findNode, formatRange, listSegments, lookUp, summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
@@ -11,6 +13,7 @@ export const RANK = {
   newClaim: 5, slotLoss: 6, demotion: 7, promotion: 8, fault: 9,
 };
 
+const ERROR = "(error) ";
 const say = (rank, text) => ({ rank, text });
 const subtractKeys = (keys, others) => keys.filter(([a]) => !others.some(([b]) => a === b));
 const listKeys = (keys) =>
@@ -75,14 +78,15 @@ function explainSetslot(node, [, , slot, action, peer], before, after) {
 }
 
 function explainCommand(node, words, reply, before, after) {
-  if (reply.startsWith("(error) ")) return explainError(node, reply.slice(8), after);
+  if (reply.startsWith(ERROR)) return explainError(node, reply.slice(ERROR.length), after);
   const name = words.slice(0, /^cluster$/i.test(words[0]) ? 2 : 1).join(" ").toUpperCase();
   const stored = findNode(after, node).keys.find(([key]) => key === words[1]);
   if (name === "CLUSTER SETSLOT") return explainSetslot(node, words, before, after);
   if (name === "SET" && stored && reply === "OK") {
-    const isOwner = lookUp(findNode(after, node).owners, stored[2]) === node;
+    const [key, , slot] = stored;
+    const isOwner = lookUp(findNode(after, node).owners, slot) === node;
     const isCopied = after.nodes.some((each) => each.master === node);
-    return `**${node}** stores \`${words[1]}\`: the key is in slot ${stored[2]}, which it ` +
+    return `**${node}** stores \`${key}\`: the key is in slot ${slot}, which it ` +
       (isOwner ? "owns." : "is importing.") + (isCopied ? " Its replica has no copy yet." : "");
   }
   if (name === "MIGRATE" && reply === "OK") {
@@ -243,7 +247,7 @@ function explainChange(event, before, after) {
 }
 
 // Converts a reply to a scenario's operator, such as "-ASK 7 ...", to the console's format.
-export const formatOperatorReply = (reply) => reply.replace(/^-/, "(error) ").replace(/^\+/, "");
+export const formatOperatorReply = (reply) => reply.replace(/^-/, ERROR).replace(/^\+/, "");
 
 export function narrateFrame(frame, before) {
   const after = frame.cluster;
@@ -251,7 +255,8 @@ export function narrateFrame(frame, before) {
   if (fault) return say(RANK.fault, fault);
   const isCommand = frame.kind === "step" && !findNode(after, frame.from); // not a node's step
   const change = isCommand ? null : explainChange(frame, before, after);
-  if (frame.answers.length > 0 && !(change?.rank > RANK.command)) {
+  const outranksCommand = change?.rank > RANK.command;
+  if (frame.answers.length > 0 && !outranksCommand) {
     const [line, reply] = frame.answers.at(-1); // `answers` are the replies to typed commands
     const { node, words } = splitLine(line);
     return say(RANK.command, explainCommand(node, words, reply, before, after));

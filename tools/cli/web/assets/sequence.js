@@ -1,4 +1,5 @@
-// The sequence diagram of the run so far.
+// The sequence diagram of the run so far: a column per actor, and a row per frame (one event). A
+// message or command is an arrow from `frame.from` to `frame.to`, and any other event is a dot.
 
 import { el, hues, svg } from "./dom.js";
 import { labelMessage } from "./narration.js";
@@ -7,12 +8,30 @@ import { app, listPath } from "./state.js";
 const ROW_HEIGHT = 30;
 const DIAGRAM_WIDTH = 800;
 
+// All consoles share the column "you". A fault of several nodes ("A+B") is drawn at the first.
+const findActor = (name) => (name.startsWith("console") ? "you" : name.split("+")[0]);
+const isFault = (frame) => !["deliver", "step"].includes(frame.kind);
+const labelFrame = (frame) => frame.kind === "deliver"
+  ? labelMessage({ ...frame, text: frame.description }).join("") : frame.description.slice(0, 60);
+
+function drawDot(frame, x, y, diagramWidth) {
+  const side = x > diagramWidth / 2 ? -1 : 1; // the label extends towards the middle
+  const place = { x: x + 9 * side, y, "text-anchor": side < 0 ? "end" : "start" };
+  return [svg("circle", { cx: x, cy: y - 4, r: 4 }),
+    svg("text", { ...place, class: isFault(frame) ? "fault" : "" }, labelFrame(frame))];
+}
+
+function drawArrow(frame, fromX, toX, y) {
+  const headX = toX - 8 * Math.sign(toX - fromX); // where the arrowhead starts
+  return [svg("line", { x1: fromX, x2: headX, y1: y, y2: y }),
+    svg("polygon", { points: `${toX},${y} ${headX},${y - 4} ${headX},${y + 4}` }),
+    svg("text", { x: Math.min(fromX, toX) + 10, y: y - 6 }, labelFrame(frame))];
+}
+
 export function drawSequence() {
   const frames = listPath().flatMap((entry) => entry.frames);
   if (frames.length === 0) return el("p", {}, "Nothing has happened yet.");
   const nodes = app.root.cluster.nodes.map(({ name }) => name);
-  // All consoles share the column "you". A fault of several nodes ("A+B") is drawn at the first.
-  const findActor = (name) => (name.startsWith("console") ? "you" : name.split("+")[0]);
   // Actors other than nodes get the leftmost columns. The keys of `hues` are the node names.
   const callers = frames.map(({ from }) => findActor(from)).filter((name) => !hues.has(name));
   const actors = [...new Set([...callers, ...nodes])];
@@ -24,23 +43,9 @@ export function drawSequence() {
     svg("text", { class: "actor", x: findX(name), y: 17, "text-anchor": "middle" }, name)));
   const rows = frames.map((frame, i) => {
     const [x, y] = [findX(frame.from), (i + 2) * ROW_HEIGHT];
-    const isFault = !["deliver", "step"].includes(frame.kind);
-    const label = frame.kind === "deliver"
-      ? labelMessage({ ...frame, text: frame.description }).join("")
-      : frame.description.slice(0, 60);
-    const group = (...parts) =>
-      svg("g", { class: hues.get(frame.from) }, svg("title", {}, frame.text), parts);
-    if (isFault || !frame.to) {
-      const side = x > width / 2 ? -1 : 1; // the label extends towards the middle
-      const place = { x: x + 9 * side, y, "text-anchor": side < 0 ? "end" : "start" };
-      return group(svg("circle", { cx: x, cy: y - 4, r: 4 }),
-        svg("text", { ...place, class: isFault ? "fault" : "" }, label));
-    }
-    const end = findX(frame.to);
-    const base = end - 8 * Math.sign(end - x); // where the arrowhead starts
-    return group(svg("line", { x1: x, x2: base, y1: y, y2: y }),
-      svg("polygon", { points: `${end},${y} ${base},${y - 4} ${base},${y + 4}` }),
-      svg("text", { x: Math.min(x, end) + 10, y: y - 6 }, label));
+    const shapes = isFault(frame) || !frame.to
+      ? drawDot(frame, x, y, width) : drawArrow(frame, x, findX(frame.to), y);
+    return svg("g", { class: hues.get(frame.from) }, svg("title", {}, frame.text), shapes);
   });
   const description = frames.map(({ text }) => text).join("; ");
   return el("div", { class: "sequence", tabindex: 0, role: "group", "aria-label": "Diagram" },

@@ -1,7 +1,10 @@
-// Draws the cluster: the slot bar, a card per node, the messages and the replies to a client.
-// `cluster` is the JSON of tools/cli/web/cluster_json.h, and app.root.cluster is its initial value.
-// `was` is a node before the last event; what differs from it is highlighted. shows(part) is false
-// if the level hides that part. el() omits a child that is false or null; see dom.js.
+// Draws the stage, the picture of the cluster; start at drawStage(). From top to bottom, it has:
+//   - the slot bar, with a segment per range of slots, and a pin per key;
+//   - a card per node, with its inbox of messages above and the last command and reply below;
+//   - the outcome: the state of the slot, and the probes, which show what a GET would return.
+// `cluster` is the JSON of cluster_json.h, and app.root.cluster is its initial value. `was` is a
+// node before the last event; what differs from it is highlighted. shows(part) is false if the
+// level (the lesson) hides that part. el(tag, attributes, ...children) omits false and null.
 
 import { byId, el, hues, isAnimated, keepFocus, nodeName, rich, setChildren, svg } from "./dom.js";
 import { shorten, shrinkToFit } from "./dom.js";
@@ -49,8 +52,9 @@ function drawSegment(segment, share) {
   const owner = owners.join(" + ") || "no owner";
   const range =
     el("span", { class: "range" }, wideOnly(" · slots"), ` ${formatRange(first, last)}`);
+  const [fitsOwner, fitsRange] = [share > 0.03, share > 0.2];
   const label = first === last ? [wideOnly("slot "), `${first} · ${owner}`]
-    : [share > 0.03 && el("b", {}, owner), share > 0.2 && range];
+    : [fitsOwner && el("b", {}, owner), fitsRange && range];
   return el("span", {
     class: `${hues.get(owners[0]) ?? ""} ${kind} ${first === last ? "single" : ""}`,
     style: `flex: ${share * 100} 1 0`,
@@ -130,8 +134,8 @@ function listFlags(node, cluster) {
 
 // Returns [label, console command] for each fault or recovery of `node` that is allowed now.
 export function listFaults(node, cluster) {
-  const own = { up: ["crash", "pause"], paused: ["resume", "crash"], down: ["restart"] };
-  const faults = own[node.status].map((fault) => [capitalize(fault), `${fault} ${node.name}`]);
+  const byStatus = { up: ["crash", "pause"], paused: ["resume", "crash"], down: ["restart"] };
+  const faults = byStatus[node.status].map((kind) => [capitalize(kind), `${kind} ${node.name}`]);
   if (!app.info.all_faults) {
     return faults.filter(([, line]) => app.current.faults.some((id) => id.split(":")[0] === line));
   }

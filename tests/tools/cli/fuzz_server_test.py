@@ -83,7 +83,7 @@ def test_old_lost_key_does_not_hide_another(fuzz, write_file, live_options, tmp_
     fuzz(path, "--runs", 1, "--against", new, status=1)
 
 
-def test_expected_violation_is_not_left_to_chance(slotlab, fuzz, tmp_path):
+def test_expected_violation_is_not_left_to_chance(slotlab, fuzz, live_options, tmp_path):
     """A single random run does not hit this race."""
     fuzz(RACE, "--runs", 1, "--seed", 1)
     report = fuzz(RACE, "--runs", 1, "--out", tmp_path, status=1)
@@ -91,6 +91,8 @@ def test_expected_violation_is_not_left_to_chance(slotlab, fuzz, tmp_path):
     assert (finding["property"], finding["runs"]) == ("no-key-loss", 0)
     assert "until the cluster is quiescent" in report["counterexample"]
     slotlab.expect(1, "no-key-loss", "show", tmp_path / "violation-1.trace")
+    text = slotlab.output("fuzz", RACE, "--runs", 1, "--server", live_options.server, status=1)
+    assert "Cause:      In a migration" in text
 
 
 def test_crash_is_shrunk(fuzz, script, tmp_path):

@@ -128,7 +128,9 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
     explain_violations(target, options.budget, checked);
     if (const std::optional<ViolationSummary>& summary = checked.violations[i]) {
       test.finding.violation = summary->violation;
-      test.finding.cause = {.text = summary->cause, .entry = "the scenario expects a violation"};
+      test.finding.cause = {.text = summary->cause,
+                            .signature = test.finding.signature.detail,
+                            .entry = "the scenario expects a violation"};
     }
     test.finding.trace = make_trace(target, "exhaustive", *checked.timelines[i]);
     test.finding.trace.property = property.name;

@@ -425,6 +425,11 @@ def test_initial_key_must_not_get_a_ttl(run):
     assert finding["property"] == "no-key-loss" and "given a TTL" in finding["outcome"]
 
 
+def test_unreadable_ttl_is_not_a_pass(run):
+    steps = ["{to: A, send: PEXPIRE b 9000000}", "{to: A, send: ACL SETUSER default -pttl}"]
+    assert "no-key-loss: a key cannot be read" in " ".join(run(*steps, status=3)["unchecked"])
+
+
 def test_saved_key_is_not_volatile(run):
     """The server looks for its dump under another name."""
     rename = "{to: A, send: CONFIG SET dbfilename other.rdb}"

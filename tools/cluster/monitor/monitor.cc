@@ -606,6 +606,8 @@ FinalJudgement Monitor::finish() {
   for (const std::string& key : values_.ttl_suspects) {
     if (!is_checked(properties::kNoKeyLoss)) break;
     const auto ttl = participants_->prepare_reads().read_even_if_down({"PTTL", key});
+    if (!ttl)
+      add_unchecked(result, properties::kNoKeyLoss, explain_failed_read(key, members, is_final()));
     add(result, Values::check_ttl(key, ttl));
   }
   participants_->add_own_checks(members, result);

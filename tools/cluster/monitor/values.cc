@@ -29,6 +29,12 @@ bool is_slot_unserved(protocol::Slot slot, const properties::ClusterSnapshot& me
 
 }  // namespace
 
+const char* explain_failed_read(const std::string& key, const properties::ClusterSnapshot& members,
+                                bool is_final) {
+  const bool is_unserved = is_slot_unserved(protocol::key_slot(key), members, is_final);
+  return is_unserved ? kUnservedKey : "a key cannot be read from its owner";
+}
+
 std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members) {
   bool is_known = true;
   for (const properties::NodeSnapshot& node : members.nodes) {
@@ -108,9 +114,7 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
       return result.violations.push_back(violation);
     }
   }
-  const bool is_explained = is_slot_unserved(protocol::key_slot(key), members, is_final);
-  result.unchecked.emplace(properties::kNoLostWrites,
-                           is_explained ? kUnservedKey : "a key cannot be read from its owner");
+  result.unchecked.emplace(properties::kNoLostWrites, explain_failed_read(key, members, is_final));
 }
 
 Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,

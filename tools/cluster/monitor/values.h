@@ -22,6 +22,9 @@ struct Judgement {
 
 // The reason in Judgement::unchecked for a key that cannot be read because its slot is not served.
 inline constexpr const char* kUnservedKey = "no node serves a key";
+// Returns the reason for Judgement::unchecked. For `is_final`, see Values::check_read().
+const char* explain_failed_read(const std::string& key, const properties::ClusterSnapshot& members,
+                                bool is_final);
 
 // Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if no
 // copy was found, but the keys of some node are unknown.

@@ -267,9 +267,9 @@ void PropertyChecks::record_coverage(const cluster::FinalJudgement& result) {
     return each.severity > sim::Severity::transient;
   });
   for (const auto& [check, reason] : result.unchecked) {
-    // If lasting damage explains why a key cannot be read, no-lost-writes still counts as covered.
-    const bool is_explained =
-        has_damage && check == properties::kNoLostWrites && reason == cluster::kUnservedKey;
+    // If lasting damage explains why a key cannot be read, the check still counts as covered.
+    const bool reads_keys = check == properties::kNoLostWrites || check == properties::kNoKeyLoss;
+    const bool is_explained = has_damage && reads_keys && reason == cluster::kUnservedKey;
     if (!is_explained) std::erase(completed, check);
   }
   for (const std::string& name : completed) context_.outcome.covered.insert(make_check_goal(name));

@@ -392,3 +392,25 @@ def test_list_of_dialects_starts_with_the_worst(slotlab, write_file):
     slotlab.output(*args, "redis-7.0,redis-8", "--max-states", 1, status=3)
     slotlab.expect_error("unknown dialect", *args, "redis-8,")
     slotlab.expect_error("name one dialect", *args, "redis-8,valkey-9", "--explain")
+
+
+def test_plain_crash_is_not_called_a_power_loss(slotlab, write_file):
+    """nodes.conf has only one open state per slot, so even a synced file loses IMPORTING."""
+    text = """title: t
+dialect: redis-8
+cluster:
+  A: {epoch: 3, slots: [7, anchor], keys: {7: 1}}
+  B: {epoch: 2, slots: [anchor]}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 2, to: B, send: CLUSTER SETSLOT 7 MIGRATING A}
+    - {step: 3, to: B, send: CLUSTER DELSLOTS 7}
+    - {step: 4, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 5, migrate-keys: 7, from: A, to: B}
+faults: [{crash: B, restart: anytime}]
+servers: {failure-detection: false}
+check: {always: [no-key-loss]}
+"""
+    (finding,) = slotlab.json("check", write_file(text), status=1)["findings"]
+    assert "B crashes" in finding["cause"] and "not synced" not in finding["cause"]

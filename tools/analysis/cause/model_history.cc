@@ -315,7 +315,10 @@ void ModelHistory::note_reasons(std::size_t index) {
   if (run_.find_replaced_master(position_, index)) node.promotion = find_failover_kind(index);
   node.has_collision = run_.resolves_collision(position_, index);
   node.has_atomic_import = old.has_job && !run_.find_operator(position_);
-  if (run_.is_fault_or_recovery(position_)) node.reason = Reason::power_loss;
+  if (run_.is_fault_or_recovery(position_)) {
+    const bool loses_power = std::ranges::count(run_.event(position_).label.id.args, "power-loss");
+    node.reason = loses_power ? Reason::power_loss : Reason::restart;
+  }
   for (const auto& [op, request] : requests_) {
     if (request.peer == node.name && run_.is_fix(op)) node.reason = Reason::fix;
   }

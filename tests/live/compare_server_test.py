@@ -8,6 +8,7 @@ import signal
 import subprocess
 import time
 
+import pytest
 from harness import ROOT, WRONG_ORDER, install_server, patch_server
 
 # Redis 7.0 does not broadcast an epoch bump or a demotion.
@@ -74,7 +75,7 @@ def test_thousand_walks(slotlab, live_options):
     assert result.returncode in (0, 1), result.stderr
     report = json.loads(result.stdout)
     counts = {each["name"]: each["runs"] for each in report["findings"]}
-    crashes = sum(runs for name, runs in counts.items() if name.endswith("/crash"))
+    crashes = sum(runs for name, runs in counts.items() if "/crash@" in name)
     differing = sum(counts.values()) - crashes + len(report["unchecked"])
     assert differing <= 10 and differing + crashes <= 20, counts
 
@@ -84,7 +85,7 @@ def test_backport_is_found_without_the_version(slotlab, tmp_path):
     old = patch_server(install_server("redis-7.2.4"), "7.2.4", "7.2.9", tmp_path / "old")
     new = patch_server(install_server("redis-7.2.11"), "7.2.11", "7.2.04", tmp_path / "new")
     report = slotlab.json("compare", new, "--against", old, "--only", "probe", status=1)
-    assert {each["name"] for each in report["findings"] if each["is_rule"]} == set(BACKPORTED)
+    assert {each["kind"] for each in report["findings"] if each["is_rule"]} == set(BACKPORTED)
     for server, has_rules in ((report["old"], False), (report["new"], True)):
         assert list_corrections(server["rules"]) == dict.fromkeys(BACKPORTED, has_rules)
 
@@ -119,7 +120,56 @@ def test_command_finds_a_change_that_the_model_cannot_see(slotlab, tmp_path):
     new = patch_server(quiet, "\0health\0", "\0heaLth\0", tmp_path / "2")
     args = ("compare", new, "--against", "redis-server", "--only", "directed/migration")
     (found,) = slotlab.json(*args, status=1)["findings"]
-    assert found["name"] == "cluster-shards" and found["example"]["events"] == []
+    assert found["kind"] == "cluster-shards" and found["example"]["events"] == []
+    assert found["example"]["steps"][-1] == "client -> A: CLUSTER SHARDS"
+
+
+# Two changes of replies. In MIGRATE_OPTIONS, the first shows several events before the second.
+EARLY_CHANGE = ("Target instance replied", "Target instance REPLIED")
+LATE_CHANGE = ("+NOKEY", "+NoKEY")
+MIGRATE_OPTIONS = ("--only", "directed/migrate-options")
+
+
+def test_command_continues_where_both_binaries_leave_the_model(slotlab, tmp_path):
+    old = patch_server("redis-server", *EARLY_CHANGE, tmp_path / "old")
+    new = patch_server(old, *LATE_CHANGE, tmp_path / "new")
+    slotlab.expect(1, "REPLIED", "compare", old, "--against", "redis-7.0", *MIGRATE_OPTIONS)
+    slotlab.expect(1, "+NoKEY", "compare", new, "--against", old, *MIGRATE_OPTIONS)
+
+
+def test_command_accepts_no_second_change_in_the_same_run(slotlab, tmp_path):
+    intended = patch_server("redis-server", *EARLY_CHANGE, tmp_path / "1")
+    with_bug = patch_server(intended, *LATE_CHANGE, tmp_path / "2")
+    args = ["--against", "redis-server", *MIGRATE_OPTIONS]
+    (change,) = slotlab.json("compare", intended, *args, status=1)["findings"]
+    args += ["--accept", change["name"]]
+    slotlab.expect(0, "SAME", "compare", intended, *args)
+    (bug,) = slotlab.json("compare", with_bug, *args, status=1)["findings"]
+    assert bug["example"]["new"] == "+NoKEY"
+
+
+def test_command_accepts_no_other_value_of_the_same_kind(slotlab, tmp_path):
+    first = patch_server("redis-server", "+NOKEY", "+NOKE1", tmp_path / "1")
+    second = patch_server("redis-server", "+NOKEY", "+NOKE2", tmp_path / "2")
+    args = ["--against", "redis-server", *MIGRATE_OPTIONS]
+    (change,) = slotlab.json("compare", first, *args, status=1)["findings"]
+    slotlab.expect(1, "+NOKE2", "compare", second, *args, "--accept", change["name"])
+
+
+def test_command_fails_for_an_incomplete_run_unless_it_is_accepted(slotlab, tmp_path):
+    server = patch_server("redis-server", "set-active-expire", "set-active-expirx", tmp_path)
+    args = ["compare", server, "--against", server, *MIGRATE_OPTIONS]
+    slotlab.expect(3, "rejects DEBUG SET-ACTIVE-EXPIRE", *args)
+    slotlab.expect(0, "Incomplete:", *args, "--accept", MIGRATE_OPTIONS[1])
+
+
+@pytest.mark.parametrize("release", ["redis-8.8.0", "valkey-9.1.0"])
+def test_command_finishes_every_run_of_a_release(slotlab, release):
+    server = install_server(release)
+    result = slotlab.run("compare", server, "--against", server, "--json", timeout=1200)
+    report = json.loads(result.stdout)
+    assert (result.returncode, report["unchecked"], report["shared_crashes"]) == (0, [], {})
+    assert report["unstable_runs"] == 0
 
 
 def test_command_is_inconclusive_after_an_interrupt(slotlab):

@@ -346,8 +346,11 @@ class Generator {
       try {
         const compare::ReplayedRun run("", server_.dialect, find_cluster(script.cluster),
                                        script.events);
-        result = replay::replay_on_servers(run.scenario(), run.system(), run.actions(), server_,
-                                           {.observes = true});
+        for (const bool observes : {false, true}) {
+          result = replay::replay_on_servers(run.scenario(), run.system(), run.actions(), server_,
+                                             {.observes = observes});
+          if (result.status != replay::ReplayStatus::confirmed) break;
+        }
       } catch (const std::exception& error) {
         result.reason = error.what();
       }

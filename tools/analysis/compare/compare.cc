@@ -36,7 +36,7 @@ std::set<protocol::Rule> find_equal_probes(std::span<const TestRunPtr> probes,
                                            std::span<const RunComparison> results) {
   std::set<std::string> equal_runs;
   for (std::size_t i = 0; i < probes.size(); ++i) {
-    if (results[i].mismatches.empty() && results[i].lost.empty())
+    if (results[i].mismatches.empty() && results[i].lost.empty() && results[i].shared_crash.empty())
       equal_runs.insert(probes[i]->name);
   }
   std::set<protocol::Rule> rules;
@@ -46,11 +46,13 @@ std::set<protocol::Rule> find_equal_probes(std::span<const TestRunPtr> probes,
   return rules;
 }
 
-Status decide_status(const Comparison& result) {
+Status decide_status(const Comparison& result, const CompareOptions& options) {
   if (result.has_failed()) return Status::failed;
-  const std::size_t max_lost = result.has_recordings() ? 0 : result.count_runs() / 10;
-  const bool is_complete = !result.is_interrupted && result.lost.size() <= max_lost;
-  return is_complete ? Status::passed : Status::inconclusive;
+  for (const auto& [run, reason] : result.lost) {
+    if (!options.accepted.contains(run)) return Status::inconclusive;
+  }
+  if (result.events == 0 && !result.shared_crashes.empty()) return Status::inconclusive;
+  return result.is_interrupted ? Status::inconclusive : Status::passed;
 }
 
 std::string describe_empty_selection(const CompareOptions& options, bool has_recordings) {
@@ -87,11 +89,12 @@ class SideComparer {
     } catch (const os::Interrupted&) {
       result_.is_interrupted = true;
     }
+    result_.changes = finder_.list_changes();
     if (!result_.is_interrupted && result_.runs.empty()) {
       throw InputError(describe_empty_selection(options_, result_.has_recordings()));
     }
     result_.stopped_early = finder_.should_stop();
-    result_.status = decide_status(result_);
+    result_.status = decide_status(result_, options_);
     return std::move(result_);
   }
 
@@ -110,7 +113,7 @@ class SideComparer {
     const std::vector<TestRunPtr> directed = make_directed_runs(suite_);
     std::vector<TestRunPtr> replayed = probes;
     replayed.insert(replayed.end(), directed.begin(), directed.end());
-    if (options_.stops_early) {
+    if (finder_.stops_early()) {
       evaluate_probes(probes, runner_.compare_batch(probes));
       compare_runs(directed);
     } else {
@@ -139,7 +142,7 @@ class SideComparer {
   }
 
   void compare_runs(std::span<const TestRunPtr> runs) {
-    const std::size_t max_size = options_.stops_early ? kEarlyStopBatch : kMaxBatch;
+    const std::size_t max_size = finder_.stops_early() ? kEarlyStopBatch : kMaxBatch;
     while (!runs.empty() && !finder_.should_stop()) {
       const std::span<const TestRunPtr> batch = runs.first(std::min(runs.size(), max_size));
       finder_.attribute_runs(batch, runner_.compare_batch(batch));
@@ -200,11 +203,10 @@ class SideComparer {
   // Adds a change if the sides' measurements of a rule differ, but no compared run has shown it.
   void report_unseen_rule(protocol::Rule rule, bool has_equal_probe) {
     using enum replay::RuleEvidence;
-    const std::string name(rule_name(rule));
     const std::string new_probe = make_probe_name(rule) + kNewProbeSuffix;
     const bool is_selected =
         options_.only.empty() || options_.only == "probe" || options_.only == new_probe;
-    if (!is_selected || find_evidence(old_, rule) != measured || finder_.find_change(name)) return;
+    if (!is_selected || find_evidence(old_, rule) != measured || finder_.has_change(rule)) return;
 
     const bool is_changed = find_evidence(new_, rule) == measured && finder_.is_changed(rule);
     const bool is_undecided =
@@ -217,7 +219,7 @@ class SideComparer {
           make_probe_runs({.dialect = new_.dialect, .only = new_probe}, kNewProbeSuffix);
       finder_.attribute_runs(runs, runner_.compare_batch(runs));
     }
-    if (!finder_.find_change(name)) finder_.add_change(name, rule).is_undecided = is_undecided;
+    if (!finder_.has_change(rule)) finder_.add_unseen_rule(rule, is_undecided);
   }
 
   const CompareOptions& options_;

@@ -30,7 +30,7 @@ struct Side {
 
 struct CompareOptions {
   Side old_side, new_side;
-  std::set<std::string> accepted = {};  // names of intended changes
+  std::set<std::string> accepted = {};  // names of intended changes and of incomplete runs
   std::string only = {};                // `only`, `walks` and `seed`: see SuiteOptions
   std::optional<std::size_t> walks = {};
   std::uint64_t seed = 1;
@@ -44,21 +44,26 @@ struct CompareOptions {
       on_stop = {};
 };
 
-// One difference in behaviour between the sides. It groups the runs whose first mismatch has the
-// same kind of event and field, or is explained by the same version rule (a protocol::Rule).
+// One difference in behaviour between the sides, with its effects. See change_finder.h.
 struct Change {
-  std::string name;  // Mismatch::name(), or the name of the rule
+  std::string kind;  // the Mismatch::name() of its first mismatch, or the name of the rule
+  // "KIND@CHECKSUM", where the checksum covers all its mismatches. A rule has no checksum if a side
+  // is the model, because the rule then defines the change.
+  std::string name = {};
   std::optional<protocol::Rule> rule = {};
   bool new_has_rule = false;  // true: the new side has gained `rule`; false: it has lost it
   bool is_undecided = false;  // the new binary matches the model neither with nor without `rule`
   bool is_accepted = false;
-  std::size_t runs = 0;  // that show the change; 0 if only the probe of `rule` shows it
+  bool has_other_checksum = false;  // a change of this kind is accepted, but with other mismatches
+  std::size_t runs = 0;             // that show the change; 0 if only the probe of `rule` shows it
+  // The other ways in which it first shows, each with the name of a run.
+  std::vector<std::pair<std::string, Mismatch>> variants = {};
   // The remaining members describe the example: the shortest of these runs, shrunk.
   std::string run = {};
   Mismatch mismatch = {};
   std::vector<std::string> cluster = {};           // see describe_cluster()
   std::map<std::size_t, std::string> events = {};  // by number, without commands that only read
-  std::vector<std::string> functions = {};         // see list_server_functions()
+  std::vector<replay::Intervention> interventions = {};  // those that can affect the mismatch
   std::vector<std::string> old_log = {}, new_log = {};
   std::string trace = {};  // see TestRun::format_trace()
 };
@@ -70,9 +75,10 @@ struct Comparison {
   std::map<std::string, std::size_t> runs = {};  // the number of executed runs, by group
   std::size_t events = 0;
   std::size_t replies_and_views = 0;  // how many were compared in the runs in virtual time
-  // By the name of a run: why it could not be compared to its end. The result is inconclusive if
-  // more than 10 % of the runs are lost, or if any is lost and a side is recorded.
+  // By the name of a run: why it could not be compared to its end. Unless the run is accepted, the
+  // comparison cannot pass.
   std::map<std::string, std::string> lost = {};
+  std::map<std::string, std::string> shared_crashes = {};  // by run: how both sides have crashed
   std::size_t unstable_runs = 0;  // runs whose mismatch depends on the servers' random numbers
   bool is_interrupted = false;
   bool stopped_early = false;

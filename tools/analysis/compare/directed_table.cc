@@ -27,6 +27,7 @@ const std::string kEmpty = "  N: {epoch: 5}\n";
 const std::string kNew = "  N: {epoch: 0, joined: false}\n";
 const std::string kStays = "servers: {allow-replica-migration: false}\n";
 const std::string kPings = "network: {heartbeats: ping-pong}\n";
+const std::string kTwoLinks = "network: {heartbeats: ping-pong, streams: 2}\n";
 
 std::string setslot(const char* node, const char* arguments) {
   return fmt::format("{}: CLUSTER SETSLOT {}; flush; ", node, arguments);
@@ -200,6 +201,8 @@ std::vector<SuiteEntry> list_elections() {
 }
 
 std::vector<SuiteEntry> list_failure_detection() {
+  const std::string report = "step B: suspect-reachable A; gossip B C; ";
+  const std::string recount = "gossip A B; gossip B C; step C: suspect-reachable A";
   return {
       {"quorum-of-four", kTrio + kD + kA1,
        "crash D; step A: suspect D; step A1: suspect D; gossip A1 A; step B: suspect D; "
@@ -207,6 +210,10 @@ std::vector<SuiteEntry> list_failure_detection() {
       {"reports-without-suspicion", kTrio + kD,
        "crash D; step B: suspect D; step C: suspect D; gossip B A; gossip C A; "
        "step A: report-timeout D B; step A: suspect D; gossip C A; A: CLUSTER FORGET C"},
+      {"reporter-is-demoted", kTrio + kB1, report + take_over("B1") + "settle; " + recount},
+      {"reporter-loses-slots", kTrio,
+       report + setslot("C", "8 NODE C") + setslot("C", "16383 NODE C") + recount},
+      {"reporter-restarts", kTrio, report + restart("B") + recount},
       {"report-withdrawn", kTrio,
        "step B: suspect-reachable A; gossip B C; gossip A B; gossip B C; "
        "step C: suspect-reachable A"},
@@ -229,6 +236,36 @@ std::vector<SuiteEntry> list_failure_detection() {
   };
 }
 
+// A node's PING is delayed while the roles or slots change. Its receiver hears of the change from C
+// and from the sender's PONG, which uses the other connection, and only then gets the stale PING.
+std::vector<SuiteEntry> list_stale_packets() {
+  struct Case {
+    const char *name, *sender, *receiver;
+    std::string change;
+  };
+  const std::string promotion = take_over("A1") + "deliver A1 -> C:; ";
+  const std::string demotion = promotion + "deliver A1 -> A:; ";
+  const std::string import = open_slot("7365") + setslot("B", "7365 NODE B") + "deliver B -> C:; ";
+  const Case cases[] = {{"replica-to-sibling", "A1", "A2", promotion},
+                        {"replica-to-bystander", "A1", "B", promotion},
+                        {"master-to-replica", "A", "A1", demotion},
+                        {"master-to-bystander", "A", "B", demotion + "deliver A1 -> B:; "},
+                        {"former-shard", "A1", "A", "A1: CLUSTER REPLICATE B; "},
+                        {"source-to-target", "A", "B", import + "deliver B -> A:; "},
+                        {"target-to-source", "B", "A", import},
+                        {"forgotten-node", "A1", "B", "B: CLUSTER FORGET A1; "}};
+  std::vector<SuiteEntry> runs;
+  for (const auto& [name, sender, receiver, change] : cases) {
+    const std::string events = fmt::format(
+        "step {0}: ping {1}; {2} step {1}: ping C; deliver {1} -> C:; deliver/1 C -> {1}:; "
+        "deliver C -> {1}:; step {1}: ping {0}; deliver {1} -> {0}:; deliver/1 {0} -> {1}:; "
+        "deliver {0} -> {1}:; settle",
+        sender, receiver, change);
+    runs.push_back({fmt::format("stale-ping/{}", name), kTrio + kA1 + kA2 + kTwoLinks, events});
+  }
+  return runs;
+}
+
 // After these runs, the servers continue on their own timers: Replayer::observe_idle_servers().
 std::vector<SuiteEntry> list_idle_states() {
   const std::string shards = kTrio + kA1 + kA2 + kB1;
@@ -236,6 +273,7 @@ std::vector<SuiteEntry> list_idle_states() {
       "crash B1; step A: suspect B1; step B: suspect B1; gossip A B; settle; ";
   const std::string lag = "A: SET {b}1 x; deliver/2 A -> A2:; ";
   const std::string failed = kDetect + "settle; ";
+  const std::string scheduled = failed + "step A1: election-start; ";
   return {
       {"orphaned-master", shards, orphan},
       {"orphaned-master-fails", shards,
@@ -251,6 +289,10 @@ std::vector<SuiteEntry> list_idle_states() {
        "A: SET {b}1 x; flush; " + failed + "gossip A2 A1; gossip A1 A2"},
       {"rank-ignores-no-failover", kTrio + kA1 + "  A2: {replica-of: A, no-failover: true}\n",
        lag + failed + "gossip A2 A1"},
+      {"claim-during-delay", shards, scheduled + "B: CLUSTER BUMPEPOCH; gossip B A1"},
+      {"failover-during-delay", shards, scheduled + take_over("B1") + "gossip B1 A1"},
+      {"master-returns-during-delay", shards, scheduled + "restart A; gossip A A1"},
+      {"forced-during-delay", shards, scheduled + "A1: CLUSTER FAILOVER FORCE"},
       {"election-without-votes", shards, failed + request_votes("A1")},
       {"manual-failover-unanswered", kPair + kA1, "A1: CLUSTER FAILOVER; deliver A1 -> A:"},
   };
@@ -296,9 +338,10 @@ std::vector<SuiteEntry> list_administration() {
 
 std::vector<SuiteEntry> list_directed_runs() {
   std::vector<SuiteEntry> runs;
-  for (const auto list : {directed::list_migrations, directed::list_claims,
-                          directed::list_elections, directed::list_failure_detection,
-                          directed::list_idle_states, directed::list_administration}) {
+  for (const auto list :
+       {directed::list_migrations, directed::list_claims, directed::list_elections,
+        directed::list_failure_detection, directed::list_stale_packets, directed::list_idle_states,
+        directed::list_administration}) {
     for (SuiteEntry& entry : list()) runs.push_back(std::move(entry));
   }
   return runs;

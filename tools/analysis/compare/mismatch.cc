@@ -1,9 +1,10 @@
 #include "tools/analysis/compare/mismatch.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
+#include <cstring>
 #include <map>
 #include <utility>
 
@@ -14,95 +15,138 @@ namespace {
 
 using replay::Observation;
 
-// Maps the start of a field's name to its subject. The mismatches of one event are sorted in this
-// order, because a difference in an earlier row usually causes those in later rows.
-constexpr std::pair<std::string_view, std::string_view> kSubjects[] = {
+struct SubjectRow {
+  std::string_view field_prefix, subject;
+  std::string_view query = {};
+  bool is_derived = false;
+};
+
+// The rows are in the order of Mismatch::rank(). The last one matches any field.
+constexpr SubjectRow kSubjects[] = {
     {"process", "crash"},
     {"child process", "crash"},
-    {"role", "role"},
-    {"master of", "role"},
-    {"slots", "slots"},
-    {"config epoch", "epoch"},
-    {"current epoch", "epoch"},
-    {"state of slot", "open-slot"},
-    {"failure flag", "failure-flag"},
-    {"failure reports", "failure-reports"},
-    {"cluster state", "cluster-state"},
-    {"atomic migration", "atomic-migration"},
-    {"key", "keys"},
+    {"exit status", "exit"},
     {"reply", "reply"},
+    {"role", "role", "CLUSTER NODES"},
+    {"master of", "role", "CLUSTER NODES"},
+    {"slots", "slots", "CLUSTER NODES"},
+    {"config epoch", "epoch", "CLUSTER NODES"},
+    {"current epoch", "epoch", "CLUSTER INFO"},
+    {"state of slot", "open-slot", "CLUSTER NODES"},
+    {"address of", "address", "CLUSTER NODES"},
+    {"port of", "address", "CLUSTER NODES"},
+    {"handshake", "handshake", "CLUSTER NODES"},
+    {"failure flag", "failure-flag", "CLUSTER NODES"},
+    {"nofailover", "nofailover", "CLUSTER NODES"},
+    {"failure reports", "failure-reports", "CLUSTER COUNT-FAILURE-REPORTS"},
+    {"cluster state", "cluster-state", "CLUSTER INFO"},
+    {"atomic migration", "atomic-migration", "CLUSTER GETSLOTMIGRATIONS or MIGRATION STATUS ALL"},
+    {"key", "keys", "KEYS *"},
     {"packet", "packet"},
-    {"INFO replication", "replication"},
-    {"nodes.conf:", "nodes-conf"},
-    {"nodes.conf after", "fsync"},
-    {"read ", "routing"},
-    {"CLUSTER INFO", "cluster-info"},
-    {"CLUSTER SLOTS", "cluster-slots"},
-    {"CLUSTER SHARDS", "cluster-shards"}};
+    {"wait", "wait"},
+    {"INFO replication", "replication", "INFO replication"},
+    {"INFO stats", "replication", "INFO stats"},
+    {"CLUSTER LINKS", "cluster-links", "CLUSTER LINKS"},
+    {"nodes.conf:", "nodes-conf", "", true},
+    {"nodes.conf after", "fsync", "", true},
+    {"read ", "routing", "", true},
+    {"CLUSTER INFO", "cluster-info", "CLUSTER INFO", true},
+    {"CLUSTER SLOTS", "cluster-slots", "CLUSTER SLOTS", true},
+    {"CLUSTER SHARDS", "cluster-shards", "CLUSTER SHARDS", true},
+    {"", ""}};
 
-// Returns the size of kSubjects if no row matches.
-std::size_t find_subject_row(const std::string& field) {
-  const auto matches = [&](const auto& row) { return field.starts_with(row.first); };
-  return static_cast<std::size_t>(std::ranges::find_if(kSubjects, matches) - std::begin(kSubjects));
+// Returns the words of a text, without numbers and the names of nodes and keys.
+std::vector<std::string> list_plain_words(std::string text) {
+  std::ranges::replace_if(text, [](char c) { return std::strchr(",;=+-", c) != nullptr; }, ' ');
+  std::vector<std::string> words;
+  for (const std::string_view word : split_whitespace(text)) {
+    if (word.size() > 1 && word.find_first_of("0123456789{@%") == word.npos)
+      words.emplace_back(word);
+  }
+  return words;
 }
 
-// Whether the field is an output, which has a value only in the event that produces it.
-bool is_output_field(const std::string& field) {
-  return field.starts_with("reply") || field.starts_with("packet") || field.starts_with("message");
+// Returns the plain words of `text` that `other` lacks.
+std::string join_own_words(const std::string& text, const std::string& other) {
+  std::vector<std::string> words = list_plain_words(text);
+  for (const std::string& shared : list_plain_words(other)) std::erase(words, shared);
+  return join_with_spaces(words);
 }
 
 bool is_crash_field(const std::string& field) { return field.ends_with("process"); }
 
-bool is_redirection(const std::string& reply) {
-  return std::ranges::any_of(
-      std::array{"MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "CROSSSLOT "},
-      [&](const char* code) { return reply.find(code) != std::string::npos; });
+// Returns the error code with which a reply redirects the client, or "".
+std::string find_redirection(const std::string& reply) {
+  for (const char* code : {"MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "CROSSSLOT "}) {
+    if (reply.find(code) != std::string::npos) return code;
+  }
+  return {};
 }
 
-// Compares the observations of the events before `limit`. An observation is a change of a field, so
-// this tracks the current value on each side, and reports each field once.
-void compare_observations(const Record& old_record, const Record& new_record, std::size_t limit,
-                          std::vector<Mismatch>& mismatches) {
-  struct Values {
-    std::string old_value = "none", new_value = "none";
-    bool is_reported = false;
-  };
-  std::map<std::string, std::map<std::string, Values>> values;  // by node, then by field
-  std::map<std::size_t, std::vector<std::pair<const Observation*, bool>>> changes_by_event;
-  for (const bool is_new : {false, true}) {
-    for (const Observation& each : (is_new ? new_record : old_record).observations) {
-      if (each.event < limit) changes_by_event[each.event].emplace_back(&each, is_new);
-    }
-  }
-  for (const auto& [event, changes] : changes_by_event) {
-    for (const auto& [change, is_new] : changes) {
-      Values& current = values[change->node][change->field];
-      (is_new ? current.new_value : current.old_value) = change->value;
-    }
-    std::vector<Mismatch> found;
-    for (const auto& [change, is_new] : changes) {
-      Values& current = values[change->node][change->field];
-      if (current.old_value != current.new_value && !current.is_reported) {
-        current.is_reported = true;
-        found.push_back({.event = event,
-                         .node = change->node,
-                         .field = change->field,
-                         .old_value = current.old_value,
-                         .new_value = current.new_value});
+using FieldKey = std::pair<std::string, std::string>;  // a node and one of its fields
+
+// Follows the values of one side from event to event.
+class RecordReader {
+ public:
+  explicit RecordReader(const Record& record) : unread_(record.observations) {}
+
+  // Reads the next event, and adds an observation for each of its fields to `changed`.
+  void read(std::size_t event, std::map<FieldKey, const Observation*>& changed) {
+    outputs_.clear();
+    for (; !unread_.empty() && unread_.front().event <= event; unread_ = unread_.subspan(1)) {
+      const Observation& each = unread_.front();
+      const FieldKey key(each.node, each.field);
+      changed[key] = &each;
+      if (each.default_output) {
+        outputs_[key].push_back(each.value);
+      } else {
+        states_[key] = each.value;
       }
-      if (is_output_field(change->field)) current.old_value = current.new_value = "none";
     }
-    std::ranges::stable_sort(found, {}, [](auto& each) { return find_subject_row(each.field); });
-    mismatches.insert(mismatches.end(), found.begin(), found.end());
   }
+
+  // Returns this side's value of a field that either side has observed.
+  std::string find_value(const Observation& observed) const {
+    const FieldKey key(observed.node, observed.field);
+    if (outputs_.contains(key)) return fmt::format("{}", fmt::join(outputs_.at(key), "; "));
+    if (observed.default_output) return *observed.default_output;
+    return states_.contains(key) ? states_.at(key) : "none";
+  }
+
+ private:
+  std::span<const Observation> unread_;
+  std::map<FieldKey, std::string> states_;
+  std::map<FieldKey, std::vector<std::string>> outputs_;  // of the latest event
+};
+
+// Compares the events with numbers below `limit`.
+std::vector<Mismatch> compare_observations(const Record& old_record, const Record& new_record,
+                                           std::size_t limit) {
+  RecordReader old_side(old_record), new_side(new_record);
+  std::vector<Mismatch> mismatches;
+  for (std::size_t event = 0; event < limit; ++event) {
+    std::map<FieldKey, const Observation*> changed;
+    old_side.read(event, changed);
+    new_side.read(event, changed);
+    for (const auto& [key, observed] : changed) {
+      Mismatch values{.event = event,
+                      .node = observed->node,
+                      .field = observed->field,
+                      .old_value = old_side.find_value(*observed),
+                      .new_value = new_side.find_value(*observed)};
+      if (values.old_value != values.new_value) mismatches.push_back(std::move(values));
+    }
+  }
+  std::ranges::stable_sort(mismatches, {},
+                           [](const Mismatch& each) { return std::pair(each.event, each.rank()); });
+  return mismatches;
 }
 
-// Whether two records end alike. The text of a crash or an error is ignored, because it may contain
-// a line number or a path.
+// Whether two records end alike. An error may contain a path, and a crash a line number.
 bool is_same_end(const Observation& a, const Observation& b) {
-  const bool ignores_value = is_crash_field(a.field) || a.field == kImpossibleField;
-  return a.event == b.event && a.node == b.node && a.field == b.field &&
-         (ignores_value || a.value == b.value);
+  if (a.event != b.event || a.node != b.node || a.field != b.field) return false;
+  if (is_crash_field(a.field)) return list_plain_words(a.value) == list_plain_words(b.value);
+  return a.field == kImpossibleField || a.value == b.value;
 }
 
 // Returns the mismatch for two records that end differently. Its node and field come from the new
@@ -115,7 +159,7 @@ Mismatch describe_ends(const Record& old_record, const Record& new_record, std::
   const Record& shown = shows_new ? new_record : old_record;
   const Record& other = shows_new ? old_record : new_record;
   const Observation& stop = *shown.end;
-  std::string other_value = shown.expected;  // a side that continues has the expected value
+  std::string other_value = stop.default_output.value();
   if (ends(other)) {
     const Observation& end = *other.end;
     const bool is_same_field = end.node == stop.node && end.field == stop.field;
@@ -127,65 +171,14 @@ Mismatch describe_ends(const Record& old_record, const Record& new_record, std::
           .field = stop.field,
           .old_value = shows_new ? other_value : stop.value,
           .new_value = shows_new ? stop.value : other_value,
-          .ends_run = true};
+          .ends_old_run = ends(old_record),
+          .ends_new_run = ends(new_record)};
 }
-
-struct FunctionRow {
-  std::string_view event_kind, subject;  // empty: any
-  std::string_view functions;            // as Redis 7.4 names them
-};
-
-// SOURCE: the SOURCE comments of the handlers in models/node.
-constexpr FunctionRow kFunctions[] = {
-    {"", "routing", "getNodeByQuery"},
-    {"", "cluster-shards", "clusterCommandShards updateShardId"},
-    {"", "cluster-slots", "clusterCommandSlots"},
-    {"", "cluster-info", "genClusterInfoString"},
-    {"", "cluster-state", "clusterUpdateState"},
-    {"heartbeat", "slots", "clusterUpdateSlotsConfigWith"},
-    {"heartbeat", "open-slot", "clusterUpdateSlotsConfigWith"},
-    {"heartbeat", "keys", "clusterUpdateSlotsConfigWith delKeysInSlot"},
-    {"heartbeat", "epoch", "clusterProcessPacket clusterHandleConfigEpochCollision"},
-    {"heartbeat", "failure-flag", "markNodeAsFailingIfNeeded clearNodeFailureIfNeeded"},
-    {"heartbeat", "failure-reports", "clusterProcessGossipSection"},
-    {"heartbeat", "", "clusterProcessPacket clusterUpdateSlotsConfigWith"},
-    {"update", "", "clusterProcessPacket clusterUpdateSlotsConfigWith"},
-    {"fail", "", "clusterProcessPacket"},
-    {"meet", "", "clusterProcessPacket"},
-    {"mfstart", "", "clusterProcessPacket"},
-    {"auth-request", "", "clusterSendFailoverAuthIfNeeded"},
-    {"auth-ack", "", "clusterHandleSlaveFailover clusterFailoverReplaceYourMaster"},
-    {"election", "", "clusterHandleSlaveFailover"},
-    {"manual-failover-timeout", "", "manualFailoverCheckTimeout resetManualFailover"},
-    {"suspect", "", "clusterCron"},
-    {"idle", "", "clusterCron clusterHandleSlaveFailover clusterHandleSlaveMigration"},
-    {"report-timeout", "", "clusterNodeCleanupFailureReports"},
-    {"handshake-timeout", "", "clusterNodeCronHandleReconnect"},
-    {"migrate-replica", "", "clusterHandleSlaveMigration"},
-    {"restart", "", "clusterLoadConfig verifyClusterConfigWithData"},
-    {"start", "", "clusterLoadConfig"},
-    {"migrate", "", "migrateCommand"},
-    {"restore", "", "migrateCommand restoreCommand"},
-    {"sync", "open-slot", "clusterEncodeOpenSlotsAuxField clusterDecodeOpenSlotsAuxField"},
-    {"sync", "", "syncCommand syncWithMaster"},
-    {"blocked-command", "", "clusterRedirectBlockedClientIfNeeded"},
-    {"replicate", "open-slot", "clusterCommandSetSlot"},
-    {"cluster-setslot", "epoch", "clusterCommandSetSlot clusterBumpConfigEpochWithoutConsensus"},
-    {"cluster-setslot", "", "clusterCommandSetSlot"},
-    {"cluster-bumpepoch", "", "clusterBumpConfigEpochWithoutConsensus"},
-    {"cluster-failover", "", "clusterCommandSpecial clusterFailoverReplaceYourMaster"},
-    {"cluster-replicate", "", "clusterSetMaster"},
-    {"cluster-forget", "", "clusterCommandSpecial clusterDelNode"},
-    {"cluster-reset", "", "clusterReset"},
-    {"cluster-meet", "", "clusterStartHandshake"},
-    {"", "replication", "clusterSetMaster replicationSetMaster"},
-    {"", "nodes-conf", "clusterDoBeforeSleep"},
-    {"", "fsync", "clusterDoBeforeSleep"}};
 
 std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Record& record) {
   std::vector<std::string> messages;
   for (const Observation& log : record.logs) {
-    if (log.event != mismatch.event || log.node != mismatch.node) continue;
+    if (log.event > mismatch.event || log.node != mismatch.node) continue;
     for (const std::string_view line : split(log.value, '\n')) {
       // In "1:M 14 Nov 2023 22:13:22.000 * text", the log level is * (notice) or # (warning).
       const std::size_t level = std::min(line.find(" * "), line.find(" # "));
@@ -198,12 +191,36 @@ std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Recor
 }  // namespace
 
 std::string Mismatch::subject() const {
-  const bool has_redirection = is_redirection(old_value) || is_redirection(new_value);
+  const bool has_redirection = !find_redirection(old_value + new_value).empty();
   if (field.starts_with("read ") && !has_redirection) return "keys";
   if (field.starts_with("reply") && event_kind == "command" && has_redirection) return "routing";
-  const std::size_t row = find_subject_row(field);
-  if (row < std::size(kSubjects)) return std::string(kSubjects[row].second);
-  return to_lower(field.substr(0, field.find(' ')));
+  const std::string listed(kSubjects[rank()].subject);
+  return listed.empty() ? to_lower(field.substr(0, field.find(' '))) : listed;
+}
+
+std::size_t Mismatch::rank() const {
+  std::size_t row = 0;
+  while (!field.starts_with(kSubjects[row].field_prefix)) ++row;
+  return row;
+}
+
+bool Mismatch::is_derived() const { return kSubjects[rank()].is_derived; }
+
+std::string Mismatch::query() const {
+  const SubjectRow& row = kSubjects[rank()];
+  return row.subject == "routing" ? field.substr(row.field_prefix.size()) : std::string(row.query);
+}
+
+std::string Mismatch::symptom() const {
+  // A change of routing shows in the replies to many commands.
+  if (subject() == "routing")
+    return find_redirection(old_value) + "> " + find_redirection(new_value);
+  const std::string what = join_with_spaces(list_plain_words(field));
+  const auto old_number = read_number<std::int64_t>(old_value);
+  const auto new_number = read_number<std::int64_t>(new_value);
+  if (old_number && new_number) return what + (new_number > old_number ? ": more" : ": less");
+  return fmt::format("{}: {} > {}", what, join_own_words(old_value, new_value),
+                     join_own_words(new_value, old_value));
 }
 
 std::string Mismatch::name() const {
@@ -226,12 +243,13 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
   RunComparison result{
       .events = std::min(events.size(), limit),
       .replies_and_views = std::min(old_record.replies_and_views, new_record.replies_and_views)};
-  compare_observations(old_record, new_record, limit, result.mismatches);
+  result.mismatches =
+      compare_observations(old_record, new_record, std::min(events.size() + 1, limit));
   if (old_record.end && new_record.end && is_same_end(*old_record.end, *new_record.end)) {
     const Observation& end = *old_record.end;
-    result.lost =
-        fmt::format("event {}: {}{}{}: {} instead of {}", end.event, end.node,
-                    end.node.empty() ? "" : ", ", end.field, end.value, old_record.expected);
+    (is_crash_field(end.field) ? result.shared_crash : result.lost) =
+        fmt::format("event {}: {}{}{}: {}", end.event, end.node, end.node.empty() ? "" : ", ",
+                    end.field, end.value);
   } else if (limit != SIZE_MAX) {
     result.mismatches.push_back(describe_ends(old_record, new_record, limit));
   }
@@ -241,39 +259,16 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
   return result;
 }
 
-std::vector<std::string> list_server_functions(const Mismatch& mismatch,
-                                               const cluster::ServerBinary& binary) {
-  const std::string subject = mismatch.subject();
-  const bool is_valkey = binary.product == "valkey" && binary.is_at_least(8, 0);
-  // If name() omits the event kind, the event is irrelevant, so only the subject's row applies.
-  const bool takes_first_match = !mismatch.name().ends_with("/" + subject);
-  std::string text;
-  for (const FunctionRow& row : kFunctions) {
-    if (!row.event_kind.empty() && row.event_kind != mismatch.event_kind) continue;
-    if (row.subject.empty() || row.subject == subject) text += fmt::format("{} ", row.functions);
-    if (!text.empty() && takes_first_match) break;
-  }
-  if (text.empty() && mismatch.event_kind.starts_with("cluster-")) text = "clusterCommandSpecial";
-  if (is_valkey) {
-    replace_all(text, "Slave", "Replica");
-    replace_all(text, "Master", "Primary");
-  } else {
-    replace_all(text, "clusterCommandSetSlot", "clusterCommandSpecial");
-    if (!binary.is_at_least(7, 4)) replace_all(text, "clusterCommandSpecial", "clusterCommand");
-  }
-  std::vector<std::string> functions;
-  for (const std::string_view name : split_whitespace(text)) {
-    if (std::ranges::count(functions, name) == 0) functions.emplace_back(name);
-  }
-  return functions;
-}
-
 std::vector<std::string> list_own_log_lines(const Mismatch& mismatch, const Record& record,
                                             const Record& other) {
-  constexpr std::size_t kMaxLines = 4;
-  const std::vector<std::string> known = list_log_messages(mismatch, other);
-  std::vector<std::string> lines = list_log_messages(mismatch, record);
-  std::erase_if(lines, [&](const auto& line) { return std::ranges::count(known, line) > 0; });
+  constexpr std::size_t kMaxLines = 3;
+  std::multiset<std::vector<std::string>> known;  // without times and offsets, which always differ
+  for (const std::string& line : list_log_messages(mismatch, other))
+    known.insert(list_plain_words(line));
+  std::vector<std::string> lines;
+  for (const std::string& line : list_log_messages(mismatch, record)) {
+    if (known.extract(list_plain_words(line)).empty()) lines.push_back(line);
+  }
   if (lines.size() > kMaxLines) lines.resize(kMaxLines);
   return lines;
 }

@@ -15,37 +15,46 @@ struct Mismatch {
   std::size_t event = 0;  // its number, 1-based; 0 denotes the initial state
   std::string event_kind = {}, node = {}, field = {};
   std::string old_value = {}, new_value = {};
-  bool ends_run = false;  // nothing later can be compared
+  bool ends_old_run = false, ends_new_run = false;  // that side cannot continue
 
+  bool ends_run() const { return ends_old_run || ends_new_run; }
   // Returns the kind of field: "epoch", "open-slot", "nodes-conf", "routing", "crash" and so on.
   std::string subject() const;
+  // Orders the subjects: a difference of a lower rank usually causes those of higher ranks.
+  std::size_t rank() const;
+  // Whether the value only presents the state of a node, as CLUSTER SHARDS or nodes.conf does. Such
+  // a difference does not change what running nodes do next.
+  bool is_derived() const;
+  // Returns the commands that read the value, or "" if it is an output or is in a file.
+  std::string query() const;
   // Returns "EVENT-KIND/SUBJECT", such as "cluster-setslot/nodes-conf". For routing, and for the
   // CLUSTER queries that the comparison itself sends, it is only the subject: "cluster-shards".
   std::string name() const;
+  // Returns what differs and how, without nodes, slots, keys and numbers, so that it can be
+  // recognized in other runs: "state of slot: importing from > none".
+  std::string symptom() const;
   auto members() {
-    return std::tie(event, event_kind, node, field, old_value, new_value, ends_run);
+    return std::tie(event, event_kind, node, field, old_value, new_value, ends_old_run,
+                    ends_new_run);
   }
 };
 
 struct RunComparison {
-  std::vector<Mismatch> mismatches = {};  // the earliest one per field, in event order
-  std::string lost = {};                  // why both sides ended early in the same way, or ""
+  std::vector<Mismatch> mismatches = {};  // by event, and then by rank
+  std::string lost = {};                  // why neither side could finish the run, or ""
+  std::string shared_crash = {};          // how both sides have crashed at the same event, or ""
   std::size_t events = 0;                 // the number of events that were compared
   std::size_t replies_and_views = 0;      // the smaller count of the two Records
-  auto members() { return std::tie(mismatches, lost, events, replies_and_views); }
+  auto members() { return std::tie(mismatches, lost, shared_crash, events, replies_and_views); }
 };
 
+// A field gives a mismatch whenever it changes on a side, and the two values then differ.
 RunComparison compare_records(const Record& old_record, const Record& new_record);
 // Returns the events of the record that has more of them.
 const std::vector<RecordedEvent>& select_longer_events(const Record& old_record,
                                                        const Record& new_record);
 
-// Returns the server functions that handle this kind of event and field, with the names that they
-// have in the version of `binary`. The first is the most likely cause.
-std::vector<std::string> list_server_functions(const Mismatch& mismatch,
-                                               const cluster::ServerBinary& binary);
-
-// Returns up to four lines that the node has logged during the event in `record`, but not in
+// Returns the first few lines that the node has logged up to the mismatch in `record`, but not in
 // `other`, without their timestamps.
 std::vector<std::string> list_own_log_lines(const Mismatch& mismatch, const Record& record,
                                             const Record& other);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "models/node/persistence/nodes_format.h"
+#include "models/protocol/node_names.h"
 #include "models/protocol/packet.h"
 #include "models/scenario/build.h"
 #include "sim/base/text.h"
@@ -80,7 +81,7 @@ void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::siz
   log.update(event, model.name(id), "state", std::move(fields));
   log.update(event, model.name(id), "file",
              replay::describe_nodes_conf(node::format_nodes_conf(state.synced, settings),
-                                         "nodes.conf: ", name_of));
+                                         /*is_synced=*/false, name_of));
 }
 
 void observe_model_outputs(const replay::ModelRun& model, const Activation& activation,
@@ -97,7 +98,7 @@ void observe_model_outputs(const replay::ModelRun& model, const Activation& acti
     text += model.world().process(activation.node).describe_message(*output.message);
   }
   for (const auto& [field, value] : fields) {
-    log.add({event, model.name(activation.node), field, value});
+    log.add({event, model.name(activation.node), field, value, /*default_output=*/"none"});
   }
 }
 
@@ -122,17 +123,17 @@ std::string classify_message(const sim::MessagePtr& message) {
   return typeid(object).name();
 }
 
-// Returns "FROM TO KIND" for each action.
-std::vector<std::string> list_event_kinds(const std::shared_ptr<const sim::System>& system,
-                                          const std::vector<sim::Action>& actions) {
-  std::vector<std::string> kinds;
+// The kind of each event includes its nodes: "FROM TO KIND".
+std::vector<RecordedEvent> list_events(const std::shared_ptr<const sim::System>& system,
+                                       const std::vector<sim::Action>& actions) {
+  std::vector<RecordedEvent> events;
   sim::World world(system);
   for (const sim::Action action : actions) {
     const sim::EventLabel label = world.describe(action);
-    kinds.push_back(label.from + " " + label.to + " " + classify_label(label));
+    events.push_back({label.text(), label.from + " " + label.to + " " + classify_label(label)});
     world.take(action, sim::TraceLevel::none);
   }
-  return kinds;
+  return events;
 }
 
 }  // namespace
@@ -183,15 +184,19 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution
     result.reason = error.what();
   }
   if (execution.interrupt != nullptr && *execution.interrupt) throw os::Interrupted();
-  Record record{.observations = std::move(result.observations), .logs = std::move(result.logs)};
+  Record record{.observations = std::move(result.observations),
+                .logs = std::move(result.logs),
+                .interventions = std::move(result.interventions)};
   for (const sim::EventLabel& label : result.labels) record.events.push_back(record_label(label));
+  const replay::ModelRun model(*system_);
+  for (RecordedEvent& event : record.events) {
+    event.text = protocol::replace_ids(event.text, model.settings().directory.identities);
+  }
   const replay::Difference& found = result.difference;
   if (result.status == replay::ReplayStatus::diverged) {
-    record.end = {result.event, found.node, found.field, found.server};
-    record.expected = found.model;
+    record.end = {result.event, found.node, found.field, found.server, found.model};
   } else if (result.status == replay::ReplayStatus::inconclusive) {
-    record.end = {result.event, "", kImpossibleField, result.reason};
-    record.expected = "continues";
+    record.end = {result.event, "", kImpossibleField, result.reason, "continues"};
   }
   return record;
 }
@@ -216,8 +221,7 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
     const auto same = std::ranges::find_if(
         enabled, [&](sim::Action each) { return model.world().identify(each) == label.id; });
     if (same == enabled.end()) {
-      record.end = {event, "", kImpossibleField, "this event cannot happen"};
-      record.expected = "continues";
+      record.end = {event, "", kImpossibleField, "this event cannot happen", "continues"};
       break;
     }
     for (const Activation& activation : model.take(*same)) {
@@ -241,15 +245,17 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
   if (best->actions_.empty()) return best;
   // try_run() replaces `best` with a candidate that is shorter and accepted. It first cuts the
   // candidate after its last event of `last_kind`, the kind that ends `best`. A run without such an
-  // event is rejected on the model, which is much cheaper than calling `accept`.
-  const std::string last_kind = list_event_kinds(best->system_, best->actions_).back();
-  std::set<std::vector<std::string>> tried;
+  // event is rejected on the model, which is much cheaper than calling `accept`. A difference that
+  // shows only in the idle time after the run needs no particular last event.
+  const bool needs_last_kind = event <= actions_.size();
+  const std::string last_kind = list_events(best->system_, best->actions_).back().kind;
+  std::set<std::vector<RecordedEvent>> tried;
   const auto try_run = [&](ReplayedRun candidate) {
-    std::vector<std::string> kinds = list_event_kinds(candidate.system_, candidate.actions_);
-    while (!kinds.empty() && kinds.back() != last_kind) kinds.pop_back();
-    candidate.actions_.resize(kinds.size());
-    if (kinds.empty() || kinds.size() >= best->actions_.size()) return false;
-    const bool is_new = tried.insert(kinds).second;
+    std::vector<RecordedEvent> events = list_events(candidate.system_, candidate.actions_);
+    while (needs_last_kind && !events.empty() && events.back().kind != last_kind) events.pop_back();
+    candidate.actions_.resize(events.size());
+    if (events.empty() || events.size() >= best->actions_.size()) return false;
+    const bool is_new = tried.insert(events).second;
     if (!is_new || !accept(candidate)) return false;
     best = std::make_shared<ReplayedRun>(std::move(candidate));
     return true;
@@ -286,6 +292,7 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
 }
 
 std::vector<std::size_t> ReplayedRun::list_idle_events() const {
+  if (!script_.empty()) return {};
   replay::ModelRun model(*system_);
   std::vector<std::size_t> idle;
   for (std::size_t i = 0; i < actions_.size(); ++i) {

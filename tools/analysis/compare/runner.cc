@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "models/protocol/key_slot.h"
 #include "sim/base/input_error.h"
@@ -45,7 +46,7 @@ class TranscriptRunner {
     for (const Step& step : transcript_.steps) {
       const Json value = std::visit(
           [this](const auto& action) -> Json { return this->execute(action); }, step.action);
-      if (!on_step({value, has_timed_out_}, names_) || has_timed_out_) return;
+      if (!on_step({value, std::exchange(has_timed_out_, false)}, names_)) return;
     }
   }
 
@@ -89,7 +90,9 @@ class TranscriptRunner {
 
   Json execute(const sim::Fault& fault) {
     cluster_.inject(fault);
-    if (fault.kind == sim::FaultKind::crash && fault.recovery) cluster_.advance(kRestartDelay);
+    if (fault.kind != sim::FaultKind::crash || !fault.recovery) return nullptr;
+    cluster_.advance(kRestartDelay);
+    update_id(fault.actor);
     return nullptr;
   }
 
@@ -100,6 +103,25 @@ class TranscriptRunner {
 
   Json execute(const SleepStep& step) {
     cluster_.advance(sim::milliseconds(step.ms));
+    return nullptr;
+  }
+
+  Json execute(const HostStep& step) {
+    if (migration_) throw InputError("a node of the model has no host");
+    auto& servers = dynamic_cast<cluster::ProcessCluster&>(cluster_);
+    sim::process::Simulation& simulation = servers.simulation();
+    const sim::process::HostId host = servers.host(step.node);
+    if (step.kind == HostStep::Kind::terminate) servers.terminate(step.node);
+    if (step.kind == HostStep::Kind::move) servers.move_node(step.node, step.from);
+    if (step.kind == HostStep::Kind::wipe) {
+      for (const std::string& path : simulation.list_files(host))
+        simulation.remove_file(host, path);
+    }
+    if (step.kind == HostStep::Kind::edit) {
+      std::string text = simulation.read_file(host, "nodes.conf").value_or("");
+      replace_all(text, step.from, step.to);
+      simulation.write_file(host, "nodes.conf", text);
+    }
     return nullptr;
   }
 
@@ -128,11 +150,15 @@ class TranscriptRunner {
       return {{"type", "array"}, {"value", require_model().make_jobs_json(reply)}};
     }
     if (!step.task.empty()) names_.add_task(step.task, reply.text);
-    if (is_hard_reset(step.args) && !reply.is_error()) {
-      const properties::NodeSnapshot node = cluster_.snapshot_node(step.node);
-      if (node.view) names_.change_id(step.node, node.view->myself().id);
-    }
+    if (is_hard_reset(step.args) && !reply.is_error()) update_id(step.node);
     return reduce_reply(names_.normalize(reply_to_json(reply)), step.record);
+  }
+
+  // A node chooses a new ID in a hard reset, and when it starts without nodes.conf.
+  void update_id(const std::string& name) {
+    const properties::NodeSnapshot node = cluster_.snapshot_node(name);
+    if (!node.view || node.view->myself().id == names_.find_id(name)) return;
+    names_.change_id(name, node.view->myself().id);
   }
 
   Json collect_views(const std::vector<std::string>& nodes) {

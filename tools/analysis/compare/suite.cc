@@ -155,11 +155,10 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
     if (!options.selects(name)) return;
     insert_by_cluster(runs, make_timed_run(name, options.dialect, std::move(transcript)));
   };
-  const auto dialect = protocol::find_dialect(options.dialect);
-  const bool is_valkey_9 = dialect && dialect->descends_from(protocol::Release::valkey_9);
-  for (const SuiteEntry& entry : list_timed_runs()) {
-    if (entry.needs_valkey_9 && !is_valkey_9) continue;
-    if (options.has_only_binaries) add("timed", make_timed_transcript(entry));
+  if (options.has_only_binaries) {
+    for (Transcript& each : list_timed_runs(*protocol::find_dialect(options.dialect))) {
+      add("timed", std::move(each));
+    }
   }
   if (!options.only.empty() && !options.only.starts_with("transcript")) return runs;
   for (const char* text : list_builtin_transcripts()) {
@@ -219,7 +218,8 @@ std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
   return seeds;
 }
 
-std::vector<std::string> describe_cluster(const scenario::Scenario& scenario) {
+std::vector<std::string> describe_cluster(const TestRun& run) {
+  const scenario::Scenario& scenario = run.scenario();
   std::vector<std::string> lines;
   const auto anchors = scenario::anchor_slots(scenario);
   for (const scenario::NodeSpec& node : scenario.nodes) {
@@ -244,6 +244,13 @@ std::vector<std::string> describe_cluster(const scenario::Scenario& scenario) {
   }
   if (!scenario.servers.allow_replica_migration) {
     lines.emplace_back("cluster-allow-replica-migration no");
+  }
+  if (!scenario.servers.persist_keys) lines.emplace_back("appendonly no");
+  if (run.is_timed()) {
+    lines.push_back(fmt::format("cluster-node-timeout {}", scenario.servers.node_timeout_ms));
+  }
+  for (const scenario::ServerOption& option : scenario.servers.options) {
+    lines.push_back(option.name.value + " " + option.value);
   }
   return lines;
 }

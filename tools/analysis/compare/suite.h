@@ -51,7 +51,8 @@ std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
 // Like load_script_cluster(), but allows the crashes and timeouts of a directed run.
 scenario::Scenario load_directed_cluster(const std::string& yaml);
 
-// Returns the initial state, one node per line: "A: master of 7 9-12, config epoch 1".
-std::vector<std::string> describe_cluster(const scenario::Scenario& scenario);
+// Returns the initial state, one node per line: "A: master of 7 9-12, config epoch 1". The
+// settings follow.
+std::vector<std::string> describe_cluster(const TestRun& run);
 
 }  // namespace slotlab::compare

@@ -6,30 +6,25 @@
 #include <string>
 #include <vector>
 
+#include "models/protocol/dialect.h"
+#include "tools/analysis/compare/transcript.h"
+
 namespace slotlab::compare {
 
 struct SuiteEntry {
   std::string name;
-  std::string cluster;          // YAML, without title, operators and checks
-  std::string events;           // in one of the two notations below
-  bool needs_valkey_9 = false;  // other servers do not start with the cluster's options
+  std::string cluster;  // YAML, without title, operators and checks
+  std::string events;
 };
 
 // Runs of the model through migrations, claims, elections and failure detection. The notation is
 // that of replay/event_script.h. Any node may crash, and may suspect any other.
 std::vector<SuiteEntry> list_directed_runs();
 
-// Runs in virtual time, for the length of timers and for commands that the model lacks:
-//
-//   A: GET k          sends a command, with the placeholders of name_map.h
-//   A/&1: BLPOP k 0   sends a command on a separate connection named 1, and does not wait
-//   reply &1          compares what that connection has received so far
-//   wait 3 A is ok    waits up to 3 s for a wait condition of transcript.h
-//   look A B          compares these nodes, or all if none is named
-//   settle            waits for convergence, and compares all nodes
-//   sleep 500         in ms
-//   kill A, restart A, pause A, resume A, partition A B C, heal A B C
-std::vector<SuiteEntry> list_timed_runs();
+// Runs in virtual time, for what the model lacks. They come from tests/data/suite/timed.yaml, which
+// explains its notation. Those with options that `dialect` lacks are omitted.
+std::vector<Transcript> list_timed_runs(const protocol::Dialect& dialect);
+const char* read_timed_runs();  // the text of that file
 
 // The JSON text of recorded transcripts; see embed_transcripts.cmake.
 std::span<const char* const> list_builtin_transcripts();

@@ -25,6 +25,7 @@ namespace slotlab::compare {
 struct RecordedEvent {
   std::string text;
   std::string kind;  // without nodes, slots and keys: "cluster-setslot", "heartbeat", "suspect"
+  auto operator<=>(const RecordedEvent&) const = default;
 };
 
 // The value of `Record::end->field` if a side cannot execute an event.
@@ -34,29 +35,30 @@ inline constexpr const char* kImpossibleField = "run";
 struct Record {
   std::vector<RecordedEvent> events = {};  // the events that were started, numbered from 1
   std::vector<replay::Observation> observations = {}, logs = {};  // by ascending event
-  // Why the run could not continue: a crash, a timeout, or a value that the model does not predict.
+  std::vector<replay::Intervention> interventions = {};
+  // Why the run could not continue: a crash or an impossible event. Without Execution::observes,
+  // it can also be a timeout, or a value that differs from the model. Its `default_output` is the
+  // value with which the run would have continued.
   std::optional<replay::Observation> end = {};
-  std::string expected = {};          // the value of `end->field` that the run needs to continue
   std::size_t replies_and_views = 0;  // of a timed run: one per command, and per inspected node
 };
 
-// Keeps the latest cluster of each binary, so that runs share the cost of starting it. Only
-// the thread that created it may use it.
+// Keeps the latest cluster of each binary and seed, so that runs share the cost of starting it.
+// Only the thread that created it may use it.
 struct ClusterCache {
   struct Entry {
     scenario::Scenario scenario;
     std::vector<scenario::ServerOption> options;
-    std::uint64_t seed = 0;
     std::unique_ptr<cluster::ProcessCluster> cluster;
     std::shared_ptr<const cluster::ProcessCluster::SavedState> start;
   };
-  std::map<std::string, Entry> entries;  // by the path of the binary
+  std::map<std::pair<std::string, std::uint64_t>, Entry> entries;  // by path and seed
   replay::ServerCache replayed;
 };
 
 struct Execution {
   std::uint64_t seed = 1;
-  bool observes = false;  // also record values that the model does not predict
+  bool observes = false;  // both sides are binaries: record all values, up to the last event
   bool is_exact = false;  // record as much detail as a transcript, such as the types of replies
   std::size_t last_event = SIZE_MAX;  // later events are not executed
   const std::atomic<bool>* interrupt = nullptr;
@@ -73,8 +75,7 @@ class TestRun {
       : name(std::move(run_name)), dialect(std::move(run_dialect)) {}
   virtual ~TestRun() = default;
 
-  // Whether the servers choose their own timers and messages. Otherwise the model does, and the
-  // replay ends where a binary differs from the model; Record::end then has the difference.
+  // Whether the servers choose their own timers and messages. Otherwise the model does.
   virtual bool is_timed() const = 0;
   virtual const scenario::Scenario& scenario() const = 0;
   // ERRORS: throws SimulationError or os::Interrupted.
@@ -90,7 +91,9 @@ class TestRun {
   // number `event` do not matter.
   virtual TestRunPtr shrink(std::size_t event,
                             const std::function<bool(const TestRun&)>& accept) const = 0;
-  // Returns the numbers of the commands that change no node.
+  // Whether a timed run has a step with this RecordedEvent::kind among its first `count`.
+  virtual bool has_step(const std::string& /*kind*/, std::size_t /*count*/) const { return false; }
+  // Returns the numbers of the commands that change no node, but that shrink() cannot remove.
   virtual std::vector<std::size_t> list_idle_events() const { return {}; }
   // Returns the text of a trace file, or "" if `check` could not replay the run.
   virtual std::string format_trace() const { return {}; }
@@ -148,7 +151,5 @@ class ReplayedRun final : public TestRun {
 };
 
 TestRunPtr make_timed_run(std::string name, std::string dialect, Transcript transcript);
-// REQUIRES: `entry` is one of list_timed_runs().
-Transcript make_timed_transcript(const SuiteEntry& entry);
 
 }  // namespace slotlab::compare

@@ -1,10 +1,11 @@
 // A timed run executes a transcript's steps in virtual time. StepRecorder records the results of a
-// binary, the model or a recording. The last functions parse the notation of suite_tables.h.
+// binary, the model or a recording.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <span>
 
+#include "models/protocol/reply_reader.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/runner.h"
@@ -28,6 +29,10 @@ const std::map<std::string, std::string> kViewFields = {
     {"failed", "failure flags"},
     {"migrating", "state of slots: migrating to"},
     {"importing", "state of slots: importing from"}};
+
+const std::set<std::string> kNodeTableKeys = {"role",   "configEpoch", "epochs",
+                                              "owners", "unassigned",  "replicas",
+                                              "failed", "migrating",   "importing"};
 
 std::string format_json_value(const Json& value) {
   if (value.is_string()) return value.get<std::string>();
@@ -58,8 +63,12 @@ bool is_unknown_command_error(const Json& reply) {
 
 struct StepDescriber {
   RecordedEvent operator()(const CommandStep& step) const {
-    return {fmt::format("client -> {}: {}", step.node, protocol::format_quoted(step.args)),
-            classify_command(step.args)};
+    const std::size_t slash = step.connection.find('/');  // "A/2" is shown as "client/2"
+    const std::string suffix = slash == std::string::npos ? "" : step.connection.substr(slash);
+    return {
+        fmt::format("client{} -> {}: {}{}", suffix, step.node, protocol::format_quoted(step.args),
+                    step.deferred_name.empty() ? "" : ", without waiting for the reply"),
+        classify_command(step.args)};
   }
   RecordedEvent operator()(const WaitStep& step) const {
     return {fmt::format("wait up to {} s until {}", step.timeout_s, step.text), "timed"};
@@ -70,20 +79,40 @@ struct StepDescriber {
   RecordedEvent operator()(const SleepStep& step) const {
     return {fmt::format("wait {} ms", step.ms), "timed"};
   }
-  RecordedEvent operator()(const DeferredReplyStep&) const {
-    return {"read the reply to a command that was blocked", "blocked-command"};
+  RecordedEvent operator()(const DeferredReplyStep& step) const {
+    return {"read the reply of client/" + step.name, "blocked-command"};
   }
-  RecordedEvent operator()(const sim::Fault& fault) const {
-    const bool recovers = fault.recovery;
-    if (fault.kind == sim::FaultKind::partition) {
-      return {fmt::format("{} and {} are {}", fault.actor, fault.peer,
-                          recovers ? "connected again" : "partitioned"),
+  RecordedEvent operator()(const HostStep& step) const {
+    if (step.kind == HostStep::Kind::terminate) return {step.node + " gets SIGTERM", "timed"};
+    if (step.kind == HostStep::Kind::wipe) return {step.node + " loses all its files", "timed"};
+    if (step.kind == HostStep::Kind::edit) {
+      return {fmt::format("in the nodes.conf of {}, replace '{}' with '{}'", step.node, step.from,
+                          step.to),
               "timed"};
     }
-    if (fault.kind == sim::FaultKind::pause) {
-      return {fault.actor + (recovers ? " resumes" : " is paused"), "timed"};
+    const std::string address =
+        step.from.empty() ? "a new IP address" : "the address of " + step.from;
+    return {step.node + " moves to " + address, "timed"};
+  }
+  RecordedEvent operator()(const sim::Fault& fault) const {
+    const std::string &node = fault.actor, &peer = fault.peer;
+    switch (fault.kind) {
+      case sim::FaultKind::partition:
+        return {fmt::format("{} and {} are {}", node, peer,
+                            fault.recovery ? "connected again" : "partitioned"),
+                "timed"};
+      case sim::FaultKind::delay:
+        return {
+            fmt::format("the delay from {} to {} becomes {} ms", node, peer, fault.delay.us / 1000),
+            "timed"};
+      case sim::FaultKind::reset:
+        return {fmt::format("the connections between {} and {} are reset", node, peer), "timed"};
+      case sim::FaultKind::pause:
+        return {node + (fault.recovery ? " resumes" : " is paused"), "timed"};
+      default:
+        if (fault.recovery) return {node + " restarts", "restart"};
+        return {node + (fault.power_loss ? " loses power" : " crashes"), "restart"};
     }
-    return {fault.actor + (recovers ? " restarts" : " crashes"), "restart"};
   }
   template <class Other>  // only in transcripts of atomic migration
   RecordedEvent operator()(const Other&) const {
@@ -138,8 +167,7 @@ class StepRecorder {
     const Json& result = step.value;
     if (step.has_timed_out) {
       const Condition& condition = std::get<WaitStep>(action).condition;
-      record_.end = {event, condition.node, "wait", "times out"};
-      record_.expected = "succeeds";
+      record_problem({event, condition.node, "wait", "times out", "succeeds"});
     } else if (const auto* command = std::get_if<CommandStep>(&action)) {
       if (!command->deferred_name.empty()) deferred_[command->deferred_name] = command;
       ++record_.replies_and_views;
@@ -156,10 +184,17 @@ class StepRecorder {
     }
   }
 
+  // Two binaries continue after a problem. The model or a recording could not follow them.
+  void record_problem(const replay::Observation& problem) {
+    if (execution_.observes) return log_.add(problem);
+    record_.end = problem;
+  }
+
   void record_reply(const CommandStep& command, const Json& reply) {
     log_.add({record_.events.size(), command.node,
               "reply to " + replay::format_command_name(command.args),
-              execution_.is_exact ? format_exact_json(reply) : format_json_reply(reply)});
+              execution_.is_exact ? format_exact_json(reply) : format_json_reply(reply),
+              /*default_output=*/"none"});
   }
 
   // Ends the record if the model does not know a command that the recorded server knew. That is not
@@ -168,35 +203,54 @@ class StepRecorder {
     if (!execution_.is_exact || servers_ != nullptr) return;
     if (!is_unknown_command_error(reply) || is_unknown_command_error(command.reply)) return;
     record_.end = {record_.events.size(), "", kImpossibleField,
-                   "the model does not implement " + to_upper(command.args.front())};
-    record_.expected = "continues";
+                   "the model does not implement " + to_upper(command.args.front()), "continues"};
   }
 
   void record_view(const std::string& node, const Json& view, const NameMap& names) {
     replay::Fields fields;
     for (const auto& [key, value] : view.items()) {
+      // inspect() reads the node table in more detail.
+      if (execution_.observes && kNodeTableKeys.contains(key)) continue;
       fields[kViewFields.contains(key) ? kViewFields.at(key) : key] =
           execution_.is_exact ? format_exact_json(value) : format_json_value(value);
     }
     log_.update(record_.events.size(), node, "view", std::move(fields));
-    if (servers_ == nullptr || !execution_.observes || !view.contains("role")) return;
-    const auto query = [&](const std::vector<protocol::Args>& commands) {
-      std::vector<protocol::Reply> replies;
-      for (const protocol::Args& args : commands) {
-        replies.push_back(servers_->query(node, args).value_or(protocol::Reply::nil()));
-      }
-      return replies;
-    };
+    if (execution_.observes) inspect(node, names, /*is_up=*/view.contains("role"));
+  }
+
+  // Sends a pipeline on a new connection. No time passes, and a missing reply is nil.
+  std::vector<protocol::Reply> query_all(const std::string& node,
+                                         const std::vector<protocol::Args>& commands) {
+    std::string request;
+    for (const protocol::Args& args : commands) protocol::append_request(request, args);
+    const sim::process::StreamId connection = servers_->connect(node, /*immediate=*/true);
+    servers_->simulation().write(connection, request);
+    protocol::ReplyReader reader;
+    reader.feed(servers_->simulation().read(connection));
+    servers_->simulation().close(connection);
+    std::vector<protocol::Reply> replies(commands.size());
+    for (protocol::Reply& reply : replies) reply = reader.next().value_or(protocol::Reply::nil());
+    return replies;
+  }
+
+  // Records the values that only two binaries can be compared in.
+  void inspect(const std::string& node, const NameMap& names, bool is_up) {
+    const auto query = std::bind_front(&StepRecorder::query_all, this, node);
     const auto name_of = [&](const std::string& id) {
       const std::string name = names.find_name(id);
       return name.starts_with('?') ? id : name;  // '?' marks an unknown ID
     };
-    // Read keys only in the runs of timed_table.cc, whose `servers` is empty. A recorded transcript
-    // has its own reads, and an additional read could delete an expired key.
+    const sim::process::Simulation& simulation = servers_->simulation();
+    const auto file = simulation.read_file(servers_->host(node), "nodes.conf");
+    const auto synced_file = simulation.read_synced_file(servers_->host(node), "nodes.conf");
+    replay::Fields fields = replay::describe_nodes_conf(file.value_or(""), false, name_of);
+    fields.merge(replay::describe_nodes_conf(synced_file.value_or(""), true, name_of));
+    // A recorded transcript has its own reads, and an additional read could delete an expired key.
     std::vector<std::string> keys;
     if (transcript_.servers.empty()) keys = {"{b}1", "{b}2"};
-    log_.update(record_.events.size(), node, "replies",
-                replay::inspect_server({.query = query, .name_of = name_of, .keys = keys}));
+    if (is_up)
+      fields.merge(replay::inspect_server({.query = query, .name_of = name_of, .keys = keys}));
+    log_.update(record_.events.size(), node, "inspection", std::move(fields));
   }
 
   // Records crashes and new log output. With null `names`, the output so far is skipped.
@@ -209,10 +263,15 @@ class StepRecorder {
       record_.logs.push_back(
           {record_.events.size(), node.name, "log", names->normalize(log.substr(known))});
     }
-    if (servers_->failures().empty()) return;
-    const cluster::ServerFailure& failure = servers_->failures().front();
-    record_.end = {record_.events.size(), failure.node, "process", failure.summary};
-    record_.expected = "runs";
+    while (seen_failures_ < servers_->failures().size() && !record_.end) {
+      const cluster::ServerFailure& failure = servers_->failures()[seen_failures_++];
+      const std::size_t event = record_.events.size();
+      if (failure.kind == cluster::ServerFailure::Kind::exit) {  // such as for a bad nodes.conf
+        record_problem({event, failure.node, "exit status", "nonzero", "none; it runs"});
+      } else {
+        record_.end = {event, failure.node, "process", failure.summary, "runs"};
+      }
+    }
   }
 
   const Transcript& transcript_;
@@ -220,6 +279,7 @@ class StepRecorder {
   cluster::ProcessCluster* servers_;
   Record& record_;
   replay::ObservationLog log_;
+  std::size_t seen_failures_ = 0;
   std::map<std::string, std::size_t> log_sizes_;
   std::map<std::string, const CommandStep*> deferred_;  // by CommandStep::deferred_name
 };
@@ -235,9 +295,9 @@ class TimedRun final : public TestRun {
   Record execute(const cluster::ServerBinary& binary, const Execution& execution,
                  ClusterCache& cache) const override {
     return record_run([&](Record& record) {
-      ClusterCache::Entry& entry = cache.entries[binary.path];
+      ClusterCache::Entry& entry = cache.entries[{binary.path, execution.seed}];
       const bool is_debugged = static_cast<bool>(execution.on_stop);
-      const bool is_reusable = entry.start && !is_debugged && entry.seed == execution.seed &&
+      const bool is_reusable = entry.start && !is_debugged &&
                                entry.options == transcript_.options &&
                                entry.scenario == transcript_.cluster;
       if (!is_reusable) {
@@ -247,7 +307,6 @@ class TimedRun final : public TestRun {
             {.seed = execution.seed, .debuggable = is_debugged, .interrupt = execution.interrupt});
         entry.scenario = transcript_.cluster;
         entry.options = transcript_.options;
-        entry.seed = execution.seed;
         entry.start = entry.cluster->save();
       }
       entry.cluster->restore(*entry.start);
@@ -275,6 +334,12 @@ class TimedRun final : public TestRun {
     return record;
   }
 
+  bool has_step(const std::string& kind, std::size_t count) const override {
+    return std::ranges::any_of(std::span(transcript_.steps).first(count), [&](const Step& step) {
+      return std::visit(StepDescriber(), step.action).kind == kind;
+    });
+  }
+
   TestRunPtr shrink(std::size_t event,
                     const std::function<bool(const TestRun&)>& accept) const override {
     if (event == 0) return nullptr;  // `event` counts from 1; 0 is before the first step
@@ -286,17 +351,7 @@ class TimedRun final : public TestRun {
     };
     std::vector<Step> steps(transcript_.steps.begin(),
                             transcript_.steps.begin() + static_cast<std::ptrdiff_t>(event - 1));
-    // Without its waits, a run would show a race instead of the difference.
-    const auto count_waits = [](const std::vector<Step>& list) {
-      return std::ranges::count_if(list, [](const Step& step) {
-        return std::holds_alternative<WaitStep>(step.action) ||
-               std::holds_alternative<SleepStep>(step.action);
-      });
-    };
-    const auto waits = count_waits(steps);
-    remove_items(steps, [&](const std::vector<Step>& fewer) {
-      return count_waits(fewer) == waits && accept(*make_run(fewer));
-    });
+    remove_items(steps, [&](const std::vector<Step>& fewer) { return accept(*make_run(fewer)); });
     return make_run(steps);
   }
 
@@ -308,8 +363,7 @@ class TimedRun final : public TestRun {
     } catch (const sim::process::SimulationError&) {
       throw;
     } catch (const InputError& error) {  // the servers do not start, or a fault is impossible
-      record.end = {record.events.size(), "", kImpossibleField, error.what()};
-      record.expected = "continues";
+      record.end = {record.events.size(), "", kImpossibleField, error.what(), "continues"};
     }
     return record;
   }
@@ -317,66 +371,10 @@ class TimedRun final : public TestRun {
   Transcript transcript_;
 };
 
-CommandStep make_timed_command(const replay::ScriptEvent& event) {
-  CommandStep command;
-  command.node = replay::find_receiver(event);
-  command.connection = replay::find_connection(event);
-  for (const std::string& word : std::span(event).subspan(1)) {
-    command.args.push_back(word == "''" ? "" : word);
-  }
-  const std::size_t mark = command.connection.find('&');  // "A/&1": the reply is read later
-  if (mark != std::string::npos) command.deferred_name = command.connection.substr(mark);
-  return command;
-}
-
-void add_timed_steps(const replay::ScriptEvent& event, Transcript& transcript) {
-  const auto add = [&](Step::Action action) {
-    transcript.steps.push_back({.action = std::move(action)});
-  };
-  const std::string& word = event[0];
-  const std::vector<std::string> rest(event.begin() + 1, event.end());
-  if (!replay::find_connection(event).empty()) return add(make_timed_command(event));
-  if (word == "reply") return add(DeferredReplyStep{.name = rest[0], .reply = nullptr});
-  if (word == "sleep") return add(SleepStep{.ms = read_number<std::uint32_t>(rest[0]).value()});
-  if (word == "wait") {
-    const std::string text = join_with_spaces({rest.begin() + 1, rest.end()});
-    return add(WaitStep{.condition = parse_condition(text).value(),
-                        .text = text,
-                        .timeout_s = read_number<std::uint32_t>(rest[0]).value()});
-  }
-  if (word == "settle") add(WaitStep{.condition = {}, .text = "converged"});
-  if (word == "settle" || word == "look") {
-    return add(
-        ViewStep{.nodes = rest.empty() ? transcript.cluster.node_names() : rest, .views = nullptr});
-  }
-  sim::Fault fault = parse_recorded_fault(word);
-  fault.actor = rest.at(0);
-  if (rest.size() == 1) return add(fault);
-  for (const std::string& peer : std::span(rest).subspan(1)) {
-    fault.peer = peer;
-    add(fault);
-  }
-}
-
 }  // namespace
 
 TestRunPtr make_timed_run(std::string name, std::string dialect, Transcript transcript) {
   return std::make_shared<TimedRun>(std::move(name), std::move(dialect), std::move(transcript));
-}
-
-Transcript make_timed_transcript(const SuiteEntry& entry) {
-  Transcript transcript;
-  transcript.file = transcript.name = entry.name;
-  transcript.cluster = replay::load_script_cluster(entry.cluster);
-  transcript.options = transcript.cluster.servers.options;
-  transcript.watched_slots = {3300};  // the slot of {b}
-  char digit = '1';                   // the IDs are 111..., 222... and so on
-  for (scenario::NodeSpec& node : transcript.cluster.nodes) {
-    node.id.emplace().value = std::string(40, digit++);
-  }
-  for (const replay::ScriptEvent& event : replay::split_script(entry.events))
-    add_timed_steps(event, transcript);
-  return transcript;
 }
 
 }  // namespace slotlab::compare

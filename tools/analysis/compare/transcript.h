@@ -102,9 +102,21 @@ struct SleepStep {
   std::uint32_t ms = 0;
 };
 
+// Acts on the host of a server binary. Only the built-in runs have such steps.
+struct HostStep {
+  enum class Kind : std::uint8_t {
+    terminate,  // sends SIGTERM
+    move,       // to the initial address of the node `from`, or to a new one if that is empty
+    edit,       // replaces `from` with `to` in nodes.conf
+    wipe,       // deletes all files
+  };
+  Kind kind;
+  std::string node, from = {}, to = {};
+};
+
 struct Step {
   using Action = std::variant<CommandStep, WaitStep, ViewStep, sim::Fault, HandoffStep,
-                              DeferredReplyStep, HoldStep, StoredKeysStep, SleepStep>;
+                              DeferredReplyStep, HoldStep, StoredKeysStep, SleepStep, HostStep>;
   Action action;
   std::size_t line = 0;  // 0 if it is not a step of a file
 };

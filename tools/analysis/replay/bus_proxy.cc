@@ -131,7 +131,7 @@ void BusProxy::expect_meet(ActorId from, ActorId to) {
   std::optional<BusPacket>& meet = links_[{from, to}].last_meet;
   meet.reset();
   poll(from);
-  if (!meet) throw Divergence{from, "packet to " + model_.name(to), "MEET", "none"};
+  if (!meet) servers_.report({from, "packet to " + model_.name(to), "MEET", "none"});
 }
 
 void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
@@ -166,21 +166,27 @@ Divergence BusProxy::make_divergence(ActorId from, ActorId to, const BusPacket* 
   const auto format = [&](const BusPacket* packet) {
     return packet == nullptr ? "none" : format_bus_packet(*packet, model_.settings().directory);
   };
+  std::optional<BusPacket> shown;  // with the type that a server uses for a merged heartbeat
+  if (wanted != nullptr && wanted->type == PacketType::heartbeat) {
+    wanted = &shown.emplace(*wanted);
+    shown->type = sent == nullptr ? PacketType::pong : sent->type;
+  }
   return {from, "packet to " + model_.name(to), format(wanted), format(sent)};
 }
 
+// Takes the packet that equals `wanted`, or else the latest one of its type.
 BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted) {
   std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
-  const BusPacket* similar = nullptr;
+  auto best = unpaired.end();
   for (auto sent = unpaired.begin(); sent != unpaired.end(); ++sent) {
     if (!has_wanted_type(*sent, wanted)) continue;
-    similar = &*sent;
-    if (sent->fields != wanted.fields) continue;
-    BusPacket packet = std::move(*sent);
-    unpaired.erase(sent);
-    return packet;
+    best = sent;
+    if (sent->fields == wanted.fields) break;
   }
-  throw make_divergence(from, to, &wanted, similar);
+  if (best == unpaired.end()) throw make_divergence(from, to, &wanted, nullptr);
+  BusPacket packet = std::move(*best);
+  unpaired.erase(best);
+  return packet;
 }
 
 // Returns a heartbeat with the server's current header. Where a PONG will do, this sends a probe
@@ -241,7 +247,6 @@ BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output
     return take_sent(from, to, wanted);
   BusPacket best = is_sent_by_timer(activation, to, model_) ? request_heartbeat(from, to, wanted)
                                                             : take_sent(from, to, wanted);
-  if (best.fields != wanted.fields) throw make_divergence(from, to, &wanted, &best);
   const auto learnable = learnable_.find({activation.number, output});
   if (learnable == learnable_.end()) return best;  // never delivered, so any gossip will do
   std::size_t best_distance = measure_gossip_distance(from, to, wanted, best, learnable->second);
@@ -288,8 +293,13 @@ std::size_t BusProxy::collect(const Activation& activation) {
     const sim::Output& output = activation.outputs[i];
     const auto* packet = message_as<protocol::Packet>(output.message);
     if (packet == nullptr || output.to == activation.node) continue;
-    in_flight_[{output.message, output.to}] =
-        pair_packet(activation, i, to_bus_packet(*packet, model_.settings()));
+    servers_.attempt([&] {
+      const BusPacket wanted = to_bus_packet(*packet, model_.settings());
+      const BusPacket sent = pair_packet(activation, i, wanted);
+      in_flight_[{output.message, output.to}] = sent;
+      if (sent.fields == wanted.fields) return;
+      throw make_divergence(activation.node, output.to, &wanted, &sent);
+    });
     ++count;
   }
   earlier_samples_.clear();
@@ -302,7 +312,7 @@ std::size_t BusProxy::collect(const Activation& activation) {
   for (const ActorId peer : model_.nodes()) {
     for (const BusPacket& sent : std::exchange(links_[{activation.node, peer}].unpaired, {})) {
       if (!is_heartbeat(sent.type) && !unlinked.contains(peer))
-        throw make_divergence(activation.node, peer, nullptr, &sent);
+        servers_.report(make_divergence(activation.node, peer, nullptr, &sent));
       drop(activation.node, peer, sent);
     }
   }
@@ -324,6 +334,8 @@ void BusProxy::drop_packets(ActorId node) {
 }
 
 void BusProxy::deliver(const Activation& activation, const protocol::Packet& packet) {
+  // collect() has reported it if the server did not send the packet.
+  if (!in_flight_.contains({activation.message, activation.node})) return;
   const node::NodeSettings& settings = model_.settings();
   const protocol::NodeId sender = packet.header.sender;
   // The reply to a PING can gossip about a node that the same PING makes the server forget. Gossip

@@ -54,24 +54,27 @@ void ClientProxy::flush(const Activation& activation) {
   }
 }
 
-// Throws Divergence unless the server's next reply matches `expected`; null means no further reply.
+// Reports a divergence unless the server's next reply matches `expected`. Null expects no reply.
 void ClientProxy::compare_next_reply(Session& session, const protocol::ReplyMessage* expected) {
   session.reader.feed(std::exchange(servers_.receive(session.socket), {}));
   const std::optional<Reply> reply = session.reader.next();
-  if (!reply && expected == nullptr) return;
+  // Without a pending command, an expected reply has come too early, and was reported then.
+  const bool is_due = expected != nullptr && (!expected->solicited || !session.pending.empty());
+  if (!reply && !is_due) return;
   Args command = {"SUBSCRIBE"};  // the only source of unsolicited replies
   if (!session.pending.empty() && (expected == nullptr || expected->solicited)) {
-    command = std::move(session.pending.front());
-    session.pending.pop_front();
+    command = session.pending.front();
+    if (reply) session.pending.pop_front();
   }
   const ActorId node = session.socket.node;
   if (!reply || expected == nullptr) {
-    throw Divergence{node, "reply to " + format_command_name(command),
+    servers_.report({node, "reply to " + format_command_name(command),
                      expected == nullptr ? "none yet" : protocol::to_text(expected->reply),
-                     reply ? protocol::to_text(*reply) : "none yet"};
+                     reply ? protocol::to_text(*reply) : "none yet"});
+    return;
   }
-  if (auto found = comparator_.compare_replies(node, command, expected->reply, *reply))
-    throw *found;
+  const auto difference = comparator_.compare_replies(node, command, expected->reply, *reply);
+  if (difference) servers_.report(*difference);
 }
 
 std::size_t ClientProxy::collect(const Activation& activation) {

@@ -76,9 +76,8 @@ std::optional<Divergence> compare_fields(ActorId node, std::map<std::string, std
 }
 
 std::optional<Divergence> compare_state_field(ActorId node, const node::NodeState& state,
-                                              const Reply& cluster_info) {
+                                              const std::string& server) {
   const std::string model = state.memory.state_ok ? "ok" : "fail";
-  const std::string server = protocol::find_info_field(cluster_info.text, "cluster_state");
   if (model == server) return std::nullopt;
   return Divergence{node, "cluster state", model, server};
 }
@@ -142,22 +141,36 @@ Fields Comparator::read_node_table(ActorId node, const std::string& text) const 
   return describe_node_table(lines, std::bind_front(&ServerGroup::name_of, &servers_));
 }
 
+Fields Comparator::read_view(ActorId node) {
+  const std::vector<Reply> replies =
+      servers_.query_all(node, {{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}});
+  Fields view = read_node_table(node, replies[0].text);
+  view["current epoch"] = protocol::find_info_field(replies[1].text, "cluster_current_epoch");
+  view["cluster state"] = protocol::find_info_field(replies[1].text, "cluster_state");
+  return view;
+}
+
+Fields Comparator::read_state(ActorId node, const node::NodeState& state) {
+  register_keys(state);
+  Fields fields = read_view(node);
+  fields.merge(read_keys(node));
+  return fields;
+}
+
 std::optional<Divergence> Comparator::compare_view(ActorId node, const node::NodeState& state,
                                                    bool includes_state) {
   Fields model = read_node_table(node, node::format_nodes(state.config, model_.settings(node)));
-  const std::vector<Reply> replies =
-      servers_.query_all(node, {{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}});
-  Fields server = read_node_table(node, replies[0].text);
   model["current epoch"] = std::to_string(state.config.current_epoch);
-  server["current epoch"] = protocol::find_info_field(replies[1].text, "cluster_current_epoch");
+  Fields server = read_view(node);
+  const std::string cluster_state = server.extract("cluster state").mapped();
   if (auto found = compare_fields(node, std::move(model), std::move(server))) return found;
   if (!includes_state) return std::nullopt;
-  return compare_state_field(node, state, replies[1]);
+  return compare_state_field(node, state, cluster_state);
 }
 
 std::optional<Divergence> Comparator::compare_cluster_state(ActorId node,
                                                             const node::NodeState& state) {
-  return compare_state_field(node, state, servers_.execute(node, {"CLUSTER", "INFO"}));
+  return compare_state_field(node, state, read_view(node).at("cluster state"));
 }
 
 // Returns a field for each key of `state`. Also remembers the digest of each value, with and
@@ -180,8 +193,12 @@ Fields Comparator::register_keys(const node::NodeState& state) {
 
 std::optional<Divergence> Comparator::compare_keys(ActorId node, const node::NodeState& state) {
   Fields model = register_keys(state);
+  return compare_fields(node, std::move(model), read_keys(node));
+}
+
+Fields Comparator::read_keys(ActorId node) {
   for (const Reply& key : servers_.execute(node, {"KEYS", "*"}).items) keys_.insert(key.text);
-  if (keys_.empty()) return std::nullopt;
+  if (keys_.empty()) return {};
   Args command = {"DEBUG", "DIGEST-VALUE"};
   command.insert(command.end(), keys_.begin(), keys_.end());
   std::vector<Reply> digests = servers_.execute(node, command).items;
@@ -194,7 +211,7 @@ std::optional<Divergence> Comparator::compare_keys(ActorId node, const node::Nod
     server["key " + key] =
         values_.contains(digest) ? values_[digest] : "a value with digest " + digest;
   }
-  return compare_fields(node, std::move(model), std::move(server));
+  return server;
 }
 
 // Returns a text that is equal for equivalent replies.

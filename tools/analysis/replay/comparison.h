@@ -32,6 +32,9 @@ class Comparator {
   // Compares the keys, even in slots of other nodes: their values and whether they have an expiry.
   std::optional<Divergence> compare_keys(ActorId node, const node::NodeState& state);
 
+  // Returns the server's side of compare_view() and compare_keys().
+  Fields read_state(ActorId node, const node::NodeState& state);
+
   // Compares the replies to `command`, ignoring what the protocol leaves open, such as key order.
   std::optional<Divergence> compare_replies(ActorId node, const Args& command, const Reply& model,
                                             const Reply& server);
@@ -40,6 +43,8 @@ class Comparator {
 
  private:
   Fields read_node_table(ActorId node, const std::string& text) const;
+  Fields read_view(ActorId node);
+  Fields read_keys(ActorId node);
   Fields register_keys(const node::NodeState& state);
   std::string format_comparable(const Args& command, Reply reply);
 

@@ -270,17 +270,17 @@ void DataProxy::collect_migrate(const Activation& activation, ActorId peer) {
   const std::string sent =
       connection == nullptr ? "none yet" : split_frames(connection->acceptor.input).back().bytes;
   if (sent != expected) {
-    throw Divergence{node, "reply to RESTORE-ASKING", protocol::to_text(last),
-                     sent.substr(0, sent.find('\r'))};
+    servers_.report({node, "reply to RESTORE-ASKING", protocol::to_text(last),
+                     sent.substr(0, sent.find('\r'))});
   }
-  assign(*connection, node, replies);
+  if (connection != nullptr) assign(*connection, node, replies);
 }
 
 void DataProxy::collect(const Activation& activation) {
   collect_jobs(activation);
   for (const ActorId peer : model_.nodes()) {
     collect_replication(activation, peer);
-    collect_migrate(activation, peer);
+    servers_.attempt([&] { collect_migrate(activation, peer); });
   }
   // Follow the model's master as its replicas begin a full sync, complete it, or are detached.
   const node::VolatileState& after = activation.after.memory;
@@ -321,9 +321,10 @@ void DataProxy::deliver(const Activation& activation) {
     // TCP cannot skip bytes: the connection breaks if the model has lost an earlier command.
     const bool is_replica =
         connection->purpose == Purpose::replication && &socket == &connection->initiator;
-    if (is_replica && activation.after.memory.replicating_from == protocol::kNoNode) {
-      servers_.close(socket);
-    }
+    // A SETSLOT that moves the replica to another shard also ends the stream, but is executed.
+    const bool has_gap = activation.after.memory.replicating_from == protocol::kNoNode &&
+                         activation.after.config == activation.before.config;
+    if (is_replica && has_gap) servers_.close(socket);
     if (is_replica) servers_.receive(socket).clear();  // discards the ACKs of earlier offsets
     servers_.send(socket, bytes);
   }
@@ -517,7 +518,7 @@ void DataProxy::await_job_message(const Activation& activation, const sim::Outpu
     });
   };
   if (!keyword.empty() && !servers_.tick_until(node, is_written)) {
-    throw Divergence{node, "migration message to " + model_.name(output.to), keyword, "none"};
+    servers_.report({node, "migration message to " + model_.name(output.to), keyword, "none"});
   }
   // Later writes are sent only after the child that wrote the snapshot has been reaped.
   if (message.kind == JobKind::snapshot) servers_.advance(node);

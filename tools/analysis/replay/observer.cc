@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
@@ -24,18 +25,31 @@ Reply find_map_value(const Reply& map, std::string_view name) {
   return Reply::nil();
 }
 
+// Returns "name value, name value" for a map that is encoded as a flat array.
+std::string format_map(const Reply& map, const std::set<std::string>& omitted = {}) {
+  std::vector<std::string> pairs;
+  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
+    const Reply &name = map.items[i], &value = map.items[i + 1];
+    if (omitted.contains(name.text)) continue;
+    const bool is_number = value.type == Reply::Type::integer;
+    pairs.push_back(name.text + " " + (is_number ? std::to_string(value.number) : value.text));
+  }
+  return fmt::format("{}", fmt::join(pairs, ", "));
+}
+
 void describe_slots_reply(const Reply& reply, const Inspection& inspection, Fields& fields) {
   for (const Reply& entry : reply.items) {
     if (entry.items.size() < 3) continue;
     std::vector<std::string> nodes;
-    // An entry is: first slot, last slot, master, replicas. A replay (`histories` is set) omits the
+    // An entry is: first slot, last slot, master, replicas. A replay omits the
     // replicas: whether one is listed depends on its offset, which replayed packets do not report.
-    const std::size_t end = inspection.histories != nullptr ? 3 : entry.items.size();
+    const std::size_t end = inspection.is_replay() ? 3 : entry.items.size();
     for (std::size_t i = 2; i < end; ++i) {
       const std::vector<Reply>& node = entry.items[i].items;
       if (node.size() < 3) continue;
       nodes.push_back(fmt::format("{} at {}:{}", inspection.name_of(node[2].text), node[0].text,
                                   node[1].number));
+      if (node.size() > 3 && !node[3].items.empty()) nodes.back() += " " + format_map(node[3]);
     }
     if (!nodes.empty()) std::sort(nodes.begin() + 1, nodes.end());
     fields[fmt::format("CLUSTER SLOTS: nodes of {}-{}", entry.items[0].number,
@@ -49,12 +63,9 @@ void describe_shards_reply(const Reply& reply, const Inspection& inspection, Fie
     for (const Reply& node : find_map_value(shard, "nodes").items) {
       const std::string name = inspection.name_of(find_map_value(node, "id").text);
       if (name.size() == kNodeIdLength) continue;  // a handshake has a random ID
-      std::string health = find_map_value(node, "health").text;
+      members[name] = format_map(node, {"id", "replication-offset"});
       // A replica counts as loading while its reported offset is 0, which is arbitrary in a replay.
-      if (inspection.histories != nullptr && health == "loading") health = "online";
-      members[name] =
-          fmt::format("{}, {}, {}:{}", find_map_value(node, "role").text, health,
-                      find_map_value(node, "endpoint").text, find_map_value(node, "port").number);
+      if (inspection.is_replay()) replace_all(members[name], "loading", "online");
     }
     std::string slots, names;
     const Reply bounds = find_map_value(shard, "slots");
@@ -70,18 +81,50 @@ void describe_shards_reply(const Reply& reply, const Inspection& inspection, Fie
   }
 }
 
-void describe_failover_flags(const std::vector<protocol::NodeLine>& nodes, const NodeNamer& name_of,
-                             Fields& fields) {
-  for (const protocol::NodeLine& line : nodes) {
-    if (line.no_failover) fields["nofailover flag of " + name_of(line.id)] = "set";
+// Like describe_node_table(), but with the columns and flags that the model lacks.
+Fields describe_node_lines(const std::string& text, const protocol::NodesText& table,
+                           const NodeNamer& name_of) {
+  Fields fields = describe_node_table(table.nodes, name_of);
+  const std::vector<std::string_view> lines = split(text, '\n');
+  for (const protocol::NodeLine& node : table.nodes) {
+    if (node.handshake) continue;
+    std::string address(protocol::split_node_line(lines.at(node.line - 1)).address);
+    if (!node.shard_id.empty()) replace_all(address, node.shard_id, "ID");  // it may be random
+    fields["address of " + name_of(node.id)] = address;
+    if (node.no_failover) fields["nofailover flag of " + name_of(node.id)] = "set";
   }
+  return fields;
 }
 
 void describe_nodes_reply(const Reply& reply, const Inspection& inspection, Fields& fields) try {
-  describe_failover_flags(protocol::parse_nodes_text(reply.text, "CLUSTER NODES").nodes,
-                          inspection.name_of, fields);
+  const protocol::NodesText table = protocol::parse_nodes_text(reply.text, "CLUSTER NODES");
+  fields.merge(describe_node_lines(reply.text, table, inspection.name_of));
 } catch (const InputError& error) {
   fields["CLUSTER NODES: syntax"] = error.what();
+}
+
+// Whether a field of CLUSTER INFO counts packets whose number does not depend on random gossip.
+bool is_stable_counter(std::string_view name) {
+  return std::ranges::any_of(std::array{"_meet_", "_publish", "_mfstart_", "_auth-"},
+                             [&](const char* type) { return name.find(type) != name.npos; });
+}
+
+void describe_cluster_info(const Reply& reply, const Inspection& inspection, Fields& fields) {
+  for (const std::string_view line : split_whitespace(reply.text)) {
+    const std::vector<std::string_view> parts = split(line, ':');
+    // A replay sends packets of its own, so all its counters are arbitrary.
+    const bool is_stable = !inspection.is_replay() && is_stable_counter(parts[0]);
+    if (parts[0].starts_with("cluster_stats_") && !is_stable) continue;
+    fields[fmt::format("CLUSTER INFO: {}", parts[0])] = parts.back();
+  }
+}
+
+void describe_links(const Reply& reply, const Inspection& inspection, Fields& fields) {
+  for (const Reply& link : reply.items) {
+    const std::string peer = inspection.name_of(find_map_value(link, "node").text);
+    if (peer.size() == kNodeIdLength) continue;  // a handshake has a random ID
+    fields["CLUSTER LINKS: link " + find_map_value(link, "direction").text + " " + peer] = "open";
+  }
 }
 
 // Returns the non-empty fields of an INFO reply that have one of the names.
@@ -95,9 +138,9 @@ Fields select_info_fields(const Reply& info, const std::vector<std::string_view>
 }
 
 void describe_replication(const Reply& info, const Inspection& inspection, Fields& fields) {
-  std::vector<std::string_view> names = {"role", "master_port", "master_link_status",
+  std::vector<std::string_view> names = {"role", "master_host", "master_port", "master_link_status",
                                          "connected_slaves"};
-  if (inspection.histories != nullptr) {
+  if (inspection.is_replay()) {
     names.insert(names.end(), {"master_repl_offset", "slave_repl_offset", "second_repl_offset",
                                "master_replid", "master_replid2"});
   }
@@ -153,19 +196,25 @@ void add_key_reads(const Inspection& inspection, Pipeline& pipeline, Fields& fie
     if (absent_keys.insert(absent).second)
       reads.insert({{"PTTL", absent}, {"EXISTS", key, absent}});
   }
-  const auto add_reads = [&](const std::string& prefix, bool is_asking) {
-    for (const Args& read : reads) {
-      if (is_asking) pipeline.add({"ASKING"});
-      const std::string field = "read " + prefix + (is_asking ? "ASKING; " : "");
-      pipeline.add(read, [&fields, read, field](const Reply& reply) {
-        fields[field + join_with_spaces(read)] = format_read_reply(read, reply);
-      });
+  // Each read follows RESET, so that its field names all the commands that can affect it.
+  const auto add_read = [&](const Args& modes, const Args& read) {
+    pipeline.add({"RESET"});
+    std::string field = "read ";
+    for (const std::string& mode : modes) {
+      pipeline.add({mode});
+      field += mode + "; ";
     }
+    pipeline.add(read, [&fields, read, field](const Reply& reply) {
+      fields[field + join_with_spaces(read)] = format_read_reply(read, reply);
+    });
   };
-  for (const bool is_asking : {false, true}) add_reads("", is_asking);
-  pipeline.add({"READONLY"});
-  for (const bool is_asking : {false, true}) add_reads("READONLY; ", is_asking);
-  pipeline.add({"READWRITE"});
+  for (const Args& modes : {Args{}, {"ASKING"}, {"READONLY"}, Args{"READONLY", "ASKING"}}) {
+    for (const Args& read : reads) add_read(modes, read);
+  }
+  for (const Args& read : reads) {  // both modes must end
+    add_read({"READONLY", "READWRITE"}, read);
+    add_read({"ASKING", "PING"}, read);
+  }
 }
 
 }  // namespace
@@ -183,18 +232,17 @@ void ObservationLog::update(std::size_t event, const std::string& node, const st
   latest = std::move(fields);
 }
 
-Fields describe_nodes_conf(const std::string& text, const std::string& prefix,
-                           const NodeNamer& name_of) {
+Fields describe_nodes_conf(const std::string& text, bool is_synced, const NodeNamer& name_of) {
+  const std::string prefix = is_synced ? "nodes.conf after a power loss: " : "nodes.conf: ";
   protocol::NodesText table;
   try {
     table = protocol::parse_nodes_text(text, "nodes.conf");
   } catch (const InputError& error) {
     return {{prefix + "syntax", error.what()}};
   }
-  Fields fields = describe_node_table(table.nodes, name_of);
+  Fields fields = describe_node_lines(text, table, name_of);
   fields["current epoch"] = std::to_string(table.current_epoch.value_or(0));
   fields["last vote epoch"] = std::to_string(table.last_vote_epoch.value_or(0));
-  describe_failover_flags(table.nodes, name_of, fields);
   for (const protocol::NodeLine& line : table.nodes) {
     std::vector<std::string> shard;  // its ID may be random
     for (const protocol::NodeLine& other : table.nodes) {
@@ -215,18 +263,18 @@ Fields inspect_server(const Inspection& inspection) {
                [&](const Reply& reply) { describe_slots_reply(reply, inspection, fields); });
   pipeline.add({"CLUSTER", "SHARDS"},
                [&](const Reply& reply) { describe_shards_reply(reply, inspection, fields); });
-  if (inspection.histories == nullptr) {  // a replay sets nofailover itself, to delay elections
+  if (!inspection.is_replay()) {  // a replay itself sets flags, opens links and syncs
     pipeline.add({"CLUSTER", "NODES"},
                  [&](const Reply& reply) { describe_nodes_reply(reply, inspection, fields); });
+    pipeline.add({"CLUSTER", "LINKS"},
+                 [&](const Reply& reply) { describe_links(reply, inspection, fields); });
+    pipeline.add({"INFO", "stats"}, [&](const Reply& reply) {
+      for (const auto& [name, count] : select_info_fields(reply, {"sync_full", "sync_partial_ok"}))
+        fields["INFO stats: " + name] = count;
+    });
   }
-  pipeline.add({"CLUSTER", "INFO"}, [&](const Reply& reply) {
-    for (const auto& [name, value] :
-         select_info_fields(reply, {"cluster_slots_assigned", "cluster_slots_ok",
-                                    "cluster_slots_pfail", "cluster_slots_fail",
-                                    "cluster_known_nodes", "cluster_size", "cluster_my_epoch"})) {
-      fields["CLUSTER INFO: " + name] = value;
-    }
-  });
+  pipeline.add({"CLUSTER", "INFO"},
+               [&](const Reply& reply) { describe_cluster_info(reply, inspection, fields); });
   pipeline.add({"INFO", "replication"},
                [&](const Reply& reply) { describe_replication(reply, inspection, fields); });
   for (const Args& command :
@@ -284,8 +332,8 @@ void ReplayObserver::read_files(std::size_t event, ActorId node) {
   for (const bool is_synced : {false, true}) {
     const std::string text = servers_.read_nodes_conf(node, is_synced);
     if (std::exchange(nodes_confs_[{node, is_synced}], text) == text) continue;
-    const std::string prefix = is_synced ? "nodes.conf after a power loss: " : "nodes.conf: ";
-    log_.update(event, model_.name(node), prefix, describe_nodes_conf(text, prefix, name_of));
+    log_.update(event, model_.name(node), is_synced ? "synced file" : "file",
+                describe_nodes_conf(text, is_synced, name_of));
   }
 }
 

@@ -27,9 +27,8 @@ class ObservationLog {
   std::vector<Observation> observations_;
 };
 
-// Returns the fields of a nodes.conf, with `prefix` prepended to each field name.
-Fields describe_nodes_conf(const std::string& text, const std::string& prefix,
-                           const NodeNamer& name_of);
+// Returns the fields of a nodes.conf. `is_synced`: the text is what a power loss would leave of it.
+Fields describe_nodes_conf(const std::string& text, bool is_synced, const NodeNamer& name_of);
 
 struct Inspection {
   // Sends the commands on one connection, and returns one reply for each.
@@ -41,6 +40,8 @@ struct Inspection {
   // recorded, but whatever depends on the offsets of peers is omitted. The map replaces each random
   // replication ID with a number, in the order of their appearance.
   std::map<std::string, std::size_t>* histories = nullptr;
+
+  bool is_replay() const { return histories != nullptr; }
 };
 
 // Changes nothing on the server, unless one of the keys has expired.
@@ -53,6 +54,9 @@ class ReplayObserver {
   // REQUIRES: the server is neither down nor blocked. ERRORS: throws Divergence if it crashes.
   void observe(std::size_t event, ActorId node);
   void read_files(std::size_t event, ActorId node);  // reads nodes.conf; observe() calls this
+  void update_state(std::size_t event, ActorId node, Fields state) {
+    log_.update(event, model_.name(node), "state", std::move(state));
+  }
   void read_logs(std::size_t event);
   void add(Observation observation) { log_.add(std::move(observation)); }
   std::vector<Observation> take_observations() { return log_.take(); }

@@ -55,7 +55,7 @@ class Replayer {
       result_.reason = "interrupted";
     }
     result_.uncompared_replies = comparator_.uncompared_replies();
-    if (options_.observes) observer_.read_logs(result_.event);
+    record_outputs();
     result_.observations = observer_.take_observations();
     result_.logs = observer_.take_logs();
     return std::move(result_);
@@ -84,7 +84,7 @@ class Replayer {
       timers_.warm_up(node, model_.state(node), kWritableDelay);
       bus_.set_initial_epochs(node);
     }
-    for (const ActorId node : model_.nodes()) attach_replicas(node);
+    for (const ActorId node : model_.nodes()) servers_.attempt([&] { attach_replicas(node); });
     for (const ActorId node : model_.nodes()) compare(node, model_.state(node));
     observe({model_.nodes().begin(), model_.nodes().end()});
   }
@@ -95,10 +95,25 @@ class Replayer {
       if (!model_.is_alive(node) || is_blocked(model_.state(node))) continue;
       observer_.observe(result_.event, node);
     }
+    record_outputs();
+  }
+
+  // Replies and packets are recorded only where they differ from those of the model.
+  void record_outputs() {
+    if (!options_.observes) return;
+    for (const Divergence& each : servers_.take_divergences()) {
+      observer_.add({result_.event, model_.name(each.node), each.field, each.server, each.model});
+    }
     for (const auto& [link, packets] : bus_.take_dropped()) {
-      observer_.add({result_.event, model_.name(link.first),
-                     "packet to " + model_.name(link.second),
-                     fmt::format("{}", fmt::join(packets, "; "))});
+      observer_.add({.event = result_.event,
+                     .node = model_.name(link.first),
+                     .field = "packets sent to " + model_.name(link.second),
+                     .value = fmt::format("{}", fmt::join(packets, "; ")),
+                     .default_output = "none"});
+    }
+    for (Intervention& each : servers_.take_interventions()) {
+      each.event = result_.event;
+      result_.interventions.push_back(std::move(each));
     }
     observer_.read_logs(result_.event);
   }
@@ -125,6 +140,7 @@ class Replayer {
         bus_.drop_packets(node);
         observer_.read_files(result_.event, node);
       }
+      servers_.take_interventions();  // they only restore the default settings
       observe({});
     }
   }
@@ -143,8 +159,8 @@ class Replayer {
     }
     // Servers treat a replica at offset 0 as new, so advance the offset. Depending on the version,
     // one of these commands is replicated; neither changes any data.
-    servers_.query(master, {"SCRIPT", "FLUSH"});
-    servers_.query(master, {"FUNCTION", "FLUSH"});
+    servers_.intervene(master, {"SCRIPT", "FLUSH"});
+    servers_.intervene(master, {"FUNCTION", "FLUSH"});
     for (const protocol::NodeId replica : replicas)
       data_.flush_replication(model_.actor_of(replica));
   }
@@ -158,7 +174,7 @@ class Replayer {
     }
     const Reply info = servers_.execute(master, {"INFO", "replication"});
     if (protocol::find_info_field(info.text, "master_repl_offset") != "0") return false;
-    servers_.execute(master, {"FUNCTION", "FLUSH"});
+    servers_.intervene(master, {"FUNCTION", "FLUSH"});
     return true;
   }
 
@@ -172,7 +188,7 @@ class Replayer {
     if (is_blocked(master) || node::writes_are_paused(master) || node::has_zero_offset(master)) {
       return;
     }
-    servers_.query(model_.actor_of(id), {"FUNCTION", "FLUSH"});
+    servers_.intervene(model_.actor_of(id), {"FUNCTION", "FLUSH"});
   }
 
   // Performs a full sync. With `acknowledges_later`, the replica acknowledges it in a later event.
@@ -227,7 +243,9 @@ class Replayer {
     const bool resumes_migrate = clients_.withdraw_migrate(activation);
     if (!is_blocked(activation.before)) timers_.prepare(activation);
     if (activation.kind == Activation::Kind::step) timers_.fire(activation);
-    if (activation.kind == Activation::Kind::receive) deliver(activation);
+    if (activation.kind == Activation::Kind::receive) {
+      servers_.attempt([&] { deliver(activation); });
+    }
     if (resumes_migrate) timers_.finish(activation);
     if (is_blocked(activation.before) && !is_blocked(activation.after)) {
       timers_.prepare_commands(activation);
@@ -286,6 +304,9 @@ class Replayer {
     if (is_blocked(state)) {
       if (is_final) throw UnsupportedEvent{model_.name(node) + " stays blocked in MIGRATE"};
       return;
+    }
+    if (options_.observes) {
+      return observer_.update_state(result_.event, node, comparator_.read_state(node, state));
     }
     if (auto found = comparator_.compare_view(node, state, /*includes_state=*/true)) throw *found;
     if (has_keys_in_transition(node, state) && !is_final) return;

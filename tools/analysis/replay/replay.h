@@ -39,6 +39,17 @@ struct Observation {
   std::string node = {};
   std::string field = {};  // "nodes.conf: config epoch of B"
   std::string value = {};  // "none" if the field no longer exists
+  // Set for an output such as a reply, which exists only in its event: the value on a server for
+  // which nothing was recorded. If unset, the field is a state, and keeps its value until it
+  // changes.
+  std::optional<std::string> default_output = {};
+};
+
+// A command that is not an event of the run, but that the replay sends to steer a server.
+struct Intervention {
+  std::size_t event = 0;
+  std::string node, command;
+  bool is_setting = false;  // a CONFIG SET, which shortens or suspends a timer
 };
 
 struct ReplayResult {
@@ -57,6 +68,7 @@ struct ReplayResult {
   std::vector<sim::EventLabel> labels = {};  // of the events that were started
   // With ReplayOptions::observes: the values that have changed, and the new output of each server.
   std::vector<Observation> observations = {}, logs = {};
+  std::vector<Intervention> interventions = {};
 };
 
 struct DebugTarget {
@@ -76,7 +88,8 @@ struct ReplayOptions {
   // Calls `on_stop` before the event with this 1-based number. The servers wait until it returns.
   std::optional<std::size_t> stop_at = {};
   std::function<void(const sim::EventLabel&, const std::vector<DebugTarget>&)> on_stop = {};
-  // Also record the values that the model does not predict (observer.h). Two events are then added
+  // Record what the servers do (observer.h) instead of comparing it with the model, which then only
+  // chooses the events. The replay diverges only if a server crashes or hangs. Two events are added
   // to the run, in which time passes and the servers' own timers fire.
   bool observes = false;
   std::size_t last_event = SIZE_MAX;  // later events only affect the clocks (clock_plan.h)

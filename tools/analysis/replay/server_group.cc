@@ -4,9 +4,9 @@
 
 #include <utility>
 
-#include "models/protocol/reply_reader.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
+#include "tools/analysis/replay/comparison.h"
 #include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::replay {
@@ -91,6 +91,7 @@ std::shared_ptr<StartedServers> find_started_servers(const std::vector<ReplayedS
 ServerGroup::ServerGroup(const scenario::Scenario& scenario, const ModelRun& model,
                          const cluster::ServerBinary& binary, const ReplayOptions& options)
     : model_(model),
+      continues_after_divergence_(options.observes),
       binaries_(bind_binaries(binary, options.named_binaries)),
       servers_(list_replayed_servers(scenario, binaries_)),
       started_(find_started_servers(servers_, binaries_, options)),
@@ -99,6 +100,11 @@ ServerGroup::ServerGroup(const scenario::Scenario& scenario, const ModelRun& mod
 }
 
 void ServerGroup::start_all() {
+  for (const ActorId node : model_.nodes()) {
+    for (const Args& command : at(node).setup.commands) {
+      interventions_.push_back({.node = model_.name(node), .command = join_with_spaces(command)});
+    }
+  }
   if (started_->snapshot) {
     simulation_.restore(*started_->snapshot);
     servers_ = started_->servers;
@@ -115,6 +121,7 @@ void ServerGroup::start_all() {
     }
   }
   for (const ActorId node : model_.nodes()) start(node);
+  divergences_.clear();  // a start from the snapshot would not have them
   if (started_->key.empty()) return;
   started_->snapshot = simulation_.save();
   started_->servers = servers_;
@@ -147,7 +154,8 @@ void ServerGroup::start(ActorId node) {
   query(node, {"CONFIG", "SET", "repl-rdb-channel", "no"});
   query(node, {"CONFIG", "SET", "dual-channel-replication-enabled", "no"});
   if (!is_first_start) return;
-  for (const Args& command : server.setup.commands) execute(node, command);
+  // If one of these commands fails, the comparison of the initial state shows it.
+  for (const Args& command : server.setup.commands) query(node, command);
   execute(node, {"CLUSTER", "SAVECONFIG"});  // a restart must find a file that the server wrote
 }
 
@@ -185,7 +193,7 @@ void ServerGroup::settle() {
   for (const ActorId node : model_.nodes()) {
     if (at(node).host != end.host) continue;
     throw Divergence{node, end.is_child ? "child process" : "process", "runs",
-                     describe_termination(end)};
+                     describe_termination(end), /*is_fatal=*/true};
   }
 }
 
@@ -209,6 +217,20 @@ bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {
   return true;
 }
 
+// A server can be blocked although its model node is not, as in MIGRATE. This lets that time out.
+Reply ServerGroup::await_reply(ActorId node, const Args& command, protocol::ReplyReader& reader) {
+  constexpr int kMaxSeconds = 70;
+  const std::string name = format_command_name(command);
+  report({node, "blocking", "none", "the server does not reply to " + name + " at once"});
+  for (int second = 0; second < kMaxSeconds; ++second) {
+    set_wall_clock(node, wall_clock(node) + 1000);
+    advance(node, sim::seconds(1));
+    reader.feed(std::exchange(receive(at(node).control), {}));
+    if (std::optional<Reply> reply = reader.next()) return *std::move(reply);
+  }
+  throw Divergence{node, "process", "runs", "never replies to " + name, /*is_fatal=*/true};
+}
+
 std::vector<Reply> ServerGroup::query_all(ActorId node, const std::vector<Args>& commands) {
   std::string request;
   for (const Args& args : commands) protocol::append_request(request, args);
@@ -216,10 +238,9 @@ std::vector<Reply> ServerGroup::query_all(ActorId node, const std::vector<Args>&
   protocol::ReplyReader reader;
   reader.feed(std::exchange(receive(at(node).control), {}));
   std::vector<Reply> replies;
-  while (replies.size() < commands.size()) {
+  for (const Args& command : commands) {
     std::optional<Reply> reply = reader.next();
-    if (!reply) throw Divergence{node, "process", "accepts commands", "does not reply"};
-    replies.push_back(*std::move(reply));
+    replies.push_back(reply ? *std::move(reply) : await_reply(node, command, reader));
   }
   return replies;
 }
@@ -236,7 +257,26 @@ Reply ServerGroup::execute(ActorId node, const Args& args) {
 }
 
 void ServerGroup::configure(ActorId node, const std::string& name, const std::string& value) {
-  execute(node, {"CONFIG", "SET", name, value});
+  const Args command = {"CONFIG", "SET", name, value};
+  interventions_.push_back(
+      {.node = model_.name(node), .command = join_with_spaces(command), .is_setting = true});
+  execute(node, command);
+}
+
+Reply ServerGroup::intervene(ActorId node, const Args& args) {
+  interventions_.push_back({.node = model_.name(node), .command = join_with_spaces(args)});
+  return query(node, args);
+}
+
+void ServerGroup::report(const Divergence& divergence) {
+  if (divergence.is_fatal || !continues_after_divergence_) throw divergence;
+  divergences_.push_back(divergence);
+}
+
+void ServerGroup::attempt(const std::function<void()>& step) try {
+  step();
+} catch (const Divergence& divergence) {
+  report(divergence);
 }
 
 Socket ServerGroup::connect(ActorId node, Port port) {

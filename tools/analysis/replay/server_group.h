@@ -6,8 +6,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "models/protocol/reply_reader.h"
 #include "sim/process/simulation.h"
 #include "tools/analysis/replay/model_run.h"
 #include "tools/analysis/replay/replay.h"
@@ -30,6 +32,7 @@ inline constexpr sim::Duration kNodeTimeout = sim::seconds(600);
 struct Divergence {
   ActorId node;
   std::string field, model, server;  // see Difference
+  bool is_fatal = false;             // the server has crashed or hangs
 };
 struct UnsupportedEvent {
   std::string reason;
@@ -87,6 +90,16 @@ class ServerGroup {
   // Like query(). ERRORS: also throws UnsupportedEvent for an error reply.
   Reply execute(ActorId node, const Args& args);
   void configure(ActorId node, const std::string& name, const std::string& value);
+  // Like query(), for a command that changes the server. See take_interventions().
+  Reply intervene(ActorId node, const Args& args);
+  // Returns the commands of configure() and intervene() since the last call, without their event.
+  std::vector<Intervention> take_interventions() { return std::exchange(interventions_, {}); }
+
+  // Throws the divergence, or stores it if the replay continues (ReplayOptions::observes).
+  void report(const Divergence& divergence);
+  // Calls `step`, and reports the Divergence that it may throw.
+  void attempt(const std::function<void()>& step);
+  std::vector<Divergence> take_divergences() { return std::exchange(divergences_, {}); }
 
   std::uint16_t port_number(ActorId node, Port port) const;
   Socket connect(ActorId node, Port port);
@@ -111,10 +124,14 @@ class ServerGroup {
   using Server = ReplayedServer;
   Server& at(ActorId node) { return servers_[index(node)]; }
   const Server& at(ActorId node) const { return servers_[index(node)]; }
+  Reply await_reply(ActorId node, const Args& command, protocol::ReplyReader& reader);
   void remove_data_files(ActorId node);
   void settle();  // runs the servers until they are idle, without advancing a clock
 
   const ModelRun& model_;
+  const bool continues_after_divergence_;
+  std::vector<Divergence> divergences_;
+  std::vector<Intervention> interventions_;
   cluster::ServerBinaries binaries_;
   std::vector<Server> servers_;
   std::shared_ptr<StartedServers> started_;

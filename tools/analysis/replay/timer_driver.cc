@@ -126,7 +126,9 @@ bool TimerDriver::set_manual_failover_timeout(ActorId node, WallTime timeout) {
 // Starts a manual failover that may hold an election at once, and that times out 5 s after `start`.
 void TimerDriver::force_failover(const Activation& activation, WallTime start) {
   set_failover_deadline(activation, start);
-  servers_.execute(activation.node, {"CLUSTER", "FAILOVER", "FORCE"});
+  const Reply reply = servers_.intervene(activation.node, {"CLUSTER", "FAILOVER", "FORCE"});
+  if (!reply.is_error()) return;
+  servers_.report({activation.node, "reply to CLUSTER FAILOVER", "OK", reply.text});
 }
 
 // Ends the server's manual failover by replacing it with one that has already timed out.
@@ -368,7 +370,7 @@ void TimerDriver::expire_report(const Activation& activation) {
   const protocol::NodeId subject = node::step_node(activation.step);
   const std::string id = servers_.to_server_ids(model_.settings().directory[subject].id);
   set_packet_timeout(activation.node, kShortTimeout);
-  servers_.execute(activation.node, {"CLUSTER", "COUNT-FAILURE-REPORTS", id});
+  servers_.intervene(activation.node, {"CLUSTER", "COUNT-FAILURE-REPORTS", id});
 }
 
 void TimerDriver::expire_key(const Activation& activation) {
@@ -410,7 +412,7 @@ void TimerDriver::fire_membership_timer(const Activation& activation) {
     servers_.advance(activation.node);
     // Since Redis 7.2, forgetting an unknown ID removes the expired blacklist entries. They would
     // otherwise be valid again when the clock is set back.
-    servers_.query(activation.node, {"CLUSTER", "FORGET", std::string(40, 'f')});
+    servers_.intervene(activation.node, {"CLUSTER", "FORGET", std::string(40, 'f')});
     return;
   }
   tick_with_timeout(activation.node, activation.before, kShortTimeout);

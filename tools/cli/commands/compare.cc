@@ -151,11 +151,12 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
       ->type_name("OLD");
   command
       .add_option("--accept", args.accepted,
-                  "Allow an intended difference, by the name in the report; may be repeated")
+                  "Allow a difference or an incomplete run, by its name in the report")
       ->type_name("NAME")
       ->delimiter(',')
       ->allow_extra_args(false);
-  command.add_flag("--fail-fast", args.fails_fast, "Stop at the first difference");
+  command.add_flag("--fail-fast", args.fails_fast,
+                   "Stop at the first difference, unless any is accepted");
   command
       .add_option("--only", args.only,
                   "Execute one run, or one group: probe, directed, generated, timed, transcript, "

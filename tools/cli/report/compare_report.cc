@@ -26,9 +26,9 @@ using replay::MeasuredDialect;
 using replay::RuleEvidence;
 using replay::RuleMeasurement;
 
-constexpr std::size_t kChangesWithRuns = 3;    // later ones show only the differing event
-constexpr std::size_t kMaxListedLostRuns = 5;  // a lost run could not be compared to its end
-constexpr int kDevelopmentPatch = 255;         // the patch level of an unreleased server
+constexpr std::size_t kChangesWithRuns = 3;  // later ones show only the differing event
+constexpr std::size_t kMaxListedVariants = 8;
+constexpr int kDevelopmentPatch = 255;  // the patch level of an unreleased server
 
 const char* rule_evidence_name(RuleEvidence evidence) {
   constexpr const char* kNames[] = {"measured", "no-probe", "no-effect", "undecided"};
@@ -68,12 +68,19 @@ std::string summarize_change(const Change& change) {
   const compare::Mismatch& mismatch = change.mismatch;
   const std::string subject = mismatch.subject();
   if (subject == "crash") {
-    const bool old_survives = mismatch.old_value == "runs";  // Any other value is a failure.
-    return fmt::format("{} fails only on the {} side.", mismatch.node,
-                       old_survives ? "new" : "old");
+    if (mismatch.ends_old_run && mismatch.ends_new_run)
+      return "Both sides fail, in different ways.";
+    return fmt::format("{} fails only on the {} side: {}.", mismatch.node,
+                       mismatch.ends_new_run ? "new" : "old",
+                       mismatch.ends_new_run ? mismatch.new_value : mismatch.old_value);
   }
   const std::map<std::string, const char*> predicates = {
-      {"role", "has another role for a node"},
+      {"role", "lists other nodes or roles"},
+      {"address", "has another address for a node"},
+      {"cluster-info", "replies differently to CLUSTER INFO"},
+      {"cluster-links", "has other links on the cluster bus"},
+      {"cluster-shards", "replies differently to CLUSTER SHARDS"},
+      {"cluster-slots", "replies differently to CLUSTER SLOTS"},
       {"slots", "has another owner for a slot"},
       {"epoch", "has another epoch"},
       {"open-slot", "has other migrating or importing slots"},
@@ -81,15 +88,20 @@ std::string summarize_change(const Change& change) {
       {"failure-reports", "counts other failure reports"},
       {"cluster-state", "is in another cluster state"},
       {"keys", "has other keys, values or TTLs"},
-      {"reply", "replies differently"},
       {"packet", "sends other packets on the cluster bus"},
       {"replication", "has another replication state"},
       {"nodes-conf", "has saved something else in nodes.conf"},
       {"fsync", "has synced something else to disk"},
-      {"routing", "redirects clients differently"},
-      {"wait", "reaches a state in time on only one side"}};
-  if (mismatch.node.empty()) return "Only one side can execute this run.";
-  return fmt::format("{} {}.", mismatch.node,
+      {"routing", "redirects clients differently"}};
+  if (subject == "reply")
+    return fmt::format("On the new side, {} gives another {}.", mismatch.node, mismatch.field);
+  if (subject == "wait")
+    return fmt::format("On the new side, the last wait {}.", mismatch.new_value);
+  if (mismatch.node.empty()) {
+    return fmt::format("The {} side cannot execute this run.",
+                       mismatch.ends_new_run ? "new" : "old");
+  }
+  return fmt::format("On the new side, {} {}.", mismatch.node,
                      predicates.contains(subject) ? predicates.at(subject) : "behaves differently");
 }
 
@@ -97,11 +109,51 @@ std::string format_compare_command(const CompareInvocation& invocation, const Ch
   return fmt::format("{} --only {}", invocation.command, printable(shell_quote(change.run)));
 }
 
+struct ListedStep {
+  std::string number, text;  // only the events of the run have a number
+};
+
+// Returns the events of the example, the commands that Slotlab added, and the final query.
+std::vector<ListedStep> list_steps(const Change& change) {
+  const compare::Mismatch& mismatch = change.mismatch;
+  std::vector<ListedStep> steps;
+  for (std::size_t event = 0; event <= mismatch.event; ++event) {
+    if (change.events.contains(event))
+      steps.push_back({std::to_string(event), change.events.at(event)});
+    std::map<std::string, std::vector<std::string>> commands;  // by node
+    for (const replay::Intervention& each : change.interventions) {
+      if (each.event == event) commands[each.node].push_back(each.command);
+    }
+    for (const auto& [node, sent] : commands) {
+      steps.push_back({"", fmt::format("({}, client -> {}: {})", event == 0 ? "first" : "meanwhile",
+                                       node, fmt::join(sent, "; "))});
+    }
+  }
+  const std::string query = mismatch.query();
+  if (!query.empty()) steps.push_back({"", fmt::format("client -> {}: {}", mismatch.node, query)});
+  if (steps.empty()) steps.push_back({"", "start the nodes"});
+  return steps;
+}
+
+std::vector<std::string> describe_variants(const Change& change) {
+  std::vector<std::string> lines;
+  for (const auto& [run, mismatch] : change.variants) {
+    lines.push_back(fmt::format("{}: on {}, {} (old: {:.100}; new: {:.100})", run, mismatch.node,
+                                mismatch.field, mismatch.old_value, mismatch.new_value));
+  }
+  return lines;
+}
+
 // Formats a difference with its whole run if `shows_run`, and otherwise with only the event at
 // which the sides differ. std::exchange() makes a label appear only on the first of its lines.
 std::string format_change(const Change& change, const CompareInvocation& invocation, bool shows_run,
                           bool has_new_binary) {
   std::string text = wrap_text("   ", printable(summarize_change(change)));
+  if (change.has_other_checksum) {
+    text += wrap_text("   ",
+                      "A difference of this kind is accepted, but its runs now have other "
+                      "values. Another change, or another selection of runs, causes that.");
+  }
   if (change.runs == 0) return text + "   None of the executed runs shows it.\n";
   const auto add = [&](const char* label, const std::string& value) {
     text += wrap_text(fmt::format("   {:<10}", label), printable(value));
@@ -113,11 +165,10 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
     for (const std::string& line : change.cluster) add(std::exchange(label, ""), line);
   }
   const char* label = shows_run ? "Run:" : "Event:";
-  if (mismatch.event == 0) add(label, "none; the nodes have only started");
-  for (const auto& [number, event] : change.events) {
-    if (!shows_run && number != mismatch.event) continue;
-    text += wrap_text(fmt::format("   {:<10}{:<4}", std::exchange(label, ""), number),
-                      printable(event));
+  for (const ListedStep& step : list_steps(change)) {
+    if (!shows_run && step.number != std::to_string(mismatch.event)) continue;
+    text += wrap_text(fmt::format("   {:<10}{:<4}", std::exchange(label, ""), step.number),
+                      printable(step.text));
   }
   add("Differs:", mismatch.node.empty() ? mismatch.field
                                         : fmt::format("on {}, {}", mismatch.node, mismatch.field));
@@ -125,9 +176,11 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
   add("  new:", mismatch.new_value);
   for (const std::string& line : change.old_log) add("Old log:", line);
   for (const std::string& line : change.new_log) add("New log:", line);
-  if (!change.functions.empty()) {
-    add("Look at:", fmt::format("{}", fmt::join(change.functions, ", ")));
-  }
+  const std::vector<std::string> variants = describe_variants(change);
+  const std::size_t listed = std::min(variants.size(), kMaxListedVariants);
+  for (std::size_t i = 0; i < listed; ++i) add("Also in:", variants[i]);
+  if (listed < variants.size())
+    add("", fmt::format("and {} more; see --json", variants.size() - listed));
   const std::string command = format_compare_command(invocation, change);
   text += fmt::format("   Repeat:   {}\n", command);
   if (shows_run && has_new_binary) text += fmt::format("   With gdb: {} --debug\n", command);
@@ -139,22 +192,27 @@ std::string describe_comparison_verdict(const Comparison& result) {
   const std::size_t count = list_unaccepted_changes(result).size();
   if (count > 0) return fmt::format("{} in {}", format_count(count, "difference"), runs);
   if (result.is_interrupted) return "interrupted after " + runs;
+  const std::size_t crashes = result.shared_crashes.size();
   if (result.status == Status::inconclusive) {
+    if (result.lost.empty()) return "both sides fail before the first event";
     return fmt::format("no difference, but {} of {} could not be compared to their end",
                        result.lost.size(), runs);
   }
-  return fmt::format("no {}difference in {}", result.changes.empty() ? "" : "other ", runs);
+  return fmt::format("no {}difference in {}{}", result.changes.empty() ? "" : "other ", runs,
+                     crashes == 0 ? "" : fmt::format("; both sides fail in {}", crashes));
 }
 
 std::string format_comparison_scope(const Comparison& result, const CompareInvocation& invocation) {
   std::string text;
   for (const Change& change : result.changes) {
     if (!change.is_accepted) continue;
-    text += wrap_text("Accepted:   ", fmt::format("{}; {} compared only up to it", change.name,
-                                                  format_count(change.runs, "run")));
+    text += wrap_text("Accepted:   ",
+                      fmt::format("{}, in {}{}", change.name, format_count(change.runs, "run"),
+                                  result.count_binaries() == 2 ? "" : ", which may end there"));
   }
   for (const std::string& name : invocation.accepted) {
     if (std::ranges::count(result.changes, name, &Change::name) > 0) continue;
+    if (result.lost.contains(name)) continue;
     text += wrap_text("Unused:     ", fmt::format("--accept {}", printable(name)));
   }
   std::vector<std::string> groups;
@@ -173,20 +231,17 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
                       fmt::format("values in {} that depend on the servers' random numbers",
                                   format_count(result.unstable_runs, "run")));
   }
-  if (result.lost.empty()) return text;
-  std::vector<std::string> names;
-  for (const auto& entry : result.lost) names.push_back(entry.first);
-  const char* const tolerance =
-      result.has_recordings() ? "" : " on both sides, which is tolerated up to 10 %";
-  text += wrap_text("Incomplete: ",
-                    printable(fmt::format("{} ended early{}: {}", format_count(names.size(), "run"),
-                                          tolerance, fmt::join(names, ", "))));
-  if (result.status != Status::inconclusive) return text;  // The reasons do not affect the result.
-  names.resize(std::min(names.size(), kMaxListedLostRuns));
-  for (const std::string& name : names) {
-    text += wrap_text("            ", printable(name + ": " + result.lost.at(name)));
+  for (const auto& [run, crash] : result.shared_crashes) {
+    text += wrap_text("Both fail:  ", printable(run + ": " + crash));
   }
-  return text;
+  std::vector<std::string> unaccepted;
+  for (const auto& [run, reason] : result.lost) {
+    text += wrap_text("Incomplete: ", printable(run + ": " + reason));
+    if (std::ranges::count(invocation.accepted, run) == 0) unaccepted.push_back(run);
+  }
+  if (unaccepted.empty()) return text;
+  return text + fmt::format("\nTo pass without the rest of these runs, add: --accept {}\n",
+                            printable(shell_quote(fmt::to_string(fmt::join(unaccepted, ",")))));
 }
 
 Json side_to_json(const compare::Side& side) {
@@ -198,26 +253,30 @@ Json side_to_json(const compare::Side& side) {
 
 Json change_to_json(const Change& change, const CompareInvocation& invocation) {
   Json json = {{"name", change.name},
+               {"kind", change.kind},
                {"summary", summarize_change(change)},
                {"is_rule", change.rule.has_value()},
                {"accepted", change.is_accepted},
                {"runs", change.runs},
+               {"also_in", describe_variants(change)},
                {"example", Json()}};
   if (change.runs == 0) return json;
   Json events = Json::array();
   for (const auto& [number, text] : change.events) {
     events.push_back({{"number", number}, {"text", text}});
   }
+  std::vector<std::string> steps;
+  for (const ListedStep& step : list_steps(change)) steps.push_back(step.text);
   json["example"] = {{"run", change.run},
                      {"cluster", change.cluster},
                      {"events", std::move(events)},
+                     {"steps", steps},
                      {"node", change.mismatch.node},
                      {"field", change.mismatch.field},
                      {"old", change.mismatch.old_value},
                      {"new", change.mismatch.new_value},
                      {"old_log", change.old_log},
                      {"new_log", change.new_log},
-                     {"functions", change.functions},
                      {"command", format_compare_command(invocation, change)},
                      {"trace", text_or_null(change.trace)}};
   return json;
@@ -241,13 +300,13 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
   std::size_t number = 0;
   for (const Change& change : result.changes) {
     if (change.is_accepted) continue;
-    text += fmt::format("{}. {}{}\n", ++number, printable(change.name),
+    text += fmt::format("{}. {}{}\n", ++number, printable(change.kind),
                         change.runs == 0 ? "" : ", in " + format_count(change.runs, "run"));
     text += format_change(change, invocation, /*shows_run=*/number <= kChangesWithRuns,
                           result.new_side.binary.has_value());
     text += "\n";
   }
-  if (number > 0) {
+  if (number > 0 && !result.stopped_early && !result.is_interrupted) {
     text += fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
                         printable(fmt::to_string(fmt::join(list_unaccepted_changes(result), ","))));
   }
@@ -255,13 +314,14 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
 }
 
 Json comparison_to_json(const Comparison& result, const CompareInvocation& invocation) {
-  Report report{.format = "slotlab-compare/2",
+  Report report{.format = "slotlab-compare/3",
                 .status = result.status,
                 .assumptions = {{"sampled", "a fixed set of runs (not exhaustive)"}},
                 .details = {{"new", side_to_json(result.new_side)},
                             {"old", side_to_json(result.old_side)},
                             {"runs", result.runs},
                             {"events", result.events},
+                            {"shared_crashes", result.shared_crashes},
                             {"unstable_runs", result.unstable_runs},
                             {"interrupted", result.is_interrupted}}};
   if (result.has_recordings()) report.details["replies_and_views"] = result.replies_and_views;
@@ -283,7 +343,7 @@ std::string format_comparison_junit(const Comparison& result, const CompareInvoc
   }
   for (const Change& change : result.changes) {
     TestReportCase& test_case = cases.emplace_back();
-    test_case.file = change.name;
+    test_case.file = change.kind;
     test_case.status = change.is_accepted ? ExitStatus::success : ExitStatus::failure;
     test_case.summary = printable(summarize_change(change));
     test_case.text =

@@ -24,7 +24,7 @@ Change find_difference(const std::string& text, const std::string& dialect = {})
   const Comparison result = check_text(text, dialect);
   EXPECT_EQ(result.status, Status::failed);
   EXPECT_EQ(result.changes.size(), 1u);
-  return result.changes.empty() ? Change{.name = {}} : result.changes.front();
+  return result.changes.empty() ? Change{} : result.changes.front();
 }
 
 TEST(Recording, PassesMatchingTranscript) {

@@ -1,0 +1,55 @@
+#include "tools/analysis/compare/mismatch.h"
+
+#include <gtest/gtest.h>
+
+namespace slotlab::compare {
+namespace mismatch_test {
+
+Record make_record(std::vector<replay::Observation> observations) {
+  return {.events = std::vector<RecordedEvent>(3), .observations = std::move(observations)};
+}
+
+Record make_crash(std::size_t event, const std::string& text) {
+  Record record = make_record({});
+  record.end = {event, "A", "process", text, "runs"};
+  return record;
+}
+
+TEST(CompareRecords, ReportsEachChangeOfAFieldThatDiffers) {
+  const std::vector<Mismatch> found =
+      compare_records(make_record({{0, "A", "current epoch", "1"}}),
+                      make_record({{0, "A", "current epoch", "2"}, {3, "A", "current epoch", "5"}}))
+          .mismatches;
+  ASSERT_EQ(found.size(), 2u);
+  EXPECT_EQ(found[1].old_value, "1");
+  EXPECT_EQ(found[1].new_value, "5");
+}
+
+TEST(CompareRecords, UsesTheDefaultOfAnOutputThatOneSideLacks) {
+  const std::vector<Mismatch> found =
+      compare_records(make_record({{1, "A", "reply to SET", "-ERR", "+OK"}}),
+                      make_record({{2, "A", "reply to SET", "-ERR", "+OK"}}))
+          .mismatches;
+  ASSERT_EQ(found.size(), 2u);
+  EXPECT_EQ(found[0].new_value, "+OK");
+  EXPECT_EQ(found[1].old_value, "+OK");
+}
+
+TEST(CompareRecords, FinishesARunInWhichBothSidesCrashAlike) {
+  const RunComparison result = compare_records(make_crash(2, "assertion failed: cluster.c:10"),
+                                               make_crash(2, "assertion failed: cluster.c:12"));
+  EXPECT_TRUE(result.mismatches.empty());
+  EXPECT_EQ(result.lost, "");
+  EXPECT_NE(result.shared_crash, "");
+}
+
+TEST(CompareRecords, DistinguishesCrashes) {
+  const Record hang = make_crash(2, "hangs");
+  EXPECT_EQ(compare_records(hang, make_crash(2, "crashed")).mismatches.size(), 1u);
+  const Mismatch earlier = compare_records(hang, make_crash(1, "hangs")).mismatches.at(0);
+  EXPECT_TRUE(earlier.ends_new_run);
+  EXPECT_FALSE(earlier.ends_old_run);
+}
+
+}  // namespace mismatch_test
+}  // namespace slotlab::compare

@@ -55,8 +55,6 @@ struct BoundedOptions {
   Communicator* communicator = nullptr;  // the ranks that share the work; null for one process
   // Called about twice a second with a line such as "level 1: 20,000 states".
   std::function<void(const std::string&)> progress = nullptr;
-  // Called for the first violation of each property, and for each worse one.
-  std::function<void(const PropertyResult&)> on_violation = nullptr;
 };
 
 struct WalkStatistics {

@@ -16,10 +16,6 @@ constexpr Duration kMaxImmediateTimer = milliseconds(10);
 // The number of replies that find_effect() follows, as in PING, PONG, UPDATE.
 constexpr int kMaxReplyDepth = 3;
 
-Action make_step_action(ActorId actor, StepCode code, ActionKind kind = ActionKind::step) {
-  return Action::make(kind, static_cast<std::uint32_t>(actor), code);
-}
-
 // std::shuffle gives different results in different standard libraries.
 template <class T>
 void shuffle_portably(std::vector<T>& values, Random& random) {

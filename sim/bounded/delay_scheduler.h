@@ -73,6 +73,9 @@ class DelayScheduler {
   // Replaces `out` with the choices that cost at most `max_delays`. The default action is first.
   void list_choices(const ScheduledState& state, std::uint32_t max_delays,
                     std::vector<Choice>& out);
+  // Appends the enabled external events and resumptions, each at the cost of `delays`.
+  void add_external_events(const ScheduledState& state, std::uint32_t delays,
+                           std::vector<Choice>& out);
   // Applies a choice from list_choices(state) and appends its actions to `path`.
   void take(ScheduledState& state, const Choice& choice, std::vector<Action>& path);
   // Randomizes the order in which ties between links and between servers are broken.
@@ -98,8 +101,6 @@ class DelayScheduler {
   void consider_timer(const ScheduledState& state, ActorId server, ScheduledTimer& timer,
                       DefaultAction& best);
   bool changes_state(const GlobalState& state, Action action);
-  void add_external_events(const ScheduledState& state, std::uint32_t delays,
-                           std::vector<Choice>& out);
   void add_stale_heartbeats(const ScheduledState& state, Choice choice, std::vector<Choice>& out);
   void add_suspensions(Action action, std::vector<Choice>& out) const;
 

@@ -6,77 +6,26 @@
 #include <utility>
 
 #include "sim/base/quantities.h"
+#include "sim/bounded/priority_scheduler.h"
 
 namespace slotlab::sim {
 namespace {
 
-// Walk lengths, in events per actor.
-constexpr std::size_t kFreshWalkEvents = 100, kResumedWalkEvents = 6;
+// Walk lengths, in events per actor: from the initial state, from a state on the way to a corpus
+// entry, from the entry itself, and in all.
+constexpr std::size_t kFreshWalkEvents = 20, kRewoundWalkEvents = 12, kResumedWalkEvents = 6;
+constexpr std::size_t kMaxWalkEvents = 100;
 // One in so many walks starts in the initial state, and one in so many takes unscheduled actions.
 // The first walks do both more often, since a short search gains little from its corpus.
 constexpr std::uint64_t kEarlyWalks = 128, kEarlyWalkPeriod = 2, kLateWalkPeriod = 16;
-// One in so many resumed walks continues to quiescence although it has found nothing new.
-constexpr std::uint64_t kSettledWalkPeriod = 32;
-// At one in so many routine events, a walk may deviate from the default schedule.
-constexpr std::uint64_t kRoutineChoicePeriod = 32;
-// Instead of one in so many choices, a timer fires early. One in so many walks holds back
-// heartbeats.
-constexpr std::uint64_t kEarlyTimerPeriod = 6, kHeldHeartbeatsPeriod = 2;
+// One in so many resumed walks continues to quiescence, and more of those with a new pair.
+constexpr std::uint64_t kSettledWalkPeriod = 32, kSettledDiscoveryPeriod = 3;
+// One in so many walks starts by holding back heartbeats.
+constexpr std::uint64_t kHeldHeartbeatsPeriod = 3;
 constexpr std::uint64_t kMaxTournamentSize = 24;
 // A batch is a fraction of the walks so far, because the corpus changes fastest at the start.
 constexpr std::uint64_t kWalkBatchDivisor = 16, kMaxWalkBatch = 256;
 constexpr std::size_t kMaxCorpusEntries = 500'000;
-
-Action make_timer_action(ActorId server, StepCode code) {
-  return Action::make(ActionKind::step, static_cast<std::uint32_t>(server), code);
-}
-
-// The relative probabilities of the choices in one walk.
-// SOURCE: varying them between walks follows Groce et al., "Swarm testing", ISSTA 2012.
-class WalkWeights {
- public:
-  WalkWeights(Random& random, std::size_t actors)
-      : fault_(sample(random, 3, 10)),
-        recovery_(sample(random, 3, 9)),
-        suspend_(sample(random, 7, 11)),
-        resume_(sample(random, 0, 9)) {
-    while (steps_.size() < actors) steps_.push_back(sample(random, 6, 12));
-  }
-
-  // REQUIRES: `choices` is not empty.
-  const Choice& choose(const std::vector<Choice>& choices, Random& random) const {
-    std::uint64_t total = 0;
-    for (const Choice& choice : choices) total += weigh(choice);
-    std::uint64_t offset = random.below(total);
-    auto chosen = choices.begin();
-    while (offset >= weigh(*chosen)) offset -= weigh(*chosen++);
-    return *chosen;
-  }
-
- private:
-  static constexpr std::uint64_t kDefaultWeight = 1024;
-
-  static std::uint64_t sample(Random& random, std::uint64_t min_log2, std::uint64_t max_log2) {
-    return std::uint64_t{1} << random.between(min_log2, max_log2);
-  }
-
-  std::uint64_t weigh(const Choice& choice) const {
-    if (choice.kind == Choice::Kind::resume) return resume_;
-    if (choice.kind == Choice::Kind::suspend) {
-      // Suspending single links subsumes suspending a whole actor, and varies the views more.
-      const Suspension::Kind kind = choice.suspension->kind();
-      if (kind == Suspension::Kind::input) return 0;
-      return kind == Suspension::Kind::output ? suspend_ / 4 : suspend_;
-    }
-    if (choice.kind != Choice::Kind::external) return kDefaultWeight;
-    if (choice.stale_heartbeat) return steps_[choice.action->a()] * suspend_ / kDefaultWeight / 4;
-    if (choice.action->kind() == ActionKind::step) return steps_[choice.action->a()];
-    return choice.action->kind() == ActionKind::recovery ? recovery_ : fault_;
-  }
-
-  std::uint64_t fault_, recovery_, suspend_, resume_;
-  std::vector<std::uint64_t> steps_;  // by actor
-};
 
 }  // namespace
 
@@ -106,6 +55,7 @@ class GuidedWalks::Walk {
         features_(model_.servers.size() + 1) {
     const std::uint64_t period = number < kEarlyWalks ? kEarlyWalkPeriod : kLateWalkPeriod;
     is_fresh_ = random_.below(period) == 0 || walks.corpus_.empty();
+    is_rewound_ = !is_fresh_ && random_.bernoulli(1, 2);
     if (random_.below(period) == 0) unscheduled_sixteenths_ = random_.between(1, 14);
   }
 
@@ -121,9 +71,10 @@ class GuidedWalks::Walk {
     monitor.observe(state_, path_);
     if (random_.below(kHeldHeartbeatsPeriod) == 0) hold_heartbeats(sample(model_.servers));
     take_random_events();
+    const std::uint64_t period = has_new_pair_ ? kSettledDiscoveryPeriod : kSettledWalkPeriod;
     // A new safety violation often comes with a liveness violation.
-    if (options_.settles_every_walk || is_fresh_ || has_new_pair_ ||
-        monitor.undecided() != undecided || random_.below(kSettledWalkPeriod) == 0) {
+    if (options_.settles_every_walk || is_fresh_ || monitor.undecided() != undecided ||
+        random_.below(period) == 0) {
       const ScheduledState end = state_;
       const std::vector<Action> path = path_;
       settle();
@@ -142,11 +93,10 @@ class GuidedWalks::Walk {
       if (entry.hits < rarest->hits) rarest = &entry;
     }
     RunPrefix prefix = *rarest->prefix;
-    prefix.suspended.clear();
-    for (const Suspension suspension : rarest->prefix->suspended) {
-      if (random_.bernoulli(15, 16)) prefix.suspended.push_back(suspension);
-    }
-    return prefix;
+    if (!is_rewound_) return prefix;
+    // The features do not show all that earlier choices have ruled out, so these are made again.
+    prefix.path.resize(static_cast<std::size_t>(random_.below(prefix.path.size() + 1)));
+    return {std::move(prefix.path)};
   }
 
   template <class Range>
@@ -157,8 +107,9 @@ class GuidedWalks::Walk {
   // Returns the length of the path at which the random events end.
   std::size_t choose_end() {
     const std::size_t actors = model_.system->actor_count();
-    const std::size_t limit = options_.max_walk_events.value_or(kFreshWalkEvents * actors);
-    std::size_t events = is_fresh_ ? limit : kResumedWalkEvents * actors;
+    const std::size_t limit = options_.max_walk_events.value_or(kMaxWalkEvents * actors);
+    std::size_t events = (is_rewound_ ? kRewoundWalkEvents : kResumedWalkEvents) * actors;
+    if (is_fresh_) events = options_.settles_every_walk ? limit : kFreshWalkEvents * actors;
     // A livelock may be reachable only before the run has finished its work.
     if (unscheduled_sixteenths_ > 0 && random_.bernoulli(1, 4)) {
       events >>= random_.below(static_cast<std::uint64_t>(std::bit_width(events)));
@@ -167,7 +118,7 @@ class GuidedWalks::Walk {
   }
 
   void take_random_events() {
-    const WalkWeights weights(random_, model_.system->actor_count());
+    PriorityScheduler priorities(model_, worker_, random_);
     const std::uint32_t undecided = worker_.monitor.undecided();
     const std::size_t end = choose_end();
     while (path_.size() < end && worker_.monitor.undecided() == undecided) {
@@ -176,47 +127,15 @@ class GuidedWalks::Walk {
         take_unscheduled_action();
         continue;
       }
-      if (random_.below(kRoutineChoicePeriod) != 0 && try_routine_event()) continue;
-      if (random_.below(kEarlyTimerPeriod) == 0 && try_early_timer()) continue;
-      worker_.scheduler.list_choices(state_, kMaxDelays, choices_);
-      if (choices_.empty()) break;
-      // The run may also stay here forever.
-      if (is_fresh_ && std::ranges::none_of(choices_, &Choice::is_fair)) check_new_outcome();
-      const Choice& choice = weights.choose(choices_, random_);
-      if (choice.kind != Choice::Kind::resume || !try_single_delivery(*choice.suspension))
-        take(choice);
+      const std::optional<Choice> choice = priorities.choose(state_, /*allows_routine=*/is_fresh_);
+      if (!choice) break;
+      // The run may also go on without this event.
+      const bool is_optional = choice->kind == Choice::Kind::external && !choice->is_fair;
+      if (is_fresh_ && is_optional) check_new_outcome();
+      take(*choice);
+      if (choice->kind == Choice::Kind::heartbeat && path_.size() < end)
+        take({.action = Action::make(ActionKind::deliver, choice->link)});
     }
-  }
-
-  // Takes the default action if it is routine.
-  bool try_routine_event() {
-    worker_.scheduler.list_choices(state_, 0, choices_);
-    if (choices_.empty() || !worker_.routine.is_routine(state_, choices_.front())) return false;
-    take(choices_.front());
-    return true;
-  }
-
-  // Usually lets one message pass a suspended link, so that those behind it stay late.
-  bool try_single_delivery(Suspension suspension) {
-    if (suspension.kind() != Suspension::Kind::link || random_.bernoulli(1, 4)) return false;
-    const Action delivery =
-        Action::make(ActionKind::deliver, static_cast<LinkId>(suspension.target()));
-    if (!worker_.scheduler.stepper().is_enabled(state_, delivery)) return false;
-    take({.action = delivery});
-    return true;
-  }
-
-  // Fires any timer that needs no link. By default, a long one would wait for all other events.
-  bool try_early_timer() {
-    choices_.clear();
-    for (const ActorId server : model_.servers) {
-      for (const auto& timer : worker_.scheduler.stepper().find_step_list(state_, server).timers) {
-        if (timer.link == kNoLink)
-          choices_.push_back({.action = make_timer_action(server, timer.code)});
-      }
-    }
-    if (!choices_.empty()) take(sample(choices_));
-    return !choices_.empty();
   }
 
   // Sends `receiver` a heartbeat on about half of its links, and suspends them. These may be stale
@@ -232,7 +151,7 @@ class GuidedWalks::Walk {
         if (path_.size() >= end || random_.bernoulli(1, 2)) continue;
         if (!stepper.has_capacity(state_, step) || !stepper.is_heartbeat(state_, server, step))
           continue;
-        take({.action = make_timer_action(server, step.code),
+        take({.action = make_step_action(server, step.code),
               .suspension = Suspension(Suspension::Kind::link, link)});
       }
     }
@@ -258,7 +177,7 @@ class GuidedWalks::Walk {
     for (const ActorId server : model_.servers) {
       for (const EnabledAction& step : stepper.list_steps(state_, server)) {
         if (step.fairness == kUnfair || !stepper.has_capacity(state_, step)) continue;
-        choices_.push_back({.action = make_timer_action(server, step.code)});
+        choices_.push_back({.action = make_step_action(server, step.code)});
       }
     }
     if (!choices_.empty()) take(sample(choices_));
@@ -275,7 +194,7 @@ class GuidedWalks::Walk {
   void settle() {
     state_.suspended.clear();
     IdMap seen;
-    const std::size_t end = path_.size() + kFreshWalkEvents * model_.system->actor_count();
+    const std::size_t end = path_.size() + kMaxWalkEvents * model_.system->actor_count();
     for (;;) {
       if (path_.size() >= options_.max_depth) return;
       worker_.scheduler.list_choices(state_, 0, choices_);
@@ -334,6 +253,7 @@ class GuidedWalks::Walk {
   WalkResult& result_;
   Random random_;
   bool is_fresh_ = false;      // starts in the initial state
+  bool is_rewound_ = false;    // starts on the way to a corpus entry
   bool has_new_pair_ = false;  // it has seen a pair of features that the corpus lacks
   std::uint64_t unscheduled_sixteenths_ = 0;  // the probability of an unscheduled action
   ScheduledState state_;

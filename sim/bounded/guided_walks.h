@@ -1,6 +1,6 @@
-// Coverage-guided random walks over the choices of a DelayScheduler, with no limit on delays. A
+// Coverage-guided random walks over the choices of a PriorityScheduler, with no limit on delays. A
 // state that shows a new pair of server features (BoundedModel::encode_feature) joins the corpus,
-// and most walks start from a corpus entry whose pair is rare.
+// and most walks start at, or on the way to, a corpus entry whose pair is rare.
 //
 // Walks run in batches, and see the corpus of the previous batch. The n-th walk depends only on the
 // seed and on n, not on the limits or on the number of threads.

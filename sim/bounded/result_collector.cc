@@ -170,7 +170,6 @@ void ResultCollector::examine(const CandidateRun& candidate, SearchStage stage) 
   worst_[p] = candidate.severity;
   if (is_witness) return;
   if (model_.make_classifier) result.severity = candidate.severity;
-  if (options_.on_violation) options_.on_violation(result);
 }
 
 void ResultCollector::report_progress(std::string stage) {

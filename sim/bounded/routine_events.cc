@@ -39,8 +39,12 @@ bool RoutineEvents::is_routine(const GlobalState& state, const Choice& choice) {
   if (!is_server_[index(receiver)]) return false;
   const SystemTables& tables = stepper_.tables();
   const Id channel = state.components[tables.link_component(link)];
-  const CompactTransition transition =
-      stepper_.compute_transition(state, receiver, tables.links[link].channel_states[channel].head);
+  const Id message = tables.links[link].channel_states[channel].head;
+  return is_routine(state, receiver, stepper_.compute_transition(state, receiver, message));
+}
+
+bool RoutineEvents::is_routine(const GlobalState& state, ActorId receiver,
+                               const CompactTransition& transition) {
   return transition.outputs == kUnknown &&
          hash_feature(receiver, transition.state) == hash_feature(state, receiver);
 }

@@ -1,7 +1,7 @@
 // Distinguishes the few significant events of a run from the routine ones, such as most gossip. An
 // event is routine if it sends a heartbeat, or delivers a message that keeps the server's feature
-// (BoundedModel::encode_feature) and makes it send nothing. Walks seldom deviate from the default
-// schedule at a routine event, and levels omit some deviations there. See docs/internals/search.md.
+// (BoundedModel::encode_feature) and makes it send nothing. Most walks omit routine gossip, and
+// levels omit some deviations at routine events. See docs/internals/search.md.
 #pragma once
 
 #include <vector>
@@ -22,6 +22,8 @@ class RoutineEvents {
   }
   // Whether `choice` is a default action that sends a heartbeat or delivers a routine message.
   bool is_routine(const GlobalState& state, const Choice& choice);
+  // Whether the delivery that causes `transition` on the server `receiver` is routine.
+  bool is_routine(const GlobalState& state, ActorId receiver, const CompactTransition& transition);
   // Whether reduce_choices() leaves only the default action `delivery`.
   bool is_forced(const GlobalState& state, const Choice& delivery);
   // Removes from the result of DelayScheduler::list_choices() the deviations that concern only a

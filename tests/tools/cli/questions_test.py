@@ -5,7 +5,7 @@ import json
 import pytest
 
 from harness import SEED
-from questions import FIVE_TIMES_THE_BUDGET, generate_question
+from questions import DEFAULT_BUDGET_STATES, FIVE_TIMES_THE_BUDGET, generate_question
 
 
 def check(slotlab, *args):
@@ -19,6 +19,7 @@ def check(slotlab, *args):
         "--crash A --between 3,4",
         "--pause A --between 4,5",
         "--restart A --between 2,3",
+        "--masters 4 --partition A --between start,1",
         "--dialect valkey-9 --masters 4 --pause A --between 1,2",
         "--dialect valkey-9 --crash B --between 4,5",
         "tests/data/field/atomic-destination-fails.yaml --delays 1",
@@ -26,6 +27,12 @@ def check(slotlab, *args):
 )
 def test_rare_failure_is_found(slotlab, question):
     assert slotlab.output("check", *question.split(), status=1).startswith("FAIL")
+
+
+@pytest.mark.parametrize("extra_states", (1, 2, 3))  # Each budget has other seeds.
+def test_rare_failure_is_found_with_other_seeds(slotlab, extra_states):
+    budget = ("--max-states", DEFAULT_BUDGET_STATES + extra_states)
+    slotlab.output("check", "--pause", "A", "--between", "4,5", *budget, status=1)
 
 
 def test_reduced_levels_agree_with_the_unreduced_ones(slotlab, tmp_path, pytestconfig):

@@ -18,6 +18,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
+#include "sim/bounded/stepper.h"
 #include "sim/drive/replay.h"
 #include "sim/trace/event_text.h"
 #include "tools/cluster/cluster.h"
@@ -88,10 +89,6 @@ std::string format_reply_value(const protocol::Reply& reply, std::size_t indent)
     text += number + format_reply_value(reply.items[i], indent + number.size());
   }
   return text.empty() ? "(empty array)" : text;
-}
-
-sim::Action make_step_action(sim::ActorId actor, sim::StepCode code) {
-  return sim::Action::make(sim::ActionKind::step, static_cast<std::uint32_t>(actor), code);
 }
 
 sim::ActorId get_stepping_actor(sim::Action step) { return static_cast<sim::ActorId>(step.a()); }
@@ -309,7 +306,7 @@ void Driver::run(const Line& line, const sim::Fault& fault) {
 // Sends one command. Returns false if the actor has ended, waits, or cannot reach its node.
 bool Driver::step_operator(sim::ActorId id) {
   for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
-    const sim::Action action = make_step_action(id, step.code);
+    const sim::Action action = sim::make_step_action(id, step.code);
     if (!world_.is_enabled(action)) continue;
     take(action);
     complete_migrate_commands();
@@ -369,7 +366,7 @@ bool Driver::record(EventRecord result) {
   ++event_count_;
   for (const sim::ActorId actor : result.event.touched) ++versions_[sim::index(actor)];
   for (const auto& [actor, code] : result.event.rearmed) {
-    deadlines_.erase(make_step_action(actor, code));
+    deadlines_.erase(sim::make_step_action(actor, code));
   }
   for (std::size_t i = 0; i < calls_.size(); ++i) {
     const auto& console = static_cast<const Console&>(world_.actor(model_->consoles[i]));
@@ -419,12 +416,12 @@ bool Driver::has_effect(sim::ActorId id, const sim::EnabledStep& timer) {
     return !held_.contains({id, timer.peer}) && predict_heartbeat(id, timer).effect != Effect::none;
   if (node::step_kind(timer.code) != node::StepKind::full_sync) return true;
   sim::World trial = world_;
-  trial.take(make_step_action(id, timer.code), sim::TraceLevel::none);
+  trial.take(sim::make_step_action(id, timer.code), sim::TraceLevel::none);
   return trial.encode_state() != world_.encode_state();
 }
 
 sim::Instant Driver::find_deadline(sim::ActorId actor, const sim::EnabledStep& timer) const {
-  const auto running = deadlines_.find(make_step_action(actor, timer.code));
+  const auto running = deadlines_.find(sim::make_step_action(actor, timer.code));
   return running == deadlines_.end() ? now_ + timer.delay_min : running->second;
 }
 
@@ -433,7 +430,7 @@ std::optional<Driver::Due> Driver::update_timers() {
   std::optional<Due> first;
   for (const sim::ActorId id : model_->roles->nodes) {
     for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
-      const sim::Action action = make_step_action(id, step.code);
+      const sim::Action action = sim::make_step_action(id, step.code);
       if (!step.fair || !world_.is_enabled(action)) continue;  // unfair steps need `take`
       if (!has_effect(id, step)) continue;
       const sim::Instant at = find_deadline(id, step);
@@ -527,7 +524,7 @@ std::vector<PendingMessage> Driver::list_messages() {
   }
   for (const sim::ActorId id : model_->roles->nodes) {
     for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
-      const sim::Action action = make_step_action(id, step.code);
+      const sim::Action action = sim::make_step_action(id, step.code);
       if (!is_heartbeat(step) || step.stream != protocol::kOutbound) continue;
       if (!world_.is_enabled(action)) continue;
       const sim::LinkId link = world_.system().link(id, step.peer, step.stream);
@@ -556,7 +553,7 @@ void Driver::complete_migrate_commands() {
     has_advanced = false;
     for (const sim::ActorId id : model_->roles->nodes) {
       for (const auto kind : {node::StepKind::migrate_connect, node::StepKind::migrate_refused}) {
-        const sim::Action action = make_step_action(id, node::make_step(kind));
+        const sim::Action action = sim::make_step_action(id, node::make_step(kind));
         if (!get_node(id).is_blocked() || !world_.is_enabled(action)) continue;
         take(action);
         has_advanced = true;

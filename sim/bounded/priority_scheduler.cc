@@ -1,0 +1,113 @@
+// A rank is the binary logarithm of a weight. It is a base plus random parts, each up to a spread.
+#include "sim/bounded/priority_scheduler.h"
+
+#include <numeric>
+#include <utility>
+
+namespace slotlab::sim {
+namespace {
+
+constexpr std::uint64_t kLinkBase = 9, kSenderSpread = 6, kReceiverSpread = 10, kLinkSpread = 6;
+constexpr std::uint64_t kDeliveryBonus = 10;  // for a message in flight, unless it is suspended
+constexpr std::uint64_t kTimerBase = 12, kTimerSpread = 20, kCommandBase = 16, kCommandSpread = 16;
+constexpr std::uint64_t kFaultBase = 10, kRecoveryBase = 0, kFaultSpread = 28;
+// A longer timer is a timeout. If these were often early, few exchanges would ever finish.
+constexpr Duration kMaxShortTimer = seconds(2);
+constexpr std::uint64_t kLateTimeoutBase = 2, kEarlyTimeoutBase = 16;
+// The priorities change at one in so many events. One in so many sets favours failure detection.
+constexpr std::uint64_t kPriorityChangePeriod = 30, kDetectionPeriod = 4;
+
+}  // namespace
+
+// Returns a number from 0 to `max` that stays the same until the priorities change.
+std::uint64_t PriorityScheduler::draw(Subject subject, std::uint64_t id, std::uint64_t max) const {
+  return mix_keys(seed_ + static_cast<std::uint64_t>(subject), id) % (max + 1);
+}
+
+std::uint64_t PriorityScheduler::rank_link(LinkId link) const {
+  const LinkSpec& ends = model_.system->spec().links[link];
+  return kLinkBase + draw(Subject::sender, index(ends.from), kSenderSpread) +
+         draw(Subject::receiver, index(ends.to), kReceiverSpread) +
+         draw(Subject::link, link, kLinkSpread);
+}
+
+// Failure detection takes timeouts and routine gossip, which otherwise only lengthen a walk.
+bool PriorityScheduler::favours_detection() const {
+  return draw(Subject::detection, 0, kDetectionPeriod - 1) == 0;
+}
+
+std::uint64_t PriorityScheduler::rank_external(Action action) const {
+  if (action.kind() == ActionKind::step)
+    return kCommandBase + draw(Subject::actor, action.a(), kCommandSpread);
+  const std::uint64_t base = is_fault(action.kind()) ? kFaultBase : kRecoveryBase;
+  return base + draw(Subject::fault, action.bits, kFaultSpread);
+}
+
+// Lists every timer that needs a link as a heartbeat, since finding out may run a handler.
+void PriorityScheduler::list_candidates(const ScheduledState& state) {
+  Stepper& stepper = worker_.scheduler.stepper();
+  std::vector<Choice> external;
+  worker_.scheduler.add_external_events(state, /*delays=*/0, external);
+  candidates_.clear();
+  weights_.clear();
+  const auto add = [&](const Choice& choice, std::uint64_t rank) {
+    candidates_.push_back(choice);
+    weights_.push_back(std::uint64_t{1} << rank);
+  };
+  for (const Choice& event : external) {
+    if (event.kind != Choice::Kind::resume) add(event, rank_external(*event.action));
+  }
+  for (LinkId link = 0; link < model_.system->link_count(); ++link) {
+    if (!stepper.has_message(state, link) || !stepper.can_receive(state, link)) continue;
+    const bool is_late = state.is_suspended({Suspension::Kind::link, link});
+    add({.action = Action::make(ActionKind::deliver, link)},
+        rank_link(link) + (is_late ? 0 : kDeliveryBonus));
+  }
+  const std::uint64_t timeout_base = favours_detection() ? kEarlyTimeoutBase : kLateTimeoutBase;
+  for (const ActorId server : model_.servers) {
+    for (const ScheduledTimer& timer : stepper.find_step_list(state, server).timers) {
+      const Action action = make_step_action(server, timer.code);
+      if (timer.link == kNoLink) {
+        const std::uint64_t base = timer.wait_us > kMaxShortTimer.us ? timeout_base : kTimerBase;
+        add({.action = action}, base + draw(Subject::timer, action.bits, kTimerSpread));
+      } else if (!stepper.has_message(state, timer.link)) {
+        const auto link = static_cast<std::uint16_t>(timer.link);
+        add({.kind = Choice::Kind::heartbeat, .link = link, .action = action}, rank_link(link));
+      }
+    }
+  }
+}
+
+// Returns the candidate with its true kind, or nullopt if it is not worth sending.
+std::optional<Choice> PriorityScheduler::check_send(const ScheduledState& state, Choice send,
+                                                    bool allows_routine) {
+  Stepper& stepper = worker_.scheduler.stepper();
+  const LinkSpec& ends = model_.system->spec().links[send.link];
+  const EnabledAction& step = stepper.find_step(state, ends.from, send.action->b());
+  if (!stepper.has_capacity(state, step)) return std::nullopt;
+  if (!stepper.is_heartbeat(state, ends.from, step)) return Choice{.action = send.action};
+  if (!stepper.can_receive(state, send.link)) return std::nullopt;
+  const CompactTransition delivery = stepper.compute_transition(state, ends.to, step.message);
+  if (!worker_.routine.is_routine(state, ends.to, delivery)) return send;
+  if (allows_routine && delivery.state != stepper.local_id(state, ends.to)) return send;
+  return std::nullopt;
+}
+
+std::optional<Choice> PriorityScheduler::choose(const ScheduledState& state, bool allows_routine) {
+  worker_.meter.add(model_.servers.size());  // for the heartbeats that are only examined
+  if (random_.below(kPriorityChangePeriod) == 0) seed_ = random_.bits();
+  if (favours_detection()) allows_routine = true;
+  list_candidates(state);
+  std::uint64_t total = std::accumulate(weights_.begin(), weights_.end(), std::uint64_t{0});
+  while (total > 0) {
+    std::size_t i = 0;
+    for (std::uint64_t offset = random_.below(total); offset >= weights_[i]; ++i)
+      offset -= weights_[i];
+    if (candidates_[i].kind != Choice::Kind::heartbeat) return candidates_[i];
+    if (const auto send = check_send(state, candidates_[i], allows_routine)) return send;
+    total -= std::exchange(weights_[i], 0);
+  }
+  return std::nullopt;
+}
+
+}  // namespace slotlab::sim

@@ -1,0 +1,40 @@
+// Chooses the events of a walk by random priorities. Servers, links, timers and external events get
+// weights that differ by orders of magnitude, and keep them for many events. One draw thus holds
+// back a whole server or timer, where the default schedule would need many deviations.
+//
+// SOURCE: Burckhardt et al., "A randomized scheduler with probabilistic guarantees of finding
+// bugs", ASPLOS 2010.
+#pragma once
+
+#include "sim/bounded/task_runner.h"
+
+namespace slotlab::sim {
+
+class PriorityScheduler {
+ public:
+  // All arguments must outlive the object.
+  PriorityScheduler(const BoundedModel& model, TaskWorker& worker, Random& random)
+      : model_(model), worker_(worker), random_(random), seed_(random.bits()) {}
+
+  // Returns an enabled event, or nullopt if none is left. A heartbeat must have an effect if it is
+  // delivered at once. Unless `allows_routine`, most sets of priorities also omit routine ones.
+  std::optional<Choice> choose(const ScheduledState& state, bool allows_routine);
+
+ private:
+  enum class Subject : std::uint8_t { sender, receiver, link, timer, actor, fault, detection };
+  std::uint64_t draw(Subject subject, std::uint64_t id, std::uint64_t max) const;
+  std::uint64_t rank_link(LinkId link) const;
+  std::uint64_t rank_external(Action action) const;
+  bool favours_detection() const;
+  void list_candidates(const ScheduledState& state);
+  std::optional<Choice> check_send(const ScheduledState& state, Choice send, bool allows_routine);
+
+  const BoundedModel& model_;
+  TaskWorker& worker_;
+  Random& random_;
+  std::uint64_t seed_;  // determines all priorities
+  std::vector<Choice> candidates_;
+  std::vector<std::uint64_t> weights_;  // by candidate
+};
+
+}  // namespace slotlab::sim

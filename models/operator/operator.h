@@ -45,10 +45,11 @@ struct OperatorState {
   std::vector<NodeSnapshot> snapshots;  // tools only: probe results, which determine the plan
   bool planned = false;         // tools only: probing is complete and the computed plan is running
   bool dependency_met = false;  // the dependency of the current step is satisfied
+  bool has_ignored_failure = false;  // the last executed step has OnError::proceed, and has failed
 
   auto members() const {
     return std::tie(finished, progress, waiting, failed_attempts, connection, enabled_conditionals,
-                    cursor, epochs, error, snapshots, planned, dependency_met);
+                    cursor, epochs, error, snapshots, planned, dependency_met, has_ignored_failure);
   }
   bool operator==(const OperatorState&) const = default;
 };

@@ -188,15 +188,21 @@ std::set<protocol::Slot> list_named_slots(const oper::Operator& op) {
   return slots;
 }
 
+// Whether `op` has waited for the end of the operator `id`, directly or through up to `hops`
+// others.
+bool awaits_end(const sim::SystemView& view, const oper::Operator& op, sim::ActorId id,
+                std::size_t hops) {
+  return std::ranges::any_of(op.config().binding.dependencies, [&](const auto& entry) {
+    if (entry.second.actor == id) return entry.second.finished == 0;
+    return hops > 0 && awaits_end(view, get_operator(view, entry.second.actor), id, hops - 1);
+  });
+}
+
 // Whether another operator has waited for the end of this one, and finished on one of its slots.
 bool has_finished_recovery(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
-  const auto awaits_end = [&](const auto& entry) {
-    return entry.second.actor == id && entry.second.finished == 0;
-  };
+  if (get_operator(view, id).is_running()) return false;
   return any_operator(roles, view, [&](const oper::Operator& other) {
-    if (!other.is_done() || std::ranges::none_of(other.config().binding.dependencies, awaits_end)) {
-      return false;
-    }
+    if (!other.is_done() || !awaits_end(view, other, id, roles.operators.size())) return false;
     const std::set<protocol::Slot> slots = list_named_slots(get_operator(view, id));
     return std::ranges::any_of(list_named_slots(other),
                                [&](protocol::Slot slot) { return slots.contains(slot); });

@@ -34,9 +34,10 @@ bool sends_migrate(const Scenario& scenario) {
 // "initial epochs A < B = C".
 std::string format_epoch_order(const Scenario& scenario) {
   std::vector<std::pair<protocol::Epoch, std::string>> masters;
-  for (const NodeSpec& node : scenario.nodes) {
-    if (node.replica_of) continue;
-    masters.emplace_back(node.epoch ? node.epoch->value : masters.size() + 1, node.name.value);
+  const std::vector<protocol::Epoch> epochs = list_initial_epochs(scenario.nodes);
+  for (std::size_t i = 0; i < epochs.size(); ++i) {
+    if (!scenario.nodes[i].replica_of)
+      masters.emplace_back(epochs[i], scenario.nodes[i].name.value);
   }
   if (masters.size() < 2 || masters.size() > kMaxListed) return "fixed initial epochs";
   std::ranges::sort(masters);

@@ -14,6 +14,7 @@
 #include "models/scenario/budgets.h"
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/involvement.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -164,12 +165,6 @@ bool sends_word(const oper::Step& step, const char* word) {
   return step.send && std::ranges::any_of(step.send->args, [&](const oper::CommandArg& arg) {
            return equals_ignore_case(arg.text, word);
          });
-}
-
-// Names a shard by its initial master.
-std::string find_initial_shard(const Scenario& scenario, const std::string& name) {
-  const NodeSpec* const node = scenario.node(name);
-  return node != nullptr && node->replica_of ? node->replica_of->value : name;
 }
 
 bool cancels_migration(const oper::Step& step) {
@@ -374,6 +369,30 @@ std::shared_ptr<const oper::Operator> make_operator(const SystemLayout& layout,
 }
 
 }  // namespace
+
+std::vector<protocol::Epoch> list_initial_epochs(const std::vector<NodeSpec>& nodes) {
+  std::set<protocol::Epoch> used;
+  for (const NodeSpec& node : nodes) {
+    if (node.epoch && !node.replica_of) used.insert(node.epoch->value);
+  }
+  std::vector<protocol::Epoch> epochs;
+  protocol::Epoch masters = 0;
+  for (const NodeSpec& node : nodes) {
+    protocol::Epoch epoch = node.replica_of ? 0 : ++masters;
+    while (!node.epoch && !node.replica_of && !used.insert(epoch).second) ++epoch;
+    epochs.push_back(node.epoch ? node.epoch->value : epoch);
+  }
+  return epochs;
+}
+
+protocol::Epoch find_greatest_joined_epoch(const std::vector<NodeSpec>& nodes) {
+  const std::vector<protocol::Epoch> epochs = list_initial_epochs(nodes);
+  protocol::Epoch greatest = 0;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    if (nodes[i].joined) greatest = std::max(greatest, epochs[i]);
+  }
+  return greatest;
+}
 
 std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
   std::vector<sim::FaultRule> faults;

@@ -57,6 +57,11 @@ struct CompiledScenario {
 // ERRORS: throws InputError if `options.dialect` is unknown.
 CompiledScenario build(const Scenario& scenario, const BuildOptions& options = {});
 
+// Returns the initial config epoch of each node. Unless it is stated, a replica has 0, and the nth
+// master has the least epoch from n on that no other master has.
+std::vector<protocol::Epoch> list_initial_epochs(const std::vector<NodeSpec>& nodes);
+protocol::Epoch find_greatest_joined_epoch(const std::vector<NodeSpec>& nodes);
+
 // Returns all slots that the scenario mentions, unordered and possibly with duplicates.
 std::vector<protocol::SlotRange> named_slots(const Scenario& scenario);
 

@@ -19,13 +19,6 @@ namespace {
 
 using protocol::Epoch;
 
-// Receiving CLUSTER SETSLOT ... NODE does not make a node involved.
-bool is_setslot_node(const oper::Command& command) {
-  const auto& args = command.args;
-  return args.size() >= 5 && equals_ignore_case(args[1].text, "SETSLOT") &&
-         equals_ignore_case(args[3].text, "NODE");
-}
-
 // Bystanders with equal signatures are equivalent.
 struct BystanderSignature {
   ViewSpec view;
@@ -45,17 +38,12 @@ class BystanderReducer {
  public:
   BystanderReducer(const Scenario& full, const SystemLayout& layout)
       : full_(full), layout_(layout) {
-    Epoch number = 0;
-    for (const NodeSpec& node : full.nodes) {
-      if (node.replica_of) continue;
-      ++number;
-      epochs_[node.name.value] = node.epoch ? node.epoch->value : number;
+    const std::vector<Epoch> epochs = list_initial_epochs(full.nodes);
+    for (std::size_t i = 0; i < epochs.size(); ++i) {
+      if (!full.nodes[i].replica_of) epochs_[full.nodes[i].name.value] = epochs[i];
     }
-    max_epoch_ = full.current_epoch ? full.current_epoch->value : 0;
-    for (const auto& [name, epoch] : epochs_) max_epoch_ = std::max(max_epoch_, epoch);
-    for (const NodeSpec& node : full.nodes) {
-      if (node.epoch) max_epoch_ = std::max(max_epoch_, node.epoch->value);  // also of replicas
-    }
+    max_epoch_ =
+        std::max(full.current_epoch ? full.current_epoch->value : 0, std::ranges::max(epochs));
   }
 
   std::optional<BystanderReduction> run() {
@@ -105,16 +93,8 @@ class BystanderReducer {
     return fault.any && !fault_syntax(fault.kind).targets_operators();
   }
 
-  const std::string& shard_master(const NodeSpec& node) const {
-    return node.replica_of ? node.replica_of->value : node.name.value;
-  }
-
   // Records the shard of node `name` as involved.
-  void involve(const std::string& name) {
-    const NodeSpec* node = full_.node(name);
-    if (node == nullptr) return;  // empty, or not a node
-    involved_.insert(shard_master(*node));
-  }
+  void involve(const std::string& name) { involved_.insert(find_initial_shard(full_, name)); }
 
   void involve_by_cluster() {
     std::map<Epoch, std::string> seen;
@@ -199,7 +179,7 @@ class BystanderReducer {
 
   void involve_by_command(const oper::Step& step) {
     const oper::Command& command = *step.send;
-    if (!is_query(command) && !is_setslot_node(command)) involve(step.to.value);
+    if (!is_query(command) && find_command_action(command) != "NODE") involve(step.to.value);
     for (const oper::CommandArg& arg : command.args) {
       if (arg.is_node()) involve(arg.text);
       const protocol::NodeId id = layout_.directory.by_id(arg.text);
@@ -222,7 +202,7 @@ class BystanderReducer {
         if (step.to.value == name) {
           step.label = step.to = {};
           signature.steps.push_back({.op = i, .after = before, .step = std::move(step)});
-        } else if (involved_.contains(shard_master(*full_.node(step.to.value)))) {
+        } else if (involved_.contains(find_initial_shard(full_, step.to.value))) {
           ++before;
         }
       }
@@ -231,8 +211,7 @@ class BystanderReducer {
     for (const SuppressionSpec& suppression : full_.network.suppressed_heartbeats) {
       const std::string to = suppression.to ? suppression.to->value : "all nodes";
       const auto is_relevant = [&](const std::string& other) {
-        const NodeSpec* node = full_.node(other);
-        return node == nullptr || involved_.contains(shard_master(*node));
+        return full_.node(other) == nullptr || involved_.contains(find_initial_shard(full_, other));
       };
       if (suppression.from.value == name && is_relevant(to))
         signature.suppressed.insert("to " + to);

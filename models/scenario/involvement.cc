@@ -10,15 +10,6 @@
 namespace slotlab::scenario {
 namespace {
 
-// Returns "NODE" for CLUSTER SETSLOT 7 NODE B, "MEET" for CLUSTER MEET, and "GET" for GET k.
-std::string find_command_action(const oper::Command& command) {
-  const auto& args = command.args;
-  if (args.size() < 2 || !equals_ignore_case(args[0].text, "CLUSTER"))
-    return to_upper(args[0].text);
-  const bool is_setslot = args.size() > 3 && equals_ignore_case(args[1].text, "SETSLOT");
-  return to_upper(args[is_setslot ? 3 : 1].text);
-}
-
 class InvolvementFinder {
  public:
   explicit InvolvementFinder(const Scenario& scenario)
@@ -125,6 +116,19 @@ class InvolvementFinder {
 
 std::vector<Involvement> find_involvement(const Scenario& scenario) {
   return InvolvementFinder(scenario).run();
+}
+
+std::string find_command_action(const oper::Command& command) {
+  const auto& args = command.args;
+  if (args.size() < 2 || !equals_ignore_case(args[0].text, "CLUSTER"))
+    return to_upper(args[0].text);
+  const bool is_setslot = args.size() > 3 && equals_ignore_case(args[1].text, "SETSLOT");
+  return to_upper(args[is_setslot ? 3 : 1].text);
+}
+
+std::string find_initial_shard(const Scenario& scenario, const std::string& name) {
+  const NodeSpec* const node = scenario.node(name);
+  return node != nullptr && node->replica_of ? node->replica_of->value : name;
 }
 
 bool is_query(const oper::Command& command) {

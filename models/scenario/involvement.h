@@ -20,6 +20,10 @@ enum class Involvement : std::uint8_t {
 // Returns one element per node, in file order.
 std::vector<Involvement> find_involvement(const Scenario& scenario);
 
+// Returns "NODE" for CLUSTER SETSLOT 7 NODE B, "MEET" for CLUSTER MEET, and "GET" for GET k.
+std::string find_command_action(const oper::Command& command);
+// Returns the initial master of the replica `name`, and any other name as it is.
+std::string find_initial_shard(const Scenario& scenario, const std::string& name);
 // Whether the command is known to change nothing on a node.
 bool is_query(const oper::Command& command);
 

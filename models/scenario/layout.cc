@@ -169,16 +169,11 @@ node::InitialCluster initial_cluster(const SystemLayout& layout) {
   node::InitialCluster cluster;
   cluster.current_epoch =
       layout.scenario->current_epoch ? layout.scenario->current_epoch->value : protocol::Epoch{0};
-  protocol::Epoch masters = 0;
+  const std::vector<protocol::Epoch> epochs = list_initial_epochs(layout.scenario->nodes);
   for (const NodeSpec& spec : layout.scenario->nodes) {
     node::InitialNode node;
-    if (spec.replica_of) {
-      node.master = layout.directory.by_name(spec.replica_of->value);
-      if (spec.epoch) node.config_epoch = spec.epoch->value;
-    } else {
-      ++masters;
-      node.config_epoch = spec.epoch ? spec.epoch->value : masters;
-    }
+    if (spec.replica_of) node.master = layout.directory.by_name(spec.replica_of->value);
+    node.config_epoch = epochs[cluster.nodes.size()];
     for (std::size_t i = 0; i < layout.slots.count(); ++i) {
       const SlotRange range = layout.slots.range(static_cast<protocol::SlotClass>(i));
       const auto within = [&](const auto& own) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "models/scenario/build.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
@@ -181,17 +182,6 @@ ViewSpec& find_or_add_view(Scenario& scenario, const NodeSpec& node) {
   return scenario.views.back();
 }
 
-// Returns the current epoch of the nodes that have joined.
-protocol::Epoch compute_cluster_epoch(const Scenario& scenario) {
-  protocol::Epoch epoch = scenario.current_epoch ? scenario.current_epoch->value : 0;
-  protocol::Epoch masters = 0;
-  for (const NodeSpec& node : scenario.nodes) {
-    if (!node.replica_of) ++masters;
-    if (node.joined) epoch = std::max(epoch, node.epoch ? node.epoch->value : masters);
-  }
-  return epoch;
-}
-
 }  // namespace
 
 std::vector<ViewSpec> read_views(const MapReader& top, const Scenario& scenario) {
@@ -212,7 +202,9 @@ std::vector<ViewSpec> read_views(const MapReader& top, const Scenario& scenario)
 
 void separate_unjoined_nodes(Scenario& scenario) {
   if (std::ranges::all_of(scenario.nodes, &NodeSpec::joined)) return;
-  const protocol::Epoch cluster_epoch = compute_cluster_epoch(scenario);
+  const protocol::Epoch cluster_epoch =
+      std::max(scenario.current_epoch ? scenario.current_epoch->value : 0,
+               find_greatest_joined_epoch(scenario.nodes));
   for (const NodeSpec& node : scenario.nodes) {
     ViewSpec& view = find_or_add_view(scenario, node);
     if (!view.current_epoch) view.current_epoch = node.joined ? cluster_epoch : node.epoch->value;

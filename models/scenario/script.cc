@@ -7,6 +7,7 @@
 
 #include "models/properties/names.h"
 #include "models/protocol/server_text.h"
+#include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/write.h"
@@ -119,11 +120,7 @@ void add_default_script_checks(Scenario& scenario) {
 
 // SOURCE: redis-cli 7.0.15, clusterManagerCommandCreate.
 void assign_replica_epochs(std::vector<NodeSpec>& nodes) {
-  protocol::Epoch greatest = 0, masters = 0;
-  for (const NodeSpec& node : nodes) {
-    if (!node.replica_of) ++masters;
-    if (node.joined) greatest = std::max(greatest, node.epoch ? node.epoch->value : masters);
-  }
+  protocol::Epoch greatest = find_greatest_joined_epoch(nodes);
   for (NodeSpec& node : nodes) {
     if (!node.replica_of || node.epoch) continue;
     node.epoch = {.value = std::min<protocol::Epoch>(++greatest, UINT32_MAX), .at = node.name.at};

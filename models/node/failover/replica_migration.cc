@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/peer_state.h"
@@ -37,14 +38,15 @@ std::array<std::size_t, 256> count_working_replicas(const NodeState& state) {
 NodeId find_migration_candidate(const NodeState& state, const NodeSettings& settings,
                                 const std::array<std::size_t, 256>& working,
                                 std::size_t max_replicas) {
-  NodeId best = state.config.me;
+  std::vector<NodeId> candidates;
   for (const auto& [master, record] : state.config.nodes) {
     if (record.replica || working[protocol::index(master)] != max_replicas) continue;
-    for (const NodeId node : find_replicas(state, master)) {
-      if (settings.directory.has_smaller_id(node, best)) best = node;
-    }
+    for (const NodeId node : find_replicas(state, master)) candidates.push_back(node);
   }
-  return best;
+  // Every node compares the same pairs, because each further pair adds orders to a search.
+  candidates.push_back(state.config.me);
+  return std::ranges::min(
+      candidates, std::bind_front(&protocol::Directory::has_smaller_id, &settings.directory));
 }
 
 // The server's MIGRATE_TO flag: the master has replicas, working or not, or was flagged earlier.

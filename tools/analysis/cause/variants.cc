@@ -158,6 +158,7 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
     comparison.effect = make_sentence(
         fmt::format("because {}, {}, even without a fault", join_with_and(differences), effect));
   }
+  comparison.cancelled_by = options.budget.exhausted();
   return comparison;
 } catch (const std::invalid_argument&) {
   return {};  // The corrected steps are not a valid plan.

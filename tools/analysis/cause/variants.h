@@ -20,6 +20,7 @@ struct ProcedureComparison {
   std::string effect =
       {};  // A sentence on what only the user's steps cause without a fault, or "".
   bool shares_failure = false;  // The documented steps have the reported failure too.
+  std::optional<sim::StopCause> cancelled_by = {};  // If set, an effect may have been missed.
 };
 
 // Compares the first operator's steps with the documented ones. The result is empty unless they

@@ -60,6 +60,7 @@ struct ProcedureStop {
   std::string step, reply;  // The label of the step, and the error; either can be empty.
   std::optional<properties::Violation> open_slot = {};  // The slot that it leaves open, if any.
   bool needs_fault = false, needs_delay = false;
+  bool is_endless = false;  // The operator waits forever, in a run without faults.
   bool is_certain = false;  // No run was found in which the procedure finishes.
 };
 

@@ -15,8 +15,6 @@ namespace {
 using properties::Damage;
 using properties::Violation;
 
-constexpr std::size_t kMaxContinuationEvents = 20'000;
-
 properties::Scope find_scope(const sim::Property& property) {
   const properties::PropertyInfo* const info = properties::find_property(property.name);
   return info == nullptr ? properties::Scope::cluster : info->scope;

@@ -62,4 +62,13 @@ std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
   return earlier_visits < choices_.size() ? choices_[earlier_visits].action : std::nullopt;
 }
 
+void Continuation::finish(const std::function<void(const sim::SystemView&)>& visitor) {
+  for (std::size_t events = 0; events < kMaxContinuationEvents; ++events) {
+    const std::optional<sim::Action> action = choose_action(/*is_fair_only=*/false);
+    if (!action) return;
+    take(*action);
+    space_.visit_state(state_.components, visitor);
+  }
+}
+
 }  // namespace slotlab

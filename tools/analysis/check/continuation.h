@@ -13,6 +13,8 @@
 
 namespace slotlab {
 
+inline constexpr std::size_t kMaxContinuationEvents = 20'000;
+
 class Continuation {
  public:
   // Allows a few more elections and timeouts than the scenario, so that an exhausted bound is not
@@ -31,6 +33,9 @@ class Continuation {
   // Nodes go first, then recoveries, then operators and clients. `is_fair_only` omits the steps
   // that fairness does not require, such as those of an operator that may wait forever.
   std::optional<sim::Action> choose_action(bool is_fair_only);
+
+  // Continues until the run is quiescent or too long, and shows each new state to `visitor`.
+  void finish(const std::function<void(const sim::SystemView&)>& visitor);
 
  private:
   std::vector<sim::ActorId> nodes_;

@@ -4,11 +4,16 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "models/protocol/id_comparisons.h"
+#include "models/scenario/build.h"
 #include "models/scenario/involvement.h"
 #include "sim/parallel/batch.h"
+#include "tools/analysis/check/continuation.h"
+#include "tools/analysis/check/procedure_goals.h"
+#include "tools/analysis/check/stages.h"
 
 namespace slotlab {
 namespace {
@@ -78,22 +83,37 @@ std::string increment_id(std::string id) {
 
 }  // namespace
 
-InitialOrders::InitialOrders(const CheckTarget& target, std::vector<std::string> goals)
-    : original_(target), scenario_(target.scenario.value()), goals_(std::move(goals)) {
+InitialOrders::InitialOrders(const CheckTarget& target)
+    : original_(target), scenario_(target.scenario.value()) {
   Order& first = orders_.emplace_back();
-  protocol::Epoch masters = 0;
+  first.epochs = scenario::list_initial_epochs(scenario_.nodes);
   for (std::size_t i = 0; i < scenario_.nodes.size(); ++i) {
     const scenario::NodeSpec& node = scenario_.nodes[i];
     first.ids.push_back(target.roles->directory.identities[i].id);
     has_stated_id_.push_back(node.id || sends_literal_id(scenario_, first.ids.back()));
-    first.epochs.push_back(0);
-    if (node.replica_of) continue;
-    ++masters;
-    first.epochs.back() = node.epoch ? node.epoch->value : masters;
-    varies_epochs_ = varies_epochs_ || !node.epoch;
+    if (!node.replica_of && !node.epoch) varies_epochs_ = true;
   }
   if (std::ranges::any_of(scenario_.views, relies_on_default_epochs)) varies_epochs_ = false;
   if (varies_epochs_) add_epoch_orders();
+  if (target.has_bystanders && has_default_checks(target)) add_symmetric_pairs();
+}
+
+// The replica with the least ID migrates to an orphaned master. The replicas of uninvolved shards
+// of one size are interchangeable, so the first may be taken to have the least ID among them.
+void InitialOrders::add_symmetric_pairs() {
+  const std::vector<Involvement> involvement = scenario::find_involvement(scenario_);
+  std::map<std::ptrdiff_t, std::size_t> first_by_size;
+  for (std::size_t i = 0; i < scenario_.nodes.size(); ++i) {
+    const scenario::NodeSpec& node = scenario_.nodes[i];
+    if (!node.replica_of || has_stated_id_[i] || node.no_failover) continue;
+    const auto master = protocol::index(original_.roles->directory.by_name(node.replica_of->value));
+    if (involvement[master] != Involvement::bystander || !scenario_.nodes[master].keys.empty())
+      continue;
+    const auto size =
+        std::ranges::count(scenario_.nodes, node.replica_of, &scenario::NodeSpec::replica_of);
+    const auto [first, is_new] = first_by_size.try_emplace(size, i);
+    if (!is_new) symmetric_.push_back({first->second, i});
+  }
 }
 
 bool InitialOrders::varies_ids() const { return std::ranges::count(has_stated_id_, false) > 0; }
@@ -131,7 +151,11 @@ void InitialOrders::add_epoch_orders() {
 
 const std::shared_ptr<CheckTarget>& InitialOrders::target(std::size_t index) {
   Order& order = orders_.at(index);
-  if (order.target) return order.target;
+  if (!order.target) order.target = compile(order);
+  return order.target;
+}
+
+std::shared_ptr<CheckTarget> InitialOrders::compile(const Order& order) const {
   scenario::Scenario ordered = scenario_;
   for (std::size_t i = 0; i < ordered.nodes.size(); ++i) {
     scenario::NodeSpec& node = ordered.nodes[i];
@@ -141,18 +165,16 @@ const std::shared_ptr<CheckTarget>& InitialOrders::target(std::size_t index) {
   }
   CheckTarget target = make_target(ordered, original_.dialect, original_.search);
   target.name = original_.name;
-  if (index == 0) target.scenario_text = original_.scenario_text;
+  if (&order == &orders_.front()) target.scenario_text = original_.scenario_text;
   if (original_.reduced) prune_bystanders(target);
   target.has_bystanders = original_.has_bystanders;
   if (original_.has_own_properties) set_properties(original_.properties, target);
-  for (CheckTarget* each = &target; each && !goals_.empty(); each = each->reduced.get()) {
+  for (CheckTarget* each = &target; each != nullptr; each = each->reduced.get()) {
     std::vector<sim::Property> checked = each->properties;
-    for (const std::string& goal : goals_) {
-      checked.push_back(properties::make_property(goal, sim::Modality::sometimes, each->roles));
-    }
-    set_properties(std::move(checked), *each);
+    std::ranges::move(make_procedure_goals(original_, *each), std::back_inserter(checked));
+    if (checked.size() > each->properties.size()) set_properties(std::move(checked), *each);
   }
-  return order.target = std::make_shared<CheckTarget>(std::move(target));
+  return std::make_shared<CheckTarget>(std::move(target));
 }
 
 std::vector<InitialOrders::IdPair> InitialOrders::list_compared_ids(
@@ -176,8 +198,8 @@ std::vector<InitialOrders::IdPair> InitialOrders::list_compared_ids(
 }
 
 // Returns IDs that agree with `pairs` and with the stated IDs, or nullopt if there are none.
-std::optional<std::vector<std::string>> InitialOrders::assign_ids(
-    const std::vector<IdPair>& pairs) const {
+std::optional<std::vector<std::string>> InitialOrders::assign_ids(std::vector<IdPair> pairs) const {
+  pairs.insert(pairs.end(), symmetric_.begin(), symmetric_.end());
   std::vector<std::string> ids = orders_.front().ids;
   const auto find_unused_above = [&](std::string id) {
     do id = increment_id(id);
@@ -214,8 +236,18 @@ void InitialOrders::split(std::size_t index, sim::Communicator* ranks) {
   }
 }
 
-std::string InitialOrders::describe(std::size_t index) const {
-  const Order& order = orders_.at(index);
+std::string InitialOrders::describe(std::size_t index, const sim::Run& run) const {
+  Order order = orders_.at(index);
+  if (!order.chosen.empty()) {
+    order.target = compile(order);  // A new target has recorded no comparison.
+    Continuation replay(order.target->searched());
+    for (const sim::Action action : run.actions) replay.take(action);
+    replay.finish([](const sim::SystemView&) {});
+    order.chosen = list_compared_ids(order, nullptr);
+    std::erase_if(order.chosen, [&](IdPair pair) {
+      return std::ranges::count(symmetric_, pair.greater, &IdPair::greater) > 0;
+    });
+  }
   const auto name = [&](std::size_t node) { return scenario_.nodes[node].name.value; };
   std::vector<std::string> epochs, ids, parts;
   for (const std::size_t i : sort_masters(scenario_, order.epochs)) {
@@ -229,13 +261,12 @@ std::string InitialOrders::describe(std::size_t index) const {
 }
 
 void fix_initial_order(CheckTarget& target) {
-  protocol::Epoch masters = 0;
-  auto identity = target.roles->directory.identities.begin();
-  for (scenario::NodeSpec& node : target.scenario.value().nodes) {
-    node.id = {.value = (identity++)->id, .at = node.name.at};
-    if (node.replica_of) continue;
-    ++masters;
-    if (!node.epoch) node.epoch = {.value = masters, .at = node.name.at};
+  std::vector<scenario::NodeSpec>& nodes = target.scenario.value().nodes;
+  const NodeEpochs epochs = scenario::list_initial_epochs(nodes);
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    nodes[i].id = {.value = target.roles->directory.identities[i].id, .at = nodes[i].name.at};
+    if (!nodes[i].replica_of && !nodes[i].epoch)
+      nodes[i].epoch = {.value = epochs[i], .at = nodes[i].name.at};
   }
 }
 

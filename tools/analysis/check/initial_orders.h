@@ -18,9 +18,9 @@ namespace slotlab {
 
 class InitialOrders {
  public:
-  // The first order is that of the file. `goals` are `sometimes` properties to append to those of
-  // `target`. REQUIRES: `target` is a scenario and outlives this object.
-  InitialOrders(const CheckTarget& target, std::vector<std::string> goals);
+  // The first order is that of the file. Each has the properties of `target`, followed by those of
+  // procedure_goals.h. REQUIRES: `target` is a scenario and outlives this object.
+  explicit InitialOrders(const CheckTarget& target);
 
   std::size_t size() const { return orders_.size(); }  // grows in split()
   bool is_truncated() const { return is_truncated_; }  // Too many orders of epochs to list.
@@ -33,7 +33,8 @@ class InitialOrders {
   // the orders of IDs that the search has not covered.
   void split(std::size_t index, sim::Communicator* ranks);
   // Returns the open choices of an order, as in "config epochs B 1, A 2; node IDs A1 < B", or "".
-  std::string describe(std::size_t index) const;
+  // It has only the IDs that `run`, a path of target(index)->searched(), or its end compares.
+  std::string describe(std::size_t index, const sim::Run& run) const;
 
  private:
   struct IdPair {  // Indices of nodes.
@@ -41,19 +42,21 @@ class InitialOrders {
     auto operator<=>(const IdPair&) const = default;
   };
   struct Order {
-    std::vector<protocol::Epoch> epochs;  // by node; 0 for a replica
+    std::vector<protocol::Epoch> epochs;  // by node; unused for a replica
     std::vector<std::string> ids;         // by node
     std::vector<IdPair> chosen = {};      // It represents the orders of IDs that agree with these.
     std::shared_ptr<CheckTarget> target = {};
   };
 
   void add_epoch_orders();
+  void add_symmetric_pairs();
+  std::shared_ptr<CheckTarget> compile(const Order& order) const;
   std::vector<IdPair> list_compared_ids(const Order& order, sim::Communicator* ranks) const;
-  std::optional<std::vector<std::string>> assign_ids(const std::vector<IdPair>& pairs) const;
+  std::optional<std::vector<std::string>> assign_ids(std::vector<IdPair> pairs) const;
 
   const CheckTarget& original_;
   const scenario::Scenario& scenario_;
-  const std::vector<std::string> goals_;
+  std::vector<IdPair> symmetric_;    // Assumed in every order, without loss of generality.
   std::vector<bool> has_stated_id_;  // by node
   std::deque<Order> orders_;
   bool is_truncated_ = false;

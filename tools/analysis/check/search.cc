@@ -156,12 +156,16 @@ void require_coverage(const CheckTarget& target, CheckResult& result) {
   result.unreached_step = find_unreached_step(target, result.coverage);
   if (!result.unreached_step.empty()) result.unreached_step += scope;
   const std::string gap = find_coverage_gap(target, result);
-  for (std::size_t i = 0; !gap.empty() && i < result.search.properties.size(); ++i) {
+  if (!gap.empty()) mark_inconclusive(gap + scope, result);
+}
+
+void mark_inconclusive(const std::string& gap, CheckResult& result) {
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
-    result.gaps[i] = gap + scope;
+    result.gaps[i] = gap;
     if (property.run || property.verdict == sim::Verdict::inconclusive) continue;
     property.verdict = sim::Verdict::inconclusive;
-    property.explanation = gap + scope;
+    property.explanation = gap;
   }
 }
 

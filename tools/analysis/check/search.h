@@ -38,6 +38,8 @@ CheckResult search(const CheckTarget& target, const SearchRequest& request);
 
 // Applies the guard on unreached steps and faults to the merged results of several searches.
 void require_coverage(const CheckTarget& target, CheckResult& result);
+// Withdraws the verdicts that rest on no run. `gap` is the reason, as a clause.
+void mark_inconclusive(const std::string& gap, CheckResult& result);
 
 // Describes a scenario to sim::search_bounded().
 // REQUIRES: `target` is a scenario and outlives the model.

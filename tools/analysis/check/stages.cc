@@ -10,6 +10,7 @@
 #include "sim/os/memory.h"
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/initial_orders.h"
+#include "tools/analysis/check/procedure_goals.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stage_results.h"
 
@@ -33,7 +34,7 @@ constexpr std::uint64_t kMinWalkWorkWithFailover = 2'000'000;  // per order
 // A complete exhaustive search is followed by levels and walks that look for a more severe
 // violation. Their work is proportional to the size of that search, within these limits.
 constexpr std::uint64_t kMinFollowUpWork = 20'000, kMaxFollowUpWork = 2'000'000;
-// The search for a procedure that waits in vain, which adds only a note to the answer.
+// The search for a procedure that waits in vain, beyond the minimum level without faults.
 constexpr std::uint64_t kMaxWaitWork = 200'000;
 // The highest level that is searched unless the user asks for more.
 constexpr std::uint32_t kMaxDefaultDelays = 2;
@@ -45,10 +46,33 @@ bool has_deep_failover(const scenario::Scenario& scenario) {
   return scenario::has_failure_detection(scenario) && scenario.nodes.size() >= kMinNodes;
 }
 
-// The goals from which a ProcedureStop is made.
-std::vector<std::string> list_procedure_goals(const CheckTarget& target) {
-  if (!has_default_checks(target) || target.scenario->operators.empty()) return {};
-  return {properties::kCommandRefused, properties::kProcedureDone};
+// Whether a step can be repeated or put off without limit, although every node is up.
+bool can_wait_forever(const scenario::Scenario& scenario) {
+  return std::ranges::any_of(scenario.operators, [](const scenario::OperatorSpec& op) {
+    return op.wait_for || std::ranges::any_of(op.steps, [](const oper::Step& step) {
+             return step.wait_for || step.error_policy.max_retries == 0;
+           });
+  });
+}
+
+// Returns the scenario with operators that neither idle nor abort, and at most the faults that end.
+// It checks that `goal` is eventually reached and, without faults, that some run finishes.
+CheckTarget make_recovering_target(const CheckTarget& original, const char* goal, bool has_faults) {
+  scenario::Scenario recovering = *original.scenario;
+  std::erase_if(recovering.faults, [&](const scenario::FaultSpec& fault) {
+    return !has_faults || !fault.recovers || fault.kind == sim::FaultKind::abort;
+  });
+  for (scenario::OperatorSpec& op : recovering.operators) {
+    op.fair = true;
+    op.may_abort = false;
+  }
+  recovering.checks.clear();
+  scenario::add_check(recovering, sim::Modality::eventually_always, goal);
+  if (!has_faults)
+    scenario::add_check(recovering, sim::Modality::sometimes, properties::kProcedureDone);
+  CheckTarget target = make_target(recovering, original.dialect);
+  prune_bystanders(target);
+  return target;
 }
 
 class StageRunner {
@@ -61,7 +85,7 @@ class StageRunner {
         exhaustive_options_(make_exhaustive_options(target, options, context)),
         has_default_checks_(has_default_checks(target)),
         is_deep_(has_deep_failover(*target.scenario)),
-        orders_(target, list_procedure_goals(target)),
+        orders_(target),
         budget_(kWorkPerBudgetState *
                 std::min<std::uint64_t>(options.max_states.value_or(kBudgetStates), UINT32_MAX)) {
     result_.max_delays = options.max_delays ? options.max_delays : target.scenario->max_delays;
@@ -83,32 +107,49 @@ class StageRunner {
       if (!exhaustive_.complete || !has_default_checks_) return finish();
       search_levels(kMinDelays, UINT64_MAX);  // for the severity
     } else if (has_default_checks_ && !options_.needs_graph) {
-      // The first permanent violation ends the search, so the simplest runs come first.
-      search_levels(kMinDelays, kMinLevelsFactor * budget_);
-      const auto max_work = is_deep_ ? kMaxLevelWorkForTrialWithFailover : kMaxLevelWorkForTrial;
-      if (can_continue() && (options_.max_states || work_ / orders_.size() <= max_work)) {
-        try_exhaustive_search(options_.max_states && !is_deep_ ? UINT64_MAX : kTrialStates);
-      }
-      spend_remaining_budget();
+      search_default_properties();
     } else {
-      try_exhaustive_search(is_deep_ ? kTrialStates : kBudgetStates);
-      search_levels(kMinDelays, kMinLevelsFactor * budget_);
-      spend_remaining_budget();
-      if (can_continue() && !is_deep_) search_exhaustively(exhaustive_options_.max_states);
+      search_named_properties();
     }
     simplify_failures();
     return finish();
   }
 
  private:
+  // The first permanent violation ends the search, so the simplest runs come first.
+  void search_default_properties() {
+    search_levels(kMinDelays, kMinLevelsFactor * budget_);
+    const auto max_work = is_deep_ ? kMaxLevelWorkForTrialWithFailover : kMaxLevelWorkForTrial;
+    const bool is_small = work_ / orders_.size() <= max_work;
+    if (can_continue() && options_.max_states && !is_deep_) {
+      try_exhaustive_search(UINT64_MAX);
+    } else if (can_continue() && (options_.max_states || is_small)) {
+      try_exhaustive_search(kTrialStates);
+    }
+    spend_remaining_budget();
+  }
+
+  // Each property needs its own verdict, so the search that can prove one comes first.
+  void search_named_properties() {
+    try_exhaustive_search(is_deep_ ? kTrialStates : kBudgetStates);
+    search_levels(kMinDelays, kMinLevelsFactor * budget_);
+    spend_remaining_budget();
+    if (can_continue() && !is_deep_) search_exhaustively(exhaustive_options_.max_states);
+  }
+
   std::span<const PropertyEvidence> checked() const {  // without the procedure's goals
     return std::span(evidence_).first(target_.properties.size());
   }
-  static bool is_permanent(const PropertyEvidence& each) {
-    return each.worst.severity == sim::Severity::permanent;
+  std::span<const PropertyEvidence> goals() const {  // see procedure_goals.h
+    return std::span(evidence_).subspan(target_.properties.size());
+  }
+  bool has_failed() const {
+    return std::ranges::any_of(checked(), [](const PropertyEvidence& each) {
+      return each.worst.severity == sim::Severity::permanent;
+    });
   }
   bool is_decided() const {
-    if (has_default_checks_ && std::ranges::any_of(checked(), is_permanent)) return true;
+    if (has_default_checks_ && has_failed()) return true;
     return std::ranges::all_of(checked(), &PropertyEvidence::is_decided);
   }
   bool can_continue() const { return !cancelled_by_ && !is_decided(); }
@@ -209,14 +250,13 @@ class StageRunner {
     for (const PropertyEvidence& each : checked()) {
       if (each.is_decided()) continue;
       if (each.worst.severity != sim::Severity::transient) return;
-      relaxed.checks.push_back({.property = {each.worst.name},
-                                .then = {},
-                                .modality = sim::Modality::eventually_always});
+      scenario::add_check(relaxed, sim::Modality::eventually_always, each.worst.name);
     }
     CheckTarget target = make_target(relaxed, target_.dialect);
     if (target_.reduced) prune_bystanders(target);
     StageRunner proof(target, options_, context_);
     proof.search_exhaustively(exhaustive_limit_);
+    cancelled_by_ = proof.cancelled_by_;
     const auto holds = [](const PropertyEvidence& each) {
       return !each.worst.run && each.is_decided();
     };
@@ -297,8 +337,12 @@ class StageRunner {
     if (count_complete_levels() > kMinDelays && growth * last_level_work_ <= half) {
       search_levels(kMaxDefaultDelays, work_ + half);
     }
-    const std::uint64_t available = std::max(find_work_left(budget_), budget_ / 4);
-    const std::uint64_t max_work = work_ + std::min(available, kWalkWorkPerLevelWork * work_);
+    const std::uint64_t available = std::max(find_work_left(budget_), budget_ / 2);
+    walk(work_ + std::min(available, kWalkWorkPerLevelWork * work_));
+  }
+
+  // Runs guided walks until work_ reaches `max_work`.
+  void walk(std::uint64_t max_work) {
     // Walks need much work in one order to build up a corpus. If that is scarce, they keep to the
     // orders of epochs, which come first.
     const std::uint64_t affordable = (max_work - work_) / kMinWalkWorkWithFailover;
@@ -343,6 +387,9 @@ class StageRunner {
       }
     }
     request.options.max_faults = faults;
+    // A level starts by repeating the lower ones, and is of no use if they take most of its work.
+    const bool is_next_level = known.delays > kMinDelays && known.delays == count_complete_levels();
+    if (is_next_level && 2 * last_level_work_ / orders_.size() > find_work_left(max_work)) return;
     for (std::uint32_t level = known.delays; level <= kMaxDefaultDelays; ++level) {
       if (known.has_exact_delays || !is_level_safe(known.order, level, request, max_work)) return;
     }
@@ -361,7 +408,7 @@ class StageRunner {
 
   // A named property does not end the search, so the user learns of its violation at once.
   void announce_violations() {
-    if (has_default_checks_ || result_.max_delays || exhaustive_.complete || is_decided()) return;
+    if (is_silent_ || result_.max_delays || exhaustive_.complete || is_decided()) return;
     announced_.resize(evidence_.size());
     for (std::size_t p = 0; p < evidence_.size(); ++p) {
       if (evidence_[p].worst.severity <= announced_[p]) continue;
@@ -378,39 +425,61 @@ class StageRunner {
     return stop;
   }
 
-  // Looks for a run in which an operator waits in vain, although every node recovers.
-  std::optional<ProcedureStop> find_endless_wait() {
-    scenario::Scenario recovering = *target_.scenario;
-    std::erase_if(recovering.faults, [](const scenario::FaultSpec& fault) {
-      return !fault.recovers || fault.kind == sim::FaultKind::abort;
-    });
-    for (scenario::OperatorSpec& op : recovering.operators) {
-      op.fair = true;
-      op.may_abort = false;
-    }
-    recovering.checks = {{.property = {properties::kProcedureDone},
-                          .then = {},
-                          .modality = sim::Modality::eventually_always}};
-    CheckTarget target = make_target(recovering, target_.dialect);
-    prune_bystanders(target);
+  // Looks for a run in which an operator ends early or waits in vain, although all nodes recover.
+  std::optional<ProcedureStop> find_unfinished_run() {
+    const CheckTarget target =
+        make_recovering_target(target_, properties::kProcedureDone, /*has_faults=*/true);
     StageRunner runner(target, options_, context_);
+    runner.is_silent_ = true;
     runner.budget_ = kMaxWaitWork;
     runner.search_levels(result_.max_delays.value_or(kMaxDefaultDelays), kMaxWaitWork);
     runner.simplify_failures();
+    cancelled_by_ = runner.cancelled_by_;
     return runner.describe_stop_of(runner.evidence_.front());
   }
 
-  std::optional<ProcedureStop> find_stop() {
-    if (evidence_.size() == checked().size()) return std::nullopt;
-    const PropertyEvidence &refused = evidence_[checked().size()], &done = evidence_.back();
-    std::optional<ProcedureStop> stop = describe_stop_of(refused);
-    const bool is_routine = stop && !stop->needs_fault && !stop->needs_delay;
-    if (!is_routine && !cancelled_by_ && std::ranges::none_of(checked(), is_permanent)) {
-      const auto wait = find_endless_wait();
-      if (wait && (!stop || !wait->needs_fault)) stop = wait;
-    }
-    if (stop) stop->is_certain = !done.worst.run && count_complete_levels() > 0;
+  // Looks for a run without faults in which an operator waits forever. One that never finishes
+  // without a fault is a recovery, and is meant to wait.
+  std::optional<ProcedureStop> find_endless_wait() {
+    const CheckTarget target =
+        make_recovering_target(target_, properties::kProcedureTerminates, /*has_faults=*/false);
+    StageRunner runner(target, options_, context_);
+    runner.is_silent_ = true;
+    runner.search_levels(result_.max_delays.value_or(kMinDelays), UINT64_MAX);
+    runner.search_levels(result_.max_delays.value_or(kMaxDefaultDelays), kMaxWaitWork);
+    cancelled_by_ = runner.cancelled_by_;
+    std::optional<ProcedureStop> stop = runner.describe_stop_of(runner.evidence_.front());
+    if (!stop || !stop->reply.empty() || !runner.evidence_.back().worst.run) return std::nullopt;
+    stop->is_endless = true;
     return stop;
+  }
+
+  std::optional<ProcedureStop> find_stop() {
+    if (goals().empty()) return std::nullopt;
+    const bool has_verdict = exhaustive_.complete || describe_shortfall().empty();
+    if (has_verdict && !has_failed() && can_wait_forever(*target_.scenario)) {
+      if (const auto endless = find_endless_wait()) return endless;
+    }
+    std::optional<ProcedureStop> stop = describe_stop_of(goals()[kRefusedGoal]);
+    const bool is_routine = stop && !stop->needs_fault && !stop->needs_delay;
+    if (!is_routine && !has_failed() && !cancelled_by_) {
+      const auto unfinished = find_unfinished_run();
+      if (unfinished && (!stop || !unfinished->needs_fault)) stop = unfinished;
+    }
+    if (stop) stop->is_certain = !goals()[kDoneGoal].worst.run && count_complete_levels() > 0;
+    return stop;
+  }
+
+  // Returns why the absence of damage does not show that the procedure works, or "".
+  std::string describe_procedure_gap() const {
+    if (goals().empty() || has_failed()) return {};
+    if (cancelled_by_) return describe_shortfall();
+    if (result_.stop && result_.stop->is_endless)
+      return "a run that never ends cannot be judged; limit the step's 'retries'";
+    for (const PropertyEvidence& effect : goals().subspan(kFirstEffectGoal)) {
+      if (!effect.worst.run && goals()[kDoneGoal].worst.run) return effect.worst.name;
+    }
+    return describe_untracked_write(*target_.scenario);
   }
 
   // Returns why less than the minimum was searched, or "".
@@ -448,12 +517,16 @@ class StageRunner {
       if (!result_.unchecked().empty()) evidence.gap = result_.unchecked();
       result_.search.properties.push_back(decide_property(evidence, shortfall));
       result_.gaps.push_back(evidence.gap.empty() ? shortfall : evidence.gap);
-      result_.origins.push_back({orders_.target(evidence.order), orders_.describe(evidence.order),
-                                 evidence.delays, evidence.has_exact_delays});
+      const auto& run = evidence.worst.run;
+      result_.origins.push_back({orders_.target(evidence.order),
+                                 run ? orders_.describe(evidence.order, *run) : "", evidence.delays,
+                                 evidence.has_exact_delays});
     }
     result_.varies_epochs = orders_.varies_epochs();
     result_.varies_ids = orders_.varies_ids();
     require_coverage(target_.searched(), result_);
+    if (const std::string gap = describe_procedure_gap(); !gap.empty())
+      mark_inconclusive(gap, result_);
     return std::move(result_);
   }
 
@@ -463,6 +536,7 @@ class StageRunner {
   const sim::ExploreOptions exhaustive_options_;
   const bool has_default_checks_;
   const bool is_deep_;
+  bool is_silent_ = has_default_checks_;  // Violations are not announced during the search.
   const os::Stopwatch stopwatch_;
   InitialOrders orders_;
   const std::size_t epoch_orders_ = orders_.size();  // before any search has added orders of IDs

@@ -133,7 +133,8 @@ bool is_shortest_run(const sim::PropertyResult& property) {
 std::string format_procedure_stop(const ProcedureStop& stop) {
   std::string text = stop.needs_fault ? "after a fault, " : "";
   if (stop.needs_delay && !stop.needs_fault) text = "when a message is late, ";
-  text += stop.is_certain ? "the procedure stops" : "the procedure can stop";
+  const char* const may_stop = stop.is_endless ? "can stay forever" : "can stop";
+  text += fmt::format("the procedure {}", stop.is_certain ? "stops" : may_stop);
   if (!stop.step.empty()) text += " at step " + stop.step;
   text += stop.reply.empty() ? " without the reply that it waits for"
                              : fmt::format(" with \"{}\"", stop.reply);

@@ -135,6 +135,10 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
     }
     if (!options.quiet && !options.json)
       answer.comparison = compare_with_documented(target, result, options.search);
+    if (answer.comparison.cancelled_by && result.status == Status::passed) {
+      result.status = Status::inconclusive;
+      result.search.stopped_by = answer.comparison.cancelled_by;
+    }
     if (options.explain) {
       answer.explanation =
           explain_result(target, result, make_explain_options(options, trace), context);

@@ -24,10 +24,8 @@ constexpr sim::Duration kInitialSyncTimeout = sim::seconds(30);
 bool is_changed_by_gossip(const scenario::Scenario& scenario) {
   std::set<protocol::Epoch> epochs;
   for (const scenario::NodeSpec& node : scenario.nodes) {
-    if (node.replica_of) continue;
-    const protocol::Epoch epoch = node.epoch ? node.epoch->value : epochs.size() + 1;
-    if (epochs.contains(epoch)) return true;  // resolving the collision changes an epoch
-    epochs.insert(epoch);
+    // Only stated epochs can be equal. Resolving their collision changes one.
+    if (!node.replica_of && node.epoch && !epochs.insert(node.epoch->value).second) return true;
   }
   // Gossip leaves open slots alone, but corrects any other difference.
   return std::ranges::any_of(scenario.views, [](const scenario::ViewSpec& view) {

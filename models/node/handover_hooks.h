@@ -1,6 +1,6 @@
 // The calls from the shared handlers into handover/, which implements a proposal that no server
 // has. SOURCE: docs/handover.md.
-// REQUIRES (all but the first): Context::uses_handover().
+// REQUIRES (all but the first two): Context::uses_handover().
 #pragma once
 
 #include <optional>
@@ -13,6 +13,8 @@ namespace slotlab::node::handover {
 
 // Converts an initial view. `owners` has the actual owner of each slot, whose record wins.
 protocol::HandoverState make_state(const DurableState& config, const SlotMap& owners);
+// Returns 40 hexadecimal digits: for the first shard that a node creates, the ID of that node.
+std::string format_shard_id(const protocol::Directory& directory, protocol::ShardId shard);
 
 // Continues the commands that wait for the shard. Then derives the owners, open slots and roles of
 // the node table from the records and terms, which overrides any other change to them.
@@ -34,8 +36,8 @@ void fail_wait(Context& context, const PendingSetslot& pending);
 bool is_electable(const NodeState& state, const NodeSettings& settings);
 // False for a member of this shard, and for a master that a known node may have to replace.
 bool can_forget(const NodeState& state, NodeId node);
-// Call after this node has left its shard, as by CLUSTER RESET.
-void leave_shard(Context& context);
+// Call after CLUSTER RESET. Makes this node the only member of a shard.
+void reset_shard(Context& context);
 
 // Commands. Returns nullopt if the handler of the subcommand, such as "cluster|forget", is to run.
 std::optional<Reply> intercept(Context& context, std::string_view subcommand, const Args& args);

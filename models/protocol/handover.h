@@ -13,23 +13,36 @@
 
 namespace slotlab::protocol {
 
-using ShardId = NodeId;  // the node that created the shard
+// The index of the node that created the shard, plus Directory::count() for each that it had
+// created before. An ID is never used again.
+using ShardId = NodeId;
 inline constexpr ShardId kNoShard = kNoNode;
+
+// Identifies the ADDSLOTS from which a record descends by handovers.
+struct Assignment {
+  std::uint32_t version = 0;
+  ShardId shard = kNoShard;
+  auto members() const { return std::tie(version, shard); }
+  auto operator<=>(const Assignment&) const = default;
+};
 
 // Names the shard that owns a slot. The greatest record wins.
 struct SlotRecord {
   std::uint32_t version = 0;  // 0: the slot has never been assigned
-  bool is_handover = false;   // false: ADDSLOTS created it, so keys may be on other shards
+  bool is_handover = false;   // false: ADDSLOTS created it
   ShardId shard = kNoShard;
-  auto members() const { return std::tie(version, is_handover, shard); }
+  ShardId previous = kNoShard;  // gets the slot back if `shard` is dissolved
+  Assignment assignment = {};
+  auto members() const { return std::tie(version, is_handover, shard, previous, assignment); }
   auto operator<=>(const SlotRecord&) const = default;
 };
 
 // Names the master of a shard. The greatest term wins.
 struct Term {
+  bool is_dissolved = false;  // `master` was the last member, and has left without slots or keys
   Epoch epoch = 0;
   NodeId master = kNoNode;
-  auto members() const { return std::tie(epoch, master); }
+  auto members() const { return std::tie(is_dissolved, epoch, master); }
   auto operator<=>(const Term&) const = default;
 };
 using Terms = sim::FlatMap<ShardId, Term>;
@@ -41,7 +54,8 @@ struct SlotState {
   ShardId target = kNoShard;
   ShardId source = kNoShard;  // set while the slot is importing
   bool is_atomic = false;     // the migration ends without a further command
-  auto members() const { return std::tie(record, target, source, is_atomic); }
+  bool has_orphans = false;   // the shard has keys from another assignment, which the owner lacks
+  auto members() const { return std::tie(record, target, source, is_atomic, has_orphans); }
   bool operator==(const SlotState&) const = default;
 };
 
@@ -72,7 +86,8 @@ struct HandoverGossip {
   ShardId shard = kNoShard;  // this and the rest describe the sender
   std::uint16_t incarnation = 0;
   SlotSet prepared = {};  // it has a copy of these slots from an atomic slot migration
-  auto members() const { return std::tie(records, terms, shard, incarnation, prepared); }
+  SlotSet orphaned = {};  // see SlotState::has_orphans
+  auto members() const { return std::tie(records, terms, shard, incarnation, prepared, orphaned); }
 };
 
 // A part of a master's state, in its replication stream or in a snapshot.

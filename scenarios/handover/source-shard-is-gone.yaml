@@ -1,6 +1,6 @@
 # handover is a proposal that no server implements; see docs/handover.md.
 title: The whole source shard fails during a migration
-description: ADDSLOTS reassigns the slot after FORGET, and the keys that have moved are kept.
+description: ADDSLOTS reassigns the slot after FORGET, and it then follows the keys that have moved.
 dialect: handover
 
 cluster:    # anchor: a slot that never migrates
@@ -17,9 +17,6 @@ operator:
     - {step: down, to: C, send: CLUSTER NODES, until: failing A, retries: unlimited}
     - {step: forget, to: C, send: CLUSTER FORGET A}
     - {step: assign, to: C, send: CLUSTER ADDSLOTS 7}
-    - {step: known, to: B, send: CLUSTER NODES, until: importing 7 C, retries: unlimited}
-    - {step: reopen, to: C, send: CLUSTER SETSLOT 7 MIGRATING B}
-    - {step: 5, to: C, send: CLUSTER SETSLOT 7 NODE B}
 
 faults: [{crash: A, restart: never, after-step: 3}]
 servers: {blacklist-ttl-ms: unlimited}

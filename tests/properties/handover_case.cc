@@ -28,7 +28,8 @@ using sim::ActorId;
 using Verdict = HandoverOutcome::Verdict;
 using Lines = std::vector<std::string>;
 
-constexpr SlotClass kSlots = 2;  // slot 0 starts on A, and slot 1 on B
+constexpr SlotClass kSlots = 2;             // slot 0 starts on A, and slot 1 on B
+constexpr std::size_t kSlotProperties = 2;  // they precede those about keys
 
 template <class T>
 T pick(sim::Random& random, const std::vector<T>& list) {
@@ -45,11 +46,19 @@ class ScenarioGenerator {
     text += "operators:\n";
     for (std::size_t i = random_.between(1, 3); i > 0; --i) text += make_operator(make_migration());
     text += make_operator(make_other_commands());
+    for (const std::size_t spare : spares_)
+      text += make_operator(make_departure(shards_[spare][0]));
+    if (one_in(6)) text += make_operator(make_departure(pick_node()));
     if (one_in(6))
       text +=
           fmt::format("  fix: {{tool: fix 8.0, slot: {}, wait-for: op1}}\n", random_.below(kSlots));
     std::set<std::string> faults;
-    for (int i = 0; i < 3; ++i) faults.insert(make_fault());
+    if (one_in(5)) {  // a whole shard
+      for (const std::string& node : one_in(2) ? shards_[0] : shards_[last_target_[0]]) {
+        faults.insert("crash: " + node + ", restart: never");
+      }
+    }
+    for (std::size_t i = faults.size(); i < 3; ++i) faults.insert(make_fault());
     text += "faults:\n";
     for (const std::string& fault : faults) text += "  - {" + fault + "}\n";
     text +=
@@ -76,9 +85,9 @@ class ScenarioGenerator {
     shards_.resize(one_in(6) ? 4 : 3);
     for (std::size_t i = 0; i < shards_.size(); ++i) {
       const std::string master(1, static_cast<char>('A' + i));
-      const std::string slots =
-          i < kSlots ? fmt::format("[{0}, anchor], keys: {{{0}: {1}}}", i, random_.between(1, 2))
-                     : "[anchor]";
+      std::string slots = i < kSlots ? fmt::format("[{}, anchor]", i) : "[anchor]";
+      if (i < kSlots && !one_in(4))
+        slots += fmt::format(", keys: {{{}: {}}}", i, random_.between(1, 2));
       const std::uint64_t epoch = random_.between(1, 4);
       text += fmt::format("  {}: {{epoch: {}, id: {:f<40x}, slots: {}}}\n", master, epoch,
                           random_.bits(), slots);
@@ -89,7 +98,36 @@ class ScenarioGenerator {
       }
       nodes_.insert(nodes_.end(), shards_[i].begin(), shards_[i].end());
     }
+    return text + make_spares();
+  }
+
+  std::string make_spares() {
+    std::string text;
+    for (const std::string name : {"M", "N"}) {
+      if (nodes_.size() == textbook::handover::kMaxNodes || one_in(2)) break;
+      text += fmt::format("  {}: {{slots: []}}\n", name);
+      spares_.push_back(shards_.size());
+      shards_.push_back({name});
+      nodes_.push_back(name);
+    }
     return text;
+  }
+
+  // The node leaves its shard, up to three times.
+  Lines make_departure(const std::string& node) {
+    Lines steps;
+    const auto add = [&](const std::string& command) {
+      steps.push_back(fmt::format("to: {}, send: CLUSTER {}", node, command));
+    };
+    for (std::size_t i = random_.between(1, 3); i > 0; --i) {
+      if (one_in(3)) {
+        add(one_in(4) ? "RESET HARD" : "RESET SOFT");
+        add("MEET " + pick_node());
+      } else {
+        add("REPLICATE " + pick_member(random_.below(shards_.size())));
+      }
+    }
+    return steps;
   }
 
   Lines make_migration() {
@@ -117,6 +155,10 @@ class ScenarioGenerator {
       return steps.begin() + std::ptrdiff_t(random_.below(steps.size()));
     };
     if (one_in(5)) steps.insert(steps.begin() + 3, set_slot(one_in(2) ? from : to, "STABLE"));
+    if (one_in(6)) steps.resize(3);
+    // Without step 1, nothing keeps a spare from leaving.
+    if (std::ranges::count(spares_, last_target_[slot]) > 0 && one_in(2))
+      steps.erase(steps.begin());
     while (one_in(3)) std::iter_swap(pick_step(), pick_step());
     while (steps.size() > 1 && one_in(4)) steps.erase(pick_step());
     return steps;
@@ -158,6 +200,7 @@ class ScenarioGenerator {
   sim::Random random_;
   std::string dialect_;
   std::vector<Lines> shards_;
+  std::vector<std::size_t> spares_;  // the shards that have one node and no slots
   Lines nodes_;
   std::size_t last_target_[kSlots] = {0, 1};
   int operators_ = 0, steps_ = 0;
@@ -184,6 +227,13 @@ sim::World make_world(sim::SystemSpec spec) {
   return sim::World(std::make_shared<const sim::System>(std::move(spec)), std::move(processes));
 }
 
+// The last member of a shard has left it.
+struct Departure {
+  ActorId node;
+  NodeId shard;
+  bool is_first;  // the node has never been in another shard
+};
+
 class Run {
  public:
   Run(const std::string& text, sim::Random random, const HandoverOptions& options)
@@ -197,8 +247,10 @@ class Run {
       states.push_back(&state(id));
       previous_.push_back(self(id));
       if (!self(id).replica) current_[self(id).shard] = id;
+      if (state(id).config.owner.has(state(id).config.me)) voters_.insert(self(id).shard);
     }
     for (const auto& [slot, key] : compiled_.roles->initial_keys) {
+      keys_.emplace_back(slot, key);
       if (options.checks_refinement) refinements_.emplace_back(states, slot, key);
     }
   }
@@ -206,6 +258,9 @@ class Run {
   HandoverOutcome run() {
     try {
       for (std::size_t moves = random_.between(20, 90); moves > 0; --moves) make_random_move();
+      may_lose_shard_ |= random_.bernoulli(1, 2);
+      while (may_lose_shard_ && take_fault()) {
+      }
       recover();
       check_end();
       for (SlotClass slot = 0; slot < kSlots; ++slot) {
@@ -213,6 +268,7 @@ class Run {
             self(find_owner(slot)).shard != compiled_.roles->initial_owner[slot];
       }
       outcome_.has_member_change |= !moved_.empty();
+      outcome_.has_dissolved_shard = !dissolved_.empty();
       for (const Refinement& each : refinements_)
         outcome_.refined_changes += each.checked_changes();
       check_progress();
@@ -232,6 +288,15 @@ class Run {
   }
   const protocol::Identity& identity(ActorId id) const {
     return compiled_.roles->directory[state(id).config.me];
+  }
+  ActorId actor_of(NodeId node) const { return compiled_.roles->directory[node].actor; }
+  std::pair<protocol::Epoch, NodeId> get_term(ActorId id) const {
+    return {self(id).config_epoch, state(id).config.me};
+  }
+  std::vector<ActorId> list_survivors() const {
+    std::vector<ActorId> list = nodes_;
+    std::erase_if(list, [&](ActorId id) { return is_gone(id); });
+    return list;
   }
   bool is_gone(ActorId id) const {
     return properties::status(world_, id) == sim::Status::permanently_down;
@@ -283,7 +348,8 @@ class Run {
       if (!each.observe(static_cast<std::uint8_t>(id), now))
         end(Verdict::no_refinement, "the abstract model lacks this step of " + identity(id).name);
     }
-    for (SlotClass slot = 0; options_.checks_steps && slot < kSlots; ++slot) {
+    for (SlotClass slot = 0; options_.checks_steps && !outcome_.has_lost_shard && slot < kSlots;
+         ++slot) {
       const auto serves = [&](const auto& entry) {
         return !is_gone(entry.second) && properties::claims(state(entry.second).config, slot) &&
                !is_open(entry.second, slot);
@@ -295,11 +361,14 @@ class Run {
   void observe_role(ActorId id) {
     const node::NodeRecord& now = self(id);
     const node::NodeRecord before = std::exchange(previous_[index(id)], now);
+    if (now.shard != before.shard && !before.replica) {
+      current_.erase(before.shard);
+      dissolved_.push_back({id, before.shard, !moved_.contains(id)});
+    }
     if (now.shard != before.shard) moved_.insert(id);
-    ActorId& current = current_[now.shard];
-    if (now.replica ||
-        std::pair(now.config_epoch, id) <= std::pair(self(current).config_epoch, current))
-      return;
+    if (now.replica) return;
+    ActorId& current = current_.try_emplace(now.shard, id).first->second;
+    if (self(current).shard == now.shard && get_term(id) <= get_term(current)) return;
     current = id;
     if (!before.replica && options_.checks_steps) end(Verdict::undone_failover, "undone failover");
     for (const ActorId source : nodes_) {
@@ -307,7 +376,7 @@ class Run {
         const NodeId target = state(source).config.migrating_to[slot];
         if (target == kNoNode) continue;
         outcome_.has_overlap |=
-            self(source).shard == now.shard || previous_[index(target)].shard == now.shard;
+            self(source).shard == now.shard || self(actor_of(target)).shard == now.shard;
       }
     }
   }
@@ -328,11 +397,23 @@ class Run {
     if (fault.fault_kind() != sim::FaultKind::crash || system.spec().faults[fault.rule()].recovers)
       return true;
     const ActorId victim = system.find_affected_actors(fault).front();
-    const auto remains = [&](const auto& entry) {
-      return entry.second != victim && !is_gone(entry.second);
-    };
-    return has_electable_member(self(victim).shard, victim) &&
-           2 * std::ranges::count_if(current_, remains) > std::ssize(current_);
+    int margin = 0;  // a master without an anchor may have a vote, but cannot be relied on for one
+    for (const auto& [shard, master] : current_) {
+      margin += master == victim || is_gone(master) ? -1 : int{voters_.contains(shard)};
+    }
+    const NodeId shard = self(victim).shard;
+    const bool is_needed = current_.contains(shard) && !has_electable_member(shard, victim);
+    return margin > 0 && (!is_needed || may_lose_shard_);
+  }
+
+  // True if a survivor has heard from the last member of a dissolved shard since it left.
+  bool is_known(const Departure& departure) const {
+    const NodeId node = state(departure.node).config.me;
+    return !is_gone(departure.node) || std::ranges::any_of(list_survivors(), [&](ActorId id) {
+      const auto& table = state(id).config.nodes;
+      return departure.is_first && table.contains(node) && table.at(node).shard != kNoNode &&
+             table.at(node).shard != departure.shard;
+    });
   }
 
   // The schedule.
@@ -423,6 +504,10 @@ class Run {
     if (!actions.empty()) take(pick(random_, actions));
     return !actions.empty();
   }
+  bool take_fault() {
+    return take_any(
+        [&](Action each) { return each.kind() == ActionKind::fault && is_permitted(each); });
+  }
   bool take_recovery() {
     return take_any([](Action each) { return each.kind() == ActionKind::recovery; });
   }
@@ -441,7 +526,7 @@ class Run {
                (node::step_kind(each.b()) == node::StepKind::heartbeat) == wants_heartbeat;
       });
     } else if (percent < 80) {
-      take_any([&](Action each) { return each.kind() == ActionKind::fault && is_permitted(each); });
+      take_fault();
     } else if (percent < 84) {
       take_recovery();
     } else if (percent < 91) {
@@ -472,9 +557,10 @@ class Run {
   // Released servers are spared this during the faults, since an early FORGET prevents a failover.
   bool forget_gone_nodes(ActorId at) {
     bool has_forgotten = false;
-    for (const ActorId id : nodes_) {
-      if (!is_gone(id) || !state(at).config.handover) continue;
-      send(at, {"CLUSTER", "FORGET", identity(id).id});
+    for (const protocol::Identity& each : compiled_.roles->directory.identities) {
+      const bool is_replaced = &each < &identity(each.actor);  // by a hard reset
+      if (!(is_gone(each.actor) || is_replaced) || !state(at).config.handover) continue;
+      send(at, {"CLUSTER", "FORGET", each.id});
       has_forgotten |= !console().reply.is_error();
     }
     return has_forgotten;
@@ -488,20 +574,97 @@ class Run {
     while (take_recovery()) {
     }
     settle();
-    for (const ActorId id : nodes_) {  // a promoted replica may have failed before any node knew
-      ActorId& current = current_[self(id).shard];
-      if (is_gone(current) && !is_gone(id) && !self(id).replica) current = id;
+    meet_unknown_nodes();
+    for (const ActorId id : list_survivors()) {
+      if (self(id).replica) continue;
+      // A promoted replica may have failed before any node knew.
+      ActorId& current = current_.try_emplace(self(id).shard, id).first->second;
+      if (is_gone(current)) current = id;
     }
+    const auto is_lost = [&](const auto& entry) {
+      return may_lose_shard_ && !has_electable_member(entry.first);
+    };
+    outcome_.has_lost_shard = std::erase_if(current_, is_lost) > 0;
+    for (const Departure& each : dissolved_) outcome_.has_lost_shard |= !is_known(each);
     for (const auto& [shard, master] : current_) {
       if (!has_electable_member(shard)) end(Verdict::outside_assumptions, "no electable member");
     }
+    if (outcome_.has_lost_shard) replace_lost_shards();
+  }
+
+  // Brings back the nodes that were reset.
+  void meet_unknown_nodes() {
+    for (const ActorId id : list_survivors()) {
+      for (const ActorId peer : list_survivors()) {
+        if (state(id).config.nodes.contains(state(peer).config.me)) continue;
+        send(id, {"CLUSTER", "MEET", identity(peer).ip, std::to_string(identity(peer).port)});
+        settle();
+      }
+    }
+  }
+
+  // They have tried to join a shard that was dissolved or lost before it admitted them.
+  void move_replicas_without_shard() {
+    for (const auto& [shard, master] : current_) {
+      for (const ActorId id : list_survivors()) {
+        if (is_gone(master) || current_.contains(self(id).shard)) continue;
+        send(id, {"CLUSTER", "REPLICATE", identity(master).id});
+        settle();
+      }
+    }
+  }
+
+  bool is_on_master(SlotClass slot, const std::string& key) const {
+    return std::ranges::any_of(current_, [&](const auto& entry) {
+      return !is_gone(entry.second) && state(entry.second).keys[slot].contains(key);
+    });
+  }
+
+  // Follows docs/handover.md. From here on, the claim covers the keys that the other shards have.
+  void replace_lost_shards() {
+    // A control must fail without the loss of a shard.
+    if (options_.dialect != "handover") end(Verdict::outside_assumptions, "a shard is lost");
+    refinements_.clear();
+    std::erase_if(keys_, [&](const auto& key) { return !is_on_master(key.first, key.second); });
+    move_replicas_without_shard();
+    for (int pass = 0; pass < 2; ++pass) {  // a master can be forgotten only after its replicas
+      for (const ActorId id : list_survivors()) forget_gone_nodes(id);
+    }
+    settle();
+    std::vector<ActorId> masters;
+    for (const auto& [shard, master] : current_) masters.push_back(master);
+    for (SlotClass slot = 0; slot < compiled_.roles->slots.count(); ++slot) {
+      const std::string number = std::to_string(compiled_.roles->slots.range(slot).first);
+      for (const ActorId id : masters) {
+        if (state(id).config.owner[slot] == kNoNode)
+          send(id, {"CLUSTER", "SETSLOT", number, "STABLE"});
+      }
+      run_promptly();
+      const ActorId heir = pick(random_, masters);
+      if (state(heir).config.owner[slot] != kNoNode) continue;
+      send(heir, {"CLUSTER", "ADDSLOTS", number});
+      if (slot >= kSlots || random_.bernoulli(1, 2)) continue;
+      const std::string& next = identity(pick(random_, masters)).id;
+      for (const char* action : {"MIGRATING", "NODE"}) {
+        send(heir, {"CLUSTER", "SETSLOT", number, action, next});
+        run_promptly();
+      }
+    }
+    settle();
   }
 
   void check_end() {
-    for (std::size_t i = 0; i < compiled_.properties.size(); ++i) {
+    for (const auto& [slot, key] : keys_) {
+      if (outcome_.has_lost_shard && !is_on_master(slot, key))
+        end(Verdict::lost_key, key + " is lost");
+    }
+    // The other properties would report the keys of a lost shard.
+    const std::size_t count =
+        outcome_.has_lost_shard ? kSlotProperties : compiled_.properties.size();
+    for (std::size_t i = 0; i < count; ++i) {
       const sim::Property& property = compiled_.properties[i];
       if (!property.holds(world_))
-        end(i < 2 ? Verdict::lost_slot : Verdict::lost_key, property.explain(world_));
+        end(i < kSlotProperties ? Verdict::lost_slot : Verdict::lost_key, property.explain(world_));
     }
     for (const auto& [shard, master] : current_) {
       if (is_gone(master)) end(Verdict::lost_slot, identity(master).name + " is not replaced");
@@ -534,7 +697,7 @@ class Run {
   // Returns the destination of an open migration, if a master has one.
   std::optional<ActorId> find_destination(SlotClass slot) const {
     const NodeId target = state(find_owner(slot)).config.migrating_to[slot];
-    if (target != kNoNode) return compiled_.roles->directory[target].actor;
+    if (target != kNoNode) return actor_of(target);
     for (const auto& [shard, master] : current_) {
       if (is_open(master, slot)) return master;
     }
@@ -543,6 +706,7 @@ class Run {
 
   // Completes each open migration, or else a new one.
   void check_progress() {
+    move_replicas_without_shard();
     bool has_forgotten = false;
     for (const auto& [shard, master] : current_) has_forgotten |= forget_gone_nodes(master);
     if (has_forgotten) settle();
@@ -578,6 +742,10 @@ class Run {
   std::size_t changes_ = 0;
   std::map<NodeId, ActorId> current_;  // by shard, the master with the greatest config epoch
   std::set<ActorId> moved_;            // the nodes that have changed shards
+  std::set<NodeId> voters_;            // the shards that have an anchor slot
+  std::vector<Departure> dissolved_;
+  bool may_lose_shard_ = random_.bernoulli(1, 8);
+  std::vector<std::pair<SlotClass, std::string>> keys_;  // those that must survive
   std::vector<Refinement> refinements_;
   HandoverOutcome outcome_;
 };

@@ -9,7 +9,7 @@ namespace slotlab::generators {
 struct HandoverOutcome {
   enum class Verdict {
     passed,
-    outside_assumptions,  // a shard has no electable member left
+    outside_assumptions,  // a shard has no electable member left, which the case did not intend
     lost_slot,            // it has no owner, or the nodes disagree
     lost_key,
     two_owners,  // the current masters of two shards accept new keys in one slot
@@ -23,6 +23,8 @@ struct HandoverOutcome {
   bool has_overlap = false;    // a failover in the source or destination of a migrating slot
   bool has_migration = false;  // a slot ended on another shard
   bool has_member_change = false;
+  bool has_dissolved_shard = false;  // its last member left
+  bool has_lost_shard = false;  // all of its members failed, and the operator reassigned its slots
   std::size_t refined_changes = 0;
 };
 

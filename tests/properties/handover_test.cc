@@ -26,6 +26,7 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
   sim::Random seeds(get_parameters().seed);
   HandoverOptions options{.dialect = "handover", .checks_refinement = true};
   int cases = 0, discarded = 0, overlaps = 0, migrations = 0, member_changes = 0;
+  int dissolved_shards = 0, lost_shards = 0;
   std::size_t refined_changes = 0;
   while (cases < get_parameters().maxSuccess) {
     const std::uint64_t seed = seeds.bits();
@@ -43,17 +44,23 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
     overlaps += outcome.has_overlap;
     migrations += outcome.has_migration;
     member_changes += outcome.has_member_change;
+    dissolved_shards += outcome.has_dissolved_shard;
+    lost_shards += outcome.has_lost_shard;
     refined_changes += outcome.refined_changes;
   }
   fmt::print(
       "The handover proposal keeps every slot and key, and can finish, in {} cases.\n"
       "{} had a failover during a handover, {} a completed migration, and {} a change of members.\n"
+      "In {}, a shard was dissolved. In {}, one was lost, and only its own keys with it.\n"
       "The abstract model permits {} changes of nodes during the faults, and rejects none.\n"
       "{} more cases were discarded, because a shard had no electable member left.\n",
-      cases, overlaps, migrations, member_changes, refined_changes, discarded);
+      cases, overlaps, migrations, member_changes, dissolved_shards, lost_shards, refined_changes,
+      discarded);
   if (cases < 200) return;
   EXPECT_GT(overlaps, cases / 20);
   EXPECT_GT(migrations, cases / 10);
+  EXPECT_GT(dissolved_shards, 0);
+  EXPECT_GT(lost_shards, 0);
 }
 
 bool is_refuted(const HandoverOptions& options, const std::set<Verdict>& verdicts) {

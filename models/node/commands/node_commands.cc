@@ -182,7 +182,7 @@ Reply reset(Context& context, const Args& args) {
   }
   reset_cluster_state(context);
   if (hard) set_identity(context, next);
-  if (context.uses_handover()) handover::leave_shard(context);
+  if (context.uses_handover()) handover::reset_shard(context);
   context.todo.save = true;
   context.todo.update_state = true;
   context.todo.fsync = true;

@@ -25,13 +25,15 @@ using protocol::Rule;
 std::uint8_t failed_master_rank(const NodeState& state, const NodeSettings& settings) {
   if (!settings.dialect.has(Rule::shard_ids)) return 0;  // ranked by shard ID
   const auto& nodes = state.config.nodes;
-  const NodeId my_shard = find_shard(state, state.config.me);
+  const auto find_creator = [&](NodeId member) {  // see protocol::ShardId
+    return static_cast<NodeId>(index(find_shard(state, member)) % settings.directory.count());
+  };
   std::uint8_t rank = 0;
   for (const auto& [node, record] : nodes) {
     const bool has_replicas = std::ranges::any_of(
         nodes, [master = node](const auto& entry) { return entry.second.master == master; });
     if (record.fail && has_replicas && is_voter(state, node) &&
-        settings.directory.has_smaller_id(find_shard(state, node), my_shard)) {
+        settings.directory.has_smaller_id(find_creator(node), find_creator(state.config.me))) {
       ++rank;
     }
   }

@@ -62,16 +62,4 @@ void end_outdated_job(Context& context, SlotClass slot) {
   context.schedule_job_reconciliation();
 }
 
-void revoke_copies(Context& context, const HandoverGossip& gossip) {
-  if (!is_master(context.state)) return;
-  for (const SlotClass slot : to_list(gossip.prepared)) {
-    SlotState& mine = own(context).slots[slot];
-    const bool is_idle = mine.target == kNoShard && !find_active_job(context, make_set(slot));
-    if (!is_ours(context, slot) || mine.record != gossip.records[slot] || !is_idle) continue;
-    mine.target = own(context).shard;
-    mine.is_atomic = true;
-    replicate(context, make_set(slot));
-  }
-}
-
 }  // namespace slotlab::node::handover

@@ -10,7 +10,7 @@
 namespace slotlab::node::handover {
 namespace {
 
-constexpr std::size_t kMigrationArgs = 4;  // the three fields of the record, and the target
+constexpr std::size_t kMigrationArgs = 7;  // the six numbers of the record, and the target
 
 // Returns the reason for which a SETSLOT that names a node of `shard` is refused, or "".
 std::string_view check_setslot(Context& context, const SetslotRequest& request, ShardId shard) {
@@ -88,6 +88,9 @@ Reply set_slot(Context& context, const SetslotRequest& request) {
       !has_shard_reached(context.state, 0)) {
     return make_no_replicas_error();
   }
+  // An earlier master may have handed the slot to the lost destination already.
+  const bool cancels = is_owner && slot.target != kNoShard && shard != slot.target;
+  if (cancels && context.rule(Rule::target_pinned)) create_assignment(context, request.slot);
   // Imported keys are from the shard of the record, whichever node the command names.
   const bool has_imported = slot.source != kNoShard && has_keys(context.state, request.slot);
   if (request.action == importing) slot.source = has_imported ? slot.record.shard : shard;
@@ -104,26 +107,27 @@ Reply assign_slots(Context& context, const SlotSet& slots) {
     if (is_forgotten(context.state, own(context).slots[slot].record.shard)) continue;
     return err("The slot belongs to a shard; forget all of its nodes first");
   }
-  for (const SlotClass slot : to_list(slots)) {
-    create_record(context, slot, own(context).shard, /*is_handover=*/false);
-  }
+  for (const SlotClass slot : to_list(slots)) create_assignment(context, slot);
   replicate(context, slots);
   return Reply::ok();
 }
 
 void append_migration(const NodeState& state, SlotClass slot, Args& args) {
   const SlotState& mine = state.config.handover->slots[slot];
-  args.push_back(std::to_string(mine.record.version));
-  args.push_back(mine.record.is_handover ? "1" : "0");
-  args.push_back(std::to_string(index(mine.record.shard)));
-  args.push_back(std::to_string(index(mine.target)));
+  const auto& [version, is_handover, shard, previous, origin] = mine.record;
+  const std::size_t numbers[kMigrationArgs] = {
+      version,        is_handover,         index(shard),      index(previous),
+      origin.version, index(origin.shard), index(mine.target)};
+  for (const std::size_t number : numbers) args.push_back(std::to_string(number));
 }
 
 Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const Args&)) {
   const std::size_t first = args.size() - kMigrationArgs;
   const auto read = [&](std::size_t i) { return *read_number<std::uint32_t>(args[first + i]); };
-  const SlotRecord record{read(0), read(1) == 1, static_cast<ShardId>(read(2))};
-  const bool is_target = static_cast<ShardId>(read(3)) == own(context).shard;
+  const auto read_shard = [&](std::size_t i) { return static_cast<ShardId>(read(i)); };
+  const SlotRecord record{
+      read(0), read(1) == 1, read_shard(2), read_shard(3), {read(4), read_shard(5)}};
+  const bool is_target = read_shard(6) == own(context).shard;
   args.resize(first);
   const SlotClass slot = *find_key_class(context.settings, args[1]);
   if (!merge_record(context, slot, record) || own(context).slots[slot].source == kNoShard ||
@@ -143,6 +147,7 @@ Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const A
 }
 
 std::optional<Reply> intercept(Context& context, std::string_view subcommand, const Args& args) {
+  if (context.in_exec) reconcile(context);  // an earlier command may have changed the role
   if (subcommand.starts_with("cluster|delslots") || subcommand == "cluster|flushslots") {
     return err("A slot leaves its shard only by a migration");
   }
@@ -159,9 +164,12 @@ std::optional<Reply> intercept(Context& context, std::string_view subcommand, co
   if ((replicates || subcommand == "cluster|reset") && !can_leave_shard(context)) {
     return err("A master with slots, imports or replicas can't leave its shard");
   }
+  if (subcommand == "cluster|reset" && find_unused_shard(context) == kNoShard) {
+    return err("this scenario has no further shard ID for a reset of this node");
+  }
   if (!replicates) return std::nullopt;
-  const NodeRecord* master = context.find(context.settings.directory.by_id(args[2]));
-  if (master == nullptr || master->shard != kNoShard) return std::nullopt;
+  const NodeId master = context.settings.directory.by_id(args[2]);
+  if (context.find(master) == nullptr || can_join(context, master)) return std::nullopt;
   return err("The node's shard is not known yet");
 }
 

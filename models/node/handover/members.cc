@@ -1,7 +1,10 @@
 // The terms and members of shards, and the roles that follow from them.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
+#include "models/node/failover/manual.h"
 #include "models/node/handover/shard.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/serving/keyspace.h"
@@ -12,8 +15,7 @@ namespace {
 // The first update of a term has all slots, because a partial resync has no snapshot.
 void start_term(Context& context, protocol::Term term) {
   own(context).terms[own(context).shard] = term;
-  SlotSet all;
-  all.add(0, context.slot_classes());
+  const SlotSet all = make_set(0, context.slot_classes());
   replicate(context, all);
   for (const SlotClass slot : to_list(all)) {
     if (keeps_keys(context.state, slot) || find_active_job(context, make_set(slot))) continue;
@@ -38,6 +40,22 @@ void follow_master(Context& context, NodeId master) {
   set_my_master(context, {.master = master, .close_slots = false});
   // A master that a forgotten member deposes cannot sync with it, and must be able to replace it.
   if (was_master && !own(context).roster.contains(master)) context.memory().data_too_old = false;
+}
+
+// Moves to the shard in this node's entry of the node table.
+void leave_shard(Context& context) {
+  HandoverState& mine = own(context);
+  protocol::Term& last = mine.terms.at(mine.shard);
+  // After a hard reset, the term has this node's former ID.
+  last.is_dissolved |= context.actor_of(last.master) == context.actor_of(context.me());
+  mine.shard = context.my_record().shard;
+  ++mine.incarnation;
+  for (SlotState& slot : mine.slots) slot = {.record = slot.record};
+  mine.roster.clear();
+  mine.terms.emplace(mine.shard,
+                     {.epoch = context.my_record().config_epoch, .master = context.me()});
+  if (is_master(context.state)) mine.roster[context.me()] = {mine.incarnation, true};
+  save(context);
 }
 
 }  // namespace
@@ -65,6 +83,16 @@ bool is_forgotten(const NodeState& state, ShardId shard) {
   const protocol::Terms& terms = state.config.handover->terms;
   return is_gone(state, shard) && terms.contains(shard) &&
          state.memory.blacklist.contains(terms.at(shard).master);
+}
+
+bool is_dissolved(const NodeState& state, ShardId shard) {
+  const protocol::Terms& terms = state.config.handover->terms;
+  return terms.contains(shard) && terms.at(shard).is_dissolved;
+}
+
+bool can_join(Context& context, NodeId member) {
+  const NodeRecord* node = context.find(member);
+  return node != nullptr && node->shard != kNoShard && !is_dissolved(context.state, node->shard);
 }
 
 bool merge_terms(Context& context, const protocol::Terms& terms) {
@@ -102,6 +130,8 @@ bool can_forget(const NodeState& state, NodeId node) {
 
 bool enroll(Context& context, NodeId replica, const HandoverGossip& gossip) {
   HandoverState& mine = own(context);
+  if (context.find(replica) == nullptr || context.find(replica)->handshake) return false;
+  receive_gossip(context, replica, gossip);
   if (!is_master(context.state) || gossip.shard != mine.shard) return false;
   if (mine.roster.contains(replica) && mine.roster.at(replica).incarnation == gossip.incarnation) {
     return true;
@@ -116,25 +146,38 @@ bool enroll(Context& context, NodeId replica, const HandoverGossip& gossip) {
 
 void remove_member(Context& context, NodeId node) {
   own(context).roster.erase(node);
+  if (context.memory().manual.replica == node) reset_manual_failover(context);
   save(context);
   if (is_master(context.state)) replicate(context, {});
 }
 
-void leave_shard(Context& context) {
-  HandoverState& mine = own(context);
-  mine.shard = context.my_record().shard;
-  ++mine.incarnation;
-  for (SlotState& slot : mine.slots) slot = {.record = slot.record};
-  mine.roster.clear();
-  mine.terms.emplace(mine.shard, {context.my_record().config_epoch, context.me()});
-  if (is_master(context.state)) mine.roster[context.me()] = {mine.incarnation, true};
-  save(context);
+ShardId find_unused_shard(Context& context) {
+  const std::size_t stride = context.settings.directory.count();
+  for (std::size_t id = index(context.me()); id < index(kNoShard); id += stride) {
+    if (!own(context).terms.contains(static_cast<ShardId>(id))) return static_cast<ShardId>(id);
+  }
+  return kNoShard;
+}
+
+std::string format_shard_id(const protocol::Directory& directory, ShardId shard) {
+  if (index(shard) < directory.count()) return directory[shard].id;
+  return fmt::format("{:e>37}{:03x}", "", index(shard));
+}
+
+void reset_shard(Context& context) {
+  if (is_master(context.state)) return;  // a soft reset of the only member
+  context.my_record().shard = find_unused_shard(context);
+  leave_shard(context);
 }
 
 void record_role_change(Context& context) {
-  const NodeRecord& me = context.my_record();
+  NodeRecord& me = context.my_record();
+  // A replica that came too late for a dissolved shard follows its master to the next one.
+  if (is_dissolved(context.state, me.shard) && can_join(context, me.master)) {
+    me.shard = context.find(me.master)->shard;
+  }
   if (me.shard != own(context).shard) leave_shard(context);
-  const protocol::Term term{me.config_epoch, context.me()};
+  const protocol::Term term{.epoch = me.config_epoch, .master = context.me()};
   if (!me.replica && term > own(context).terms.at(me.shard) &&
       is_electable(context.state, context.settings)) {
     start_term(context, term);

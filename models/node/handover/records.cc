@@ -1,4 +1,6 @@
 // Slot records: how they spread, and the slot table that follows from them.
+#include <algorithm>
+
 #include "models/node/handover/shard.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"
@@ -7,9 +9,13 @@
 namespace slotlab::node::handover {
 namespace {
 
+constexpr auto is_last_term = [](const auto& entry) { return entry.second.is_dissolved; };
+
 protocol::ShardUpdate make_update(const HandoverState& state, const SlotSet& slots) {
   protocol::ShardUpdate update{.terms = state.terms, .roster = state.roster};
   for (const SlotClass slot : to_list(slots)) update.slots[slot] = state.slots[slot];
+  // A node that knows that a shard is dissolved must know every record that it has created.
+  if (update.slots.size() < state.slots.size()) erase_if(update.terms, is_last_term);
   return update;
 }
 
@@ -22,14 +28,22 @@ SlotState advance_state(Context& context, SlotClass slot, SlotRecord record) {
   // SETSLOT IMPORTING can arrive before the record of the source that it names.
   const bool is_early_import =
       old.source == record.shard && !old.is_atomic && is_master(context.state);
-  const bool may_have_only_copy = !record.is_handover && has_keys(context.state, slot);
-  if (is_early_import || may_have_only_copy) next.source = record.shard;
+  // Only a chain of handovers shows that the new owner has every key.
+  const bool is_unrelated = old.has_orphans || record.assignment != old.record.assignment;
+  next.has_orphans =
+      is_unrelated && keeps_keys(context.state, slot) && has_keys(context.state, slot);
+  if (is_early_import || next.has_orphans) next.source = record.shard;
   return next;
+}
+
+// True if the slot is migrating, but will end on this shard.
+bool stays(Context& context, const SlotState& slot) {
+  return slot.target == own(context).shard || is_dissolved(context.state, slot.target);
 }
 
 NodeId derive_owner(Context& context, const SlotState& slot) {
   // The source replies ASK until the destination has the record, so clients are never in a loop.
-  if (find_master(context.state, slot.target) != kNoNode) {
+  if (stays(context, slot) || find_master(context.state, slot.target) != kNoNode) {
     return find_master(context.state, own(context).shard);
   }
   const bool cannot_redirect = slot.target != kNoShard;
@@ -38,25 +52,30 @@ NodeId derive_owner(Context& context, const SlotState& slot) {
   return context.find(master)->shard == slot.record.shard ? master : kNoNode;
 }
 
-// True if the sender was the last member of `shard` and has left it, so the shard has no keys.
-bool has_dissolved(Context& context, ShardId shard, NodeId sender, const HandoverGossip& gossip) {
-  return find_master(context.state, shard) == sender && gossip.shard != shard &&
-         gossip.terms.contains(shard) && gossip.terms.at(shard) == own(context).terms.at(shard);
+// A shard that was dissolved before it received a slot has no keys of it. Every node derives the
+// same next record, which returns the slot.
+SlotRecord skip_dissolved_shard(const NodeState& state, const SlotRecord& record) {
+  if (record.previous == kNoShard || !is_dissolved(state, record.shard)) return record;
+  return {record.version + 1, /*is_handover=*/true, record.previous, kNoShard, record.assignment};
 }
 
-// Cancels the migrations to a shard that the sender has dissolved. That of an empty slot is
-// completed instead, because an earlier master may have created its record.
-void end_dissolved_migrations(Context& context, NodeId sender, const HandoverGossip& gossip) {
-  if (!is_master(context.state)) return;
+void publish_record(Context& context, SlotClass slot, const SlotRecord& record) {
+  merge_record(context, slot, record);
+  context.todo.broadcast = true;
+  context.effects.note_routine("creates version {} of the slot's record", record.version);
+}
+
+// Starts the migrations that the sender's keys call for. Orphans need the slot, so that ASK leads
+// clients to them. A handover to this shard itself removes the copy of a failed atomic migration.
+void resolve_foreign_keys(Context& context, const HandoverGossip& gossip) {
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    const bool has_orphans = gossip.orphaned.has(slot);
+    if (!has_orphans && !gossip.prepared.has(slot)) continue;
     SlotState& mine = own(context).slots[slot];
-    if (!is_ours(context, slot) || mine.is_atomic) continue;
-    if (!has_dissolved(context, mine.target, sender, gossip)) continue;
-    if (has_keys(context.state, slot)) {
-      mine.target = kNoShard;
-    } else {
-      mine.is_atomic = true;
-    }
+    const bool is_idle = mine.target == kNoShard && !find_active_job(context, make_set(slot));
+    if (!is_ours(context, slot) || mine.record != gossip.records[slot] || !is_idle) continue;
+    mine.target = has_orphans ? gossip.shard : own(context).shard;
+    mine.is_atomic = !has_orphans || !has_keys(context.state, slot);
     replicate(context, make_set(slot));
   }
 }
@@ -69,13 +88,14 @@ HandoverState make_state(const DurableState& config, const SlotMap& owners) {
   };
   HandoverState state{.shard = shard_of(config.me)};
   for (const auto& [id, node] : config.nodes) {
-    if (!node.replica) state.terms[node.shard] = {node.config_epoch, id};
+    if (!node.replica) state.terms[node.shard] = {.epoch = node.config_epoch, .master = id};
     if (node.shard == state.shard) state.roster[id].is_admitted = true;
   }
   for (std::size_t i = 0; i < owners.size(); ++i) {
     SlotState& slot = state.slots.emplace_back();
     const NodeId owner = config.owner[i];
     if (owner != kNoNode) slot.record = {1, owner == owners[i], shard_of(owner)};
+    slot.record.assignment = {slot.record.version, slot.record.shard};
     if (slot.record.shard == state.shard) {
       slot.target = shard_of(config.migrating_to[i]);
     } else {
@@ -92,27 +112,33 @@ bool keeps_keys(const NodeState& state, SlotClass slot) {
 
 bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   SlotState& mine = own(context).slots[slot];
-  if (record <= mine.record) return record == mine.record;
-  mine = advance_state(context, slot, record);
+  const SlotRecord newest = skip_dissolved_shard(context.state, std::max(record, mine.record));
+  if (newest == mine.record) return record == newest;
+  mine = advance_state(context, slot, newest);
   save(context);
-  if (!is_master(context.state)) return true;
+  if (!is_master(context.state)) return record == newest;
   for (PendingSetslot& pending : context.memory().pending) pending.slots.remove(slot);
   if (is_ours(context, slot)) {
     context.todo.broadcast = true;
   } else if (mine.source != kNoShard || has_keys(context.state, slot)) {
     replicate(context, make_set(slot));
-    // The new owner has every key, so these are copies from a failed attempt.
-    if (record.is_handover) delete_keys_in_slot(context, slot);
+    if (!mine.has_orphans) delete_keys_in_slot(context, slot);  // copies from a failed attempt
   }
   end_outdated_job(context, slot);
-  return true;
+  return record == newest;
 }
 
-void create_record(Context& context, SlotClass slot, ShardId shard, bool is_handover) {
+void create_record(Context& context, SlotClass slot, ShardId shard) {
+  const SlotRecord& old = own(context).slots[slot].record;
+  const SlotRecord next{old.version + 1, /*is_handover=*/true, shard, old.shard, old.assignment};
+  publish_record(context, slot, next);
+}
+
+void create_assignment(Context& context, SlotClass slot) {
   const std::uint32_t version = own(context).slots[slot].record.version + 1;
-  merge_record(context, slot, {version, is_handover, shard});
-  context.todo.broadcast = true;
-  context.effects.note_routine("creates version {} of the slot's record", version);
+  const ShardId shard = own(context).shard;
+  publish_record(context, slot,
+                 {.version = version, .shard = shard, .assignment = {version, shard}});
 }
 
 HandoverGossip make_gossip(const NodeState& state) {
@@ -123,6 +149,7 @@ HandoverGossip make_gossip(const NodeState& state) {
     const SlotState& each = mine.slots[slot];
     gossip.records.push_back(each.record);
     if (each.is_atomic && each.source != kNoShard && is_master(state)) gossip.prepared.add(slot);
+    if (each.has_orphans && is_master(state)) gossip.orphaned.add(slot);
   }
   return gossip;
 }
@@ -130,6 +157,8 @@ HandoverGossip make_gossip(const NodeState& state) {
 void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossip) {
   HandoverState& mine = own(context);
   if (std::exchange(context.find(sender)->shard, gossip.shard) != gossip.shard) save(context);
+  context.find(sender)->no_addr = false;  // a late packet of its former ID can have set this
+  const auto dissolved = std::ranges::count_if(mine.terms, is_last_term);
   if (merge_terms(context, gossip.terms)) leave_replication(context);
   if (mine.roster.contains(sender) && mine.roster.at(sender).incarnation < gossip.incarnation) {
     remove_member(context, sender);
@@ -140,8 +169,11 @@ void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossi
     mine.slots[slot].target = kNoShard;  // the destination has the record
     save(context);
   }
-  end_dissolved_migrations(context, sender, gossip);
-  revoke_copies(context, gossip);
+  if (is_master(context.state) && std::ranges::count_if(mine.terms, is_last_term) > dissolved) {
+    replicate(context,
+              make_set(0, context.slot_classes()));  // before any write to a slot that stays
+  }
+  if (is_master(context.state)) resolve_foreign_keys(context, gossip);
   reconcile(context);
 }
 
@@ -156,9 +188,7 @@ void replicate(Context& context, const SlotSet& slots) {
 }
 
 protocol::ShardUpdate make_snapshot(const NodeState& state) {
-  SlotSet all;
-  all.add(0, state.keys.size());
-  return make_update(*state.config.handover, all);
+  return make_update(*state.config.handover, make_set(0, state.keys.size()));
 }
 
 void apply_update(Context& context, const protocol::ShardUpdate& update) {
@@ -169,21 +199,26 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
     SlotState& mine = own(context).slots[slot];
     mine.source = state.source;
     mine.is_atomic = state.is_atomic;
+    mine.has_orphans = state.has_orphans;
     if (!is_ours(context, slot)) continue;
     mine.target = state.target;
-    const bool is_exported = state.is_atomic && state.target != own(context).shard;
-    if (is_exported) delete_keys_in_slot(context, slot);
+    if (state.is_atomic && !stays(context, state)) delete_keys_in_slot(context, slot);
   }
   save(context);
 }
 
-void forward_slots(Context& context) {
-  // Only a shard that has admitted this node is known not to be dissolved as well.
-  if (!is_electable(context.state, context.settings)) return;
-  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
-    const NodeId master = find_master(context.state, own(context).slots[slot].record.shard);
-    if (master != context.me() || is_ours(context, slot)) continue;
-    create_record(context, slot, own(context).shard);
+void assign_abandoned_slots(Context& context) {
+  const auto has_shard = [&](const SlotState& slot) {
+    return slot.record.shard != kNoShard && !is_dissolved(context.state, slot.record.shard);
+  };
+  const std::vector<SlotState>& slots = own(context).slots;
+  const auto first = std::ranges::find_if(slots, has_shard);
+  if (first == slots.end() || find_master(context.state, first->record.shard) != context.me())
+    return;
+  for (SlotClass slot = 0; slot < slots.size(); ++slot) {
+    if (!is_dissolved(context.state, slots[slot].record.shard)) continue;
+    create_assignment(context, slot);
+    replicate(context, make_set(slot));
   }
 }
 
@@ -191,8 +226,8 @@ void derive_slot_table(Context& context) {
   DurableState& config = context.config();
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
     const SlotState& state = own(context).slots[slot];
-    const bool stays = state.target == own(context).shard;
-    config.migrating_to[slot] = stays ? kNoNode : find_master(context.state, state.target);
+    const ShardId target = stays(context, state) ? kNoShard : state.target;
+    config.migrating_to[slot] = find_master(context.state, target);
     config.importing_from[slot] = find_master(context.state, state.source);
     const NodeId owner = derive_owner(context, state);
     if (owner == config.owner[slot]) continue;

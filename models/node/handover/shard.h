@@ -25,9 +25,9 @@ inline bool is_ours(Context& context, SlotClass slot) {
 inline void save(Context& context) {
   context.todo.save = context.todo.fsync = context.todo.update_state = true;
 }
-inline SlotSet make_set(SlotClass slot) {
+inline SlotSet make_set(SlotClass first, std::size_t count = 1) {
   SlotSet slots;
-  slots.add(slot);
+  slots.add(first, first + count);
   return slots;
 }
 inline std::vector<SlotClass> to_list(const SlotSet& slots) {
@@ -40,13 +40,16 @@ inline std::vector<SlotClass> to_list(const SlotSet& slots) {
 
 // records.cc
 
-// Keeps the greater record. Returns true if the node then has `record`.
+// Keeps the greater record, or its successor if its shard is dissolved. Returns true if the node
+// then has `record`.
 bool merge_record(Context& context, SlotClass slot, SlotRecord record);
-void create_record(Context& context, SlotClass slot, ShardId shard, bool is_handover = true);
+void create_record(Context& context, SlotClass slot, ShardId shard);
+// Gives the slot to this node's shard without a handover. No shard deletes a key for that record.
+void create_assignment(Context& context, SlotClass slot);
 // Saves the state, and appends `slots`, the terms and the roster to the replication stream.
 void replicate(Context& context, const SlotSet& slots);
-// Hands the slots of a shard that this node has dissolved to its present shard. They are empty.
-void forward_slots(Context& context);
+// The owner of the lowest slot takes those whose source and destination are both dissolved.
+void assign_abandoned_slots(Context& context);
 void derive_slot_table(Context& context);
 
 // members.cc
@@ -59,6 +62,10 @@ bool is_gone(const NodeState& state, ShardId shard, NodeId except = kNoNode);
 // True for kNoShard, and for a shard that is gone because its master was recently forgotten. A live
 // shard can be missing from the node table too, after CLUSTER RESET or a change of its members.
 bool is_forgotten(const NodeState& state, ShardId shard);
+bool is_dissolved(const NodeState& state, ShardId shard);
+bool can_join(Context& context, NodeId member);  // its shard is known, and is not dissolved
+// Returns the ID for the next shard that this node creates, or kNoShard if the model has none left.
+ShardId find_unused_shard(Context& context);
 // Returns true if this node's shard has a new term.
 bool merge_terms(Context& context, const protocol::Terms& terms);
 void remove_member(Context& context, NodeId node);
@@ -81,7 +88,5 @@ Reply make_no_replicas_error();
 Job* find_active_job(Context& context, const SlotSet& slots);
 // Ends the job for a slot that has a new record, unless it is the export that created the record.
 void end_outdated_job(Context& context, SlotClass slot);
-// Makes the sender drop the copies of failed migrations, by a handover to this shard itself.
-void revoke_copies(Context& context, const HandoverGossip& gossip);
 
 }  // namespace slotlab::node::handover

@@ -88,17 +88,20 @@ void drop_waits_without_job(Context& context) {
 
 // Starts the waits that need no command, also after a timeout, a restart or a failover.
 void start_background_waits(Context& context) {
-  SlotSet atomic;
+  SlotSet due;
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
-    if (own(context).slots[slot].is_atomic && is_ours(context, slot)) atomic.add(slot);
+    const SlotState& mine = own(context).slots[slot];
+    if (!is_ours(context, slot)) continue;
+    // A handover to a dissolved shard returns the slot at once, which cancels the migration.
+    if (mine.is_atomic || is_dissolved(context.state, mine.target)) due.add(slot);
   }
   bool needs_admission = std::ranges::any_of(
       own(context).roster, [](const auto& entry) { return !entry.second.is_admitted; });
   for (const PendingSetslot& pending : context.memory().pending) {
-    if (pending.purpose == Purpose::hand_over) atomic.remove_all(pending.slots);
+    if (pending.purpose == Purpose::hand_over) due.remove_all(pending.slots);
     if (pending.purpose == Purpose::admit) needs_admission = false;
   }
-  if (!atomic.empty()) wait_for_shard(context, Purpose::hand_over, atomic);
+  if (!due.empty()) wait_for_shard(context, Purpose::hand_over, due);
   if (needs_admission) wait_for_shard(context, Purpose::admit, {});
 }
 
@@ -154,7 +157,7 @@ void reconcile(Context& context) {
     finish_ready_waits(context);
   }
   if (!context.todo.update_state) return;  // every change of their inputs sets it
-  forward_slots(context);
+  assign_abandoned_slots(context);
   derive_slot_table(context);
   derive_roles(context);
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "models/node/handover_hooks.h"
 #include "models/node/served_settings.h"
 #include "models/protocol/rules.h"
 #include "sim/random/random.h"
@@ -32,7 +33,8 @@ std::string format_node_address(const NodeSettings& settings, NodeId node, const
   if (has_aux_fields || !identity.hostname.empty()) text += "," + identity.hostname;
   if (has_aux_fields) {
     const NodeId shard = record.shard == kNoNode ? node : record.shard;
-    text += fmt::format(",tls-port=0,shard-id={}", settings.directory[shard].id);
+    text += fmt::format(",tls-port=0,shard-id={}",
+                        handover::format_shard_id(settings.directory, shard));
   }
   return text;
 }

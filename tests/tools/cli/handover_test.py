@@ -5,6 +5,7 @@ import re
 import pytest
 
 KEY = "k1{41432}"  # the initial key of slot 7
+KEY_OF_6 = "k{4384}"  # slot 6 is empty
 OPEN = "B> CLUSTER SETSLOT 7 IMPORTING A; A> CLUSTER SETSLOT 7 MIGRATING B"
 MOVE_KEY = f'{OPEN}; A> MIGRATE B "" 0 5000 KEYS {KEY}; settle'
 MASTERS = {
@@ -62,11 +63,78 @@ def test_a_reset_node_cannot_take_a_slot(play):
     play("N> CLUSTER RESET SOFT; N> CLUSTER ADDSLOTS 7; N> CLUSTER MEET B", N="replica-of: B")
 
 
-@pytest.mark.parametrize("ending", ["A> CLUSTER SETSLOT 6 NODE B", "settle"])
-def test_an_empty_slot_follows_a_destination_that_leaves(play, ending):
-    commands = f"A> CLUSTER SETSLOT 6 MIGRATING B; B> CLUSTER REPLICATE C; {ending}; settle"
-    assert "I'm already the owner" in play(
-        f"{commands}; C> CLUSTER SETSLOT 6 IMPORTING A", B="slots: []"
+@pytest.mark.parametrize("step_5", ["A> CLUSTER SETSLOT 6 NODE B", "advance 1ms"])
+@pytest.mark.parametrize(
+    "departure",
+    [
+        "B> CLUSTER REPLICATE C",
+        "B> CLUSTER REPLICATE C; advance 5ms; crash B",
+        "B> CLUSTER REPLICATE D; D> CLUSTER REPLICATE B",
+        "B> CLUSTER RESET HARD; B> CLUSTER MEET C",
+    ],
+)
+def test_an_empty_slot_returns_from_a_destination_that_leaves(play, step_5, departure):
+    assert "(nil)" in play(
+        f"hold A B; hold C B; hold D B; A> CLUSTER SETSLOT 6 MIGRATING B; {step_5}; {departure};"
+        f"release A B; release C B; release D B; settle; advance 60s; A> GET {KEY_OF_6}",
+        B="slots: []",
+        D="slots: []",
+    )
+
+
+def test_a_slot_gets_an_owner_if_source_and_destination_both_leave(play):
+    assert "(nil)" in play(
+        "D> CLUSTER SETSLOT 6 MIGRATING B; hold B D; hold A D; hold C D; B> CLUSTER REPLICATE C;"
+        "D> CLUSTER SETSLOT 6 NODE B; D> CLUSTER RESET HARD; release B D; release A D; release C D;"
+        f"D> CLUSTER MEET C; settle; advance 60s; A> GET {KEY_OF_6}",
+        A="slots: [7, anchor], keys: {7: 1}",
+        B="slots: []",
+        D="slots: [6]",
+    )
+
+
+def test_a_source_with_a_failed_member_serves_a_slot_whose_destination_left(play):
+    assert "(nil)" in play(
+        "A> CLUSTER SETSLOT 6 MIGRATING B; settle; crash A1; B> CLUSTER REPLICATE C; advance 60s;"
+        f"A> GET {KEY_OF_6}",
+        A1="replica-of: A",
+        B="slots: []",
+    )
+
+
+def test_a_replica_follows_a_master_that_left_before_admitting_it(play):
+    assert "connected_slaves:2" in play(
+        "D> CLUSTER REPLICATE B; B> CLUSTER REPLICATE C; settle; advance 60s; C> INFO replication",
+        B="slots: []",
+        D="slots: []",
+    )
+
+
+def test_a_reset_node_does_not_rejoin_the_shard_that_it_created(play):
+    assert "(error)" not in play(
+        "A1> CLUSTER FAILOVER; settle; A> CLUSTER RESET; A> CLUSTER MYSHARDID; A> CLUSTER MEET B;"
+        "settle; advance 60s; A1> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE A; settle;"
+        f"A> GET {KEY}",
+        A1="replica-of: A",
+    )
+
+
+def test_a_reassigned_slot_moves_to_the_only_copy_of_its_keys(play):
+    assert '"v0"' in play(
+        f"{MOVE_KEY}; crash A; advance 25s; C> CLUSTER FORGET A; settle; C> CLUSTER FORGET A;"
+        "C> CLUSTER ADDSLOTS 7; C> CLUSTER SETSLOT 7 MIGRATING D; C> CLUSTER SETSLOT 7 NODE D;"
+        f"settle; B> GET {KEY}",
+        A="slots: [7], keys: {7: 1}",
+        D="slots: [anchor]",
+    )
+
+
+def test_a_forgotten_shard_that_returns_keeps_its_keys(play):
+    assert '"v0"' in play(
+        "crash A; advance 25s; C> CLUSTER FORGET A; C> CLUSTER ADDSLOTS 7;"
+        "C> CLUSTER SETSLOT 7 MIGRATING B; C> CLUSTER SETSLOT 7 NODE B; advance 200s; restart A;"
+        f"B> CLUSTER MEET A; advance 60s; settle; A> GET {KEY}",
+        A="slots: [7], keys: {7: 1}",
     )
 
 

@@ -57,6 +57,8 @@ class ScenarioGenerator {
       for (const std::string& node : one_in(2) ? shards_[0] : shards_[last_target_[0]]) {
         faults.insert("crash: " + node + ", restart: never");
       }
+    } else if (operators_ < 7 && one_in(4)) {  // at most eight operators, with fix
+      text += make_operator(make_unseen_promotion(faults));
     }
     for (std::size_t i = faults.size(); i < 3; ++i) faults.insert(make_fault());
     text += "faults:\n";
@@ -127,6 +129,18 @@ class ScenarioGenerator {
         add("REPLICATE " + pick_member(random_.below(shards_.size())));
       }
     }
+    return steps;
+  }
+
+  // A node joins a shard and is promoted. The faults let another node learn that only second-hand.
+  Lines make_unseen_promotion(std::set<std::string>& faults) {
+    const Lines& shard = shards_[random_.below(kSlots)];
+    const std::string node = shards_.back().back();
+    const std::string observer = one_in(4) ? pick_member(random_.below(kSlots)) : shard.back();
+    faults = {fmt::format("partition: [{}, {}]", node, observer),
+              "crash: " + node + ", restart: never", "crash: " + shard[0] + ", restart: never"};
+    Lines steps(4, fmt::format("to: {}, send: CLUSTER FAILOVER TAKEOVER", node));  // until admitted
+    steps[0] = fmt::format("to: {}, send: CLUSTER REPLICATE {}", node, shard[0]);
     return steps;
   }
 
@@ -261,6 +275,7 @@ class Run {
       may_lose_shard_ |= random_.bernoulli(1, 2);
       while (may_lose_shard_ && take_fault()) {
       }
+      if (outcome_.has_seized_slot) check_keys_exist();
       recover();
       check_end();
       for (SlotClass slot = 0; slot < kSlots; ++slot) {
@@ -348,8 +363,8 @@ class Run {
       if (!each.observe(static_cast<std::uint8_t>(id), now))
         end(Verdict::no_refinement, "the abstract model lacks this step of " + identity(id).name);
     }
-    for (SlotClass slot = 0; options_.checks_steps && !outcome_.has_lost_shard && slot < kSlots;
-         ++slot) {
+    if (outcome_.has_lost_shard || outcome_.has_seized_slot) return;
+    for (SlotClass slot = 0; options_.checks_steps && slot < kSlots; ++slot) {
       const auto serves = [&](const auto& entry) {
         return !is_gone(entry.second) && properties::claims(state(entry.second).config, slot) &&
                !is_open(entry.second, slot);
@@ -512,7 +527,38 @@ class Run {
     return take_any([](Action each) { return each.kind() == ActionKind::recovery; });
   }
 
+  // Breaks the assumption about FORGET: `heir` declares a running shard lost and takes its slot.
+  // Replicas tend to hear of that before their masters.
+  void seize_slot(ActorId heir, SlotClass slot) {
+    const NodeId owner = state(heir).config.owner[slot];
+    if (owner == kNoNode || self(heir).replica || !is_open(actor_of(owner), slot)) return;
+    const NodeId shard = self(actor_of(owner)).shard;
+    if (shard == self(heir).shard) return;
+    outcome_.has_seized_slot = true;
+    refinements_.clear();
+    for (std::size_t i = 0; i < held_.size(); ++i) {
+      const sim::LinkSpec& link = world_.system().spec().links[i];
+      if (link.from != heir || index(link.to) >= nodes_.size()) continue;
+      held_[i] = random_.bernoulli(self(link.to).replica ? 1 : 7, 8);
+    }
+    take_any([&](Action each) {
+      return each.kind() == ActionKind::step && each.a() == index(heir) &&
+             node::step_kind(each.b()) == node::StepKind::suspect &&
+             node::step_node(each.b()) == owner;
+    });
+    for (const ActorId id : nodes_) {
+      if (self(id).shard == shard) send(heir, {"CLUSTER", "FORGET", identity(id).id});
+    }
+    send(heir, {"CLUSTER", "FORGET", identity(actor_of(owner)).id});  // after its replicas
+    send(heir, {"CLUSTER", "ADDSLOTS", std::to_string(slot)});
+    may_seize_slot_ = console().reply.is_error();
+  }
+
   void make_random_move() {
+    if (may_seize_slot_) seize_slot(pick(random_, nodes_), random_.bernoulli(1, 3) ? 1 : 0);
+    if (outcome_.has_seized_slot && random_.bernoulli(1, 3)) {
+      send(pick(random_, nodes_), {"CLUSTER", "FAILOVER", "TAKEOVER"});
+    }
     const std::uint64_t percent = random_.below(100);
     const auto is_step = [](Action each) {
       return each.kind() == ActionKind::step || each.kind() == ActionKind::drop_reply;
@@ -568,12 +614,30 @@ class Run {
 
   // The claim.
 
-  void recover() {
+  void end_faults() {
     log("All faults and delays end.");
     held_.assign(held_.size(), false);
     while (take_recovery()) {
     }
     settle();
+  }
+
+  // All that is claimed after seize_slot(): ADDSLOTS deletes no key.
+  [[noreturn]] void check_keys_exist() {
+    end_faults();
+    for (const auto& [slot, key] : keys_) {
+      bool exists = false;
+      for (const ActorId id : nodes_) {
+        const bool is_replaced = is_gone(id) && has_electable_member(self(id).shard);
+        exists |= !is_replaced && state(id).keys[slot].contains(key);
+      }
+      if (!exists) end(Verdict::lost_key, key + " is deleted");
+    }
+    end(Verdict::passed, "every key exists");
+  }
+
+  void recover() {
+    end_faults();
     meet_unknown_nodes();
     for (const ActorId id : list_survivors()) {
       if (self(id).replica) continue;
@@ -745,6 +809,7 @@ class Run {
   std::set<NodeId> voters_;            // the shards that have an anchor slot
   std::vector<Departure> dissolved_;
   bool may_lose_shard_ = random_.bernoulli(1, 8);
+  bool may_seize_slot_ = options_.dialect == "handover" && random_.bernoulli(1, 4);
   std::vector<std::pair<SlotClass, std::string>> keys_;  // those that must survive
   std::vector<Refinement> refinements_;
   HandoverOutcome outcome_;

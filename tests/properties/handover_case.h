@@ -24,7 +24,8 @@ struct HandoverOutcome {
   bool has_migration = false;  // a slot ended on another shard
   bool has_member_change = false;
   bool has_dissolved_shard = false;  // its last member left
-  bool has_lost_shard = false;  // all of its members failed, and the operator reassigned its slots
+  bool has_lost_shard = false;   // all of its members failed, and the operator reassigned its slots
+  bool has_seized_slot = false;  // FORGET named a running owner, so only the keys were checked
   std::size_t refined_changes = 0;
 };
 

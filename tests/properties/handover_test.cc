@@ -26,7 +26,7 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
   sim::Random seeds(get_parameters().seed);
   HandoverOptions options{.dialect = "handover", .checks_refinement = true};
   int cases = 0, discarded = 0, overlaps = 0, migrations = 0, member_changes = 0;
-  int dissolved_shards = 0, lost_shards = 0;
+  int dissolved_shards = 0, lost_shards = 0, seizures = 0;
   std::size_t refined_changes = 0;
   while (cases < get_parameters().maxSuccess) {
     const std::uint64_t seed = seeds.bits();
@@ -40,6 +40,8 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
       std::ofstream(kFailureFile) << run_handover_case(seed, options).log;
       FAIL() << "case " << seed << " fails; its scenario and events are in " << kFailureFile;
     }
+    seizures += outcome.has_seized_slot;
+    if (outcome.has_seized_slot) continue;
     ++cases;
     overlaps += outcome.has_overlap;
     migrations += outcome.has_migration;
@@ -53,19 +55,21 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
       "{} had a failover during a handover, {} a completed migration, and {} a change of members.\n"
       "In {}, a shard was dissolved. In {}, one was lost, and only its own keys with it.\n"
       "The abstract model permits {} changes of nodes during the faults, and rejects none.\n"
+      "{} more cases sent FORGET and ADDSLOTS for a running shard, and deleted no key.\n"
       "{} more cases were discarded, because a shard had no electable member left.\n",
       cases, overlaps, migrations, member_changes, dissolved_shards, lost_shards, refined_changes,
-      discarded);
+      seizures, discarded);
   if (cases < 200) return;
   EXPECT_GT(overlaps, cases / 20);
   EXPECT_GT(migrations, cases / 10);
   EXPECT_GT(dissolved_shards, 0);
   EXPECT_GT(lost_shards, 0);
+  EXPECT_GT(seizures, 0);
 }
 
 bool is_refuted(const HandoverOptions& options, const std::set<Verdict>& verdicts) {
   sim::Random seeds(get_parameters().seed);
-  for (int cases = 1; cases <= 50'000; ++cases) {  // the rarest needs about 1,000
+  for (int cases = 1; cases <= 50'000; ++cases) {  // the rarest needs about 2,500
     if (!verdicts.contains(run_handover_case(seeds.bits(), options).verdict)) continue;
     fmt::print("{} is refuted by case {}\n", options.dialect, cases);
     return true;

@@ -62,6 +62,8 @@ bool can_leave_shard(Context& context) {
   if (!is_master(context.state)) return true;
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
     if (keeps_keys(context.state, slot)) return false;
+    // No other node may have the record of its last handover yet.
+    if (own(context).slots[slot].target != kNoShard) return false;
   }
   return own(context).roster.size() == 1;
 }
@@ -108,7 +110,6 @@ Reply assign_slots(Context& context, const SlotSet& slots) {
     return err("The slot belongs to a shard; forget all of its nodes first");
   }
   for (const SlotClass slot : to_list(slots)) create_assignment(context, slot);
-  replicate(context, slots);
   return Reply::ok();
 }
 
@@ -162,7 +163,7 @@ std::optional<Reply> intercept(Context& context, std::string_view subcommand, co
   }
   const bool replicates = subcommand == "cluster|replicate";
   if ((replicates || subcommand == "cluster|reset") && !can_leave_shard(context)) {
-    return err("A master with slots, imports or replicas can't leave its shard");
+    return err("A master with slots, migrations or replicas can't leave its shard");
   }
   if (subcommand == "cluster|reset" && find_unused_shard(context) == kNoShard) {
     return err("this scenario has no further shard ID for a reset of this node");

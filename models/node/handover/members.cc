@@ -16,6 +16,10 @@ namespace {
 void start_term(Context& context, protocol::Term term) {
   own(context).terms[own(context).shard] = term;
   const SlotSet all = make_set(0, context.slot_classes());
+  for (const SlotClass slot : to_list(all)) {
+    SlotState& mine = own(context).slots[slot];
+    if (mine.has_orphans && !has_keys(context.state, slot)) mine = {.record = mine.record};
+  }
   replicate(context, all);
   for (const SlotClass slot : to_list(all)) {
     if (keeps_keys(context.state, slot) || find_active_job(context, make_set(slot))) continue;
@@ -23,13 +27,22 @@ void start_term(Context& context, protocol::Term term) {
   }
 }
 
-// A master must be in the node table, or its replicas could neither follow nor replace it.
-void add_missing_masters(Context& context) {
+// True if the node table lacks `master`, or has it in a shard that it has left for `shard`.
+bool is_misplaced(Context& context, NodeId master, ShardId shard) {
+  const NodeRecord* node = context.find(master);
+  if (node == nullptr || node->shard == kNoShard) return !is_gone(context.state, shard);
+  if (master == context.me() || is_dissolved(context.state, shard)) return false;
+  return is_dissolved(context.state, node->shard) ||
+         find_master(context.state, node->shard) != master;
+}
+
+// A term can arrive second-hand. Its master must be in that shard in the node table, or its
+// replicas could neither follow nor replace it.
+void place_masters(Context& context) {
   auto& nodes = context.config().nodes;
   if (nodes.size() == 1) return;  // after CLUSTER RESET
   for (const auto& [shard, term] : own(context).terms) {
-    const NodeRecord* master = context.find(term.master);
-    if ((master != nullptr && master->shard != kNoShard) || is_gone(context.state, shard)) continue;
+    if (!is_misplaced(context, term.master, shard)) continue;
     nodes[term.master].shard = shard;
     save(context);
   }
@@ -38,8 +51,8 @@ void add_missing_masters(Context& context) {
 void follow_master(Context& context, NodeId master) {
   const bool was_master = !context.my_record().replica;
   set_my_master(context, {.master = master, .close_slots = false});
-  // A master that a forgotten member deposes cannot sync with it, and must be able to replace it.
-  if (was_master && !own(context).roster.contains(master)) context.memory().data_too_old = false;
+  // The successor can fail before this node has synced with it.
+  if (was_master) context.memory().data_too_old = false;
 }
 
 // Moves to the shard in this node's entry of the node table.
@@ -182,7 +195,7 @@ void record_role_change(Context& context) {
       is_electable(context.state, context.settings)) {
     start_term(context, term);
   }
-  add_missing_masters(context);
+  place_masters(context);
 }
 
 void derive_roles(Context& context) {

@@ -19,9 +19,12 @@ protocol::ShardUpdate make_update(const HandoverState& state, const SlotSet& slo
   return update;
 }
 
+bool is_kept_by(const SlotState& slot, ShardId shard) {
+  return slot.record.shard == shard || slot.source != kNoShard;
+}
+
 // A migration belongs to one record, so a newer record normally closes the slot.
-SlotState advance_state(Context& context, SlotClass slot, SlotRecord record) {
-  const SlotState& old = own(context).slots[slot];
+SlotState advance_state(Context& context, SlotClass slot, const SlotState& old, SlotRecord record) {
   SlotState next{.record = record};
   if (record.shard == own(context).shard) return next;
   if (old.target == record.shard) next.target = old.target;
@@ -30,8 +33,9 @@ SlotState advance_state(Context& context, SlotClass slot, SlotRecord record) {
       old.source == record.shard && !old.is_atomic && is_master(context.state);
   // Only a chain of handovers shows that the new owner has every key.
   const bool is_unrelated = old.has_orphans || record.assignment != old.record.assignment;
-  next.has_orphans =
-      is_unrelated && keeps_keys(context.state, slot) && has_keys(context.state, slot);
+  // That a replica is empty shows nothing: keys can be in flight in the replication stream.
+  const bool may_have_keys = !is_master(context.state) || has_keys(context.state, slot);
+  next.has_orphans = is_unrelated && is_kept_by(old, own(context).shard) && may_have_keys;
   if (is_early_import || next.has_orphans) next.source = record.shard;
   return next;
 }
@@ -80,6 +84,20 @@ void resolve_foreign_keys(Context& context, const HandoverGossip& gossip) {
   }
 }
 
+// Returns the owner of the lowest slot that has one, or else the master of the lowest known shard.
+NodeId find_heir(Context& context) {
+  for (const SlotState& slot : own(context).slots) {
+    const ShardId shard = slot.record.shard;
+    if (shard == kNoShard || is_dissolved(context.state, shard)) continue;
+    return find_master(context.state, shard);
+  }
+  if (context.config().nodes.size() == 1) return kNoNode;  // after CLUSTER RESET
+  for (const auto& [shard, term] : own(context).terms) {
+    if (!term.is_dissolved && context.find(term.master) != nullptr) return term.master;
+  }
+  return kNoNode;
+}
+
 }  // namespace
 
 HandoverState make_state(const DurableState& config, const SlotMap& owners) {
@@ -106,24 +124,24 @@ HandoverState make_state(const DurableState& config, const SlotMap& owners) {
 }
 
 bool keeps_keys(const NodeState& state, SlotClass slot) {
-  const SlotState& mine = state.config.handover->slots[slot];
-  return mine.record.shard == state.config.handover->shard || mine.source != kNoShard;
+  return is_kept_by(state.config.handover->slots[slot], state.config.handover->shard);
 }
 
 bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   SlotState& mine = own(context).slots[slot];
   const SlotRecord newest = skip_dissolved_shard(context.state, std::max(record, mine.record));
   if (newest == mine.record) return record == newest;
-  mine = advance_state(context, slot, newest);
+  const SlotState old = std::exchange(mine, advance_state(context, slot, mine, newest));
   save(context);
   if (!is_master(context.state)) return record == newest;
   for (PendingSetslot& pending : context.memory().pending) pending.slots.remove(slot);
-  if (is_ours(context, slot)) {
-    context.todo.broadcast = true;
-  } else if (mine.source != kNoShard || has_keys(context.state, slot)) {
-    replicate(context, make_set(slot));
-    if (!mine.has_orphans) delete_keys_in_slot(context, slot);  // copies from a failed attempt
-  }
+  const bool is_owner = is_ours(context, slot);
+  const bool is_involved = is_kept_by(old, own(context).shard) || has_keys(context.state, slot);
+  const bool affects_keys = is_owner ? old.source == kNoShard : is_involved;
+  const bool is_unrelated = old.record.assignment != newest.assignment;
+  if (affects_keys || is_unrelated) replicate(context, make_set(slot));
+  if (!is_owner && !mine.has_orphans) delete_keys_in_slot(context, slot);  // from a failed attempt
+  context.todo.broadcast |= is_owner;
   end_outdated_job(context, slot);
   return record == newest;
 }
@@ -195,8 +213,13 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
   merge_terms(context, update.terms);
   own(context).roster = update.roster;
   for (const auto& [slot, state] : update.slots) {
-    if (!merge_record(context, slot, state.record)) continue;
     SlotState& mine = own(context).slots[slot];
+    if (!merge_record(context, slot, state.record)) {
+      // Gossip has overtaken the stream, whose keys still belong to the older record.
+      const SlotState next = advance_state(context, slot, state, mine.record);
+      if (next.has_orphans || mine.has_orphans) mine = next;
+      continue;
+    }
     mine.source = state.source;
     mine.is_atomic = state.is_atomic;
     mine.has_orphans = state.has_orphans;
@@ -208,17 +231,10 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
 }
 
 void assign_abandoned_slots(Context& context) {
-  const auto has_shard = [&](const SlotState& slot) {
-    return slot.record.shard != kNoShard && !is_dissolved(context.state, slot.record.shard);
-  };
+  if (find_heir(context) != context.me()) return;
   const std::vector<SlotState>& slots = own(context).slots;
-  const auto first = std::ranges::find_if(slots, has_shard);
-  if (first == slots.end() || find_master(context.state, first->record.shard) != context.me())
-    return;
   for (SlotClass slot = 0; slot < slots.size(); ++slot) {
-    if (!is_dissolved(context.state, slots[slot].record.shard)) continue;
-    create_assignment(context, slot);
-    replicate(context, make_set(slot));
+    if (is_dissolved(context.state, slots[slot].record.shard)) create_assignment(context, slot);
   }
 }
 

@@ -41,14 +41,14 @@ inline std::vector<SlotClass> to_list(const SlotSet& slots) {
 // records.cc
 
 // Keeps the greater record, or its successor if its shard is dissolved. Returns true if the node
-// then has `record`.
+// then has `record`. A master replicates each change that decides what becomes of its keys.
 bool merge_record(Context& context, SlotClass slot, SlotRecord record);
 void create_record(Context& context, SlotClass slot, ShardId shard);
 // Gives the slot to this node's shard without a handover. No shard deletes a key for that record.
 void create_assignment(Context& context, SlotClass slot);
 // Saves the state, and appends `slots`, the terms and the roster to the replication stream.
 void replicate(Context& context, const SlotSet& slots);
-// The owner of the lowest slot takes those whose source and destination are both dissolved.
+// One master takes the slots whose source and destination are both dissolved.
 void assign_abandoned_slots(Context& context);
 void derive_slot_table(Context& context);
 

@@ -38,7 +38,6 @@ void hand_over(Context& context, const PendingSetslot& pending) {
     const ShardId target = own(context).slots[slot].target;
     if (target != kNoShard) create_record(context, slot, target);
   }
-  replicate(context, pending.slots);
   if (pending.caller == sim::kNoActor) return;
   // OK must mean that the record survives this node.
   wait_for_shard(context, Purpose::setslot, {}, pending.timeout_ms, get_caller(pending));

@@ -28,7 +28,9 @@ Epoch max_epoch(const NodeState& state) {
 bool bump_config_epoch_without_consensus(Context& context) {
   NodeRecord& mine = context.my_record();
   if (keeps_epoch(context)) return false;
-  if (mine.config_epoch != 0 && mine.config_epoch == max_epoch(context.state)) {
+  // A new term must exceed the last one, which can have this replica's epoch.
+  const bool starts_term = context.uses_handover() && mine.replica;
+  if (!starts_term && mine.config_epoch != 0 && mine.config_epoch == max_epoch(context.state)) {
     context.effects.note("epoch kept: already the greatest");
     return false;
   }

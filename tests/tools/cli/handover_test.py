@@ -82,14 +82,37 @@ def test_an_empty_slot_returns_from_a_destination_that_leaves(play, step_5, depa
     )
 
 
-def test_a_slot_gets_an_owner_if_source_and_destination_both_leave(play):
-    assert "(nil)" in play(
-        "D> CLUSTER SETSLOT 6 MIGRATING B; hold B D; hold A D; hold C D; B> CLUSTER REPLICATE C;"
-        "D> CLUSTER SETSLOT 6 NODE B; D> CLUSTER RESET HARD; release B D; release A D; release C D;"
-        f"D> CLUSTER MEET C; settle; advance 60s; A> GET {KEY_OF_6}",
-        A="slots: [7, anchor], keys: {7: 1}",
+@pytest.mark.parametrize("other_slots", ["slots: [anchor]", "slots: []"])
+def test_a_slot_gets_an_owner_if_source_and_destination_both_leave(play, other_slots):
+    assert "cluster_state:ok" in play(
+        "partition B1 A; partition B1 B; partition B1 C; A> CLUSTER SETSLOT 6 MIGRATING B;"
+        "A> CLUSTER SETSLOT 6 NODE B; advance 2s; A> CLUSTER REPLICATE C; crash B;"
+        "B1> CLUSTER FAILOVER TAKEOVER; advance 25s; B1> CLUSTER FORGET B; B1> CLUSTER REPLICATE C;"
+        "heal B1 A; heal B1 C; advance 60s; C> CLUSTER INFO",
+        A="slots: [6]",
         B="slots: []",
-        D="slots: [6]",
+        B1="replica-of: B",
+        C=other_slots,
+    )
+
+
+@pytest.mark.parametrize("departure", ["RESET HARD", "RESET SOFT", "REPLICATE C"])
+def test_a_source_stays_until_the_destination_has_the_record(play, departure):
+    assert '"v0"' in play(
+        f"{MOVE_KEY}; partition A B; partition A C; A> CLUSTER SETSLOT 7 NODE B;"
+        f"A> CLUSTER {departure}; heal A B; heal A C; advance 60s; B> GET {KEY}",
+        A="slots: [7], keys: {7: 1}",
+    )
+
+
+def test_the_only_slot_returns_to_a_source_that_tried_to_leave(play):
+    assert "(nil)" in play(
+        "partition A B; partition B C; A> CLUSTER SETSLOT 6 MIGRATING B; B> CLUSTER REPLICATE C;"
+        "A> CLUSTER SETSLOT 6 NODE B; A> CLUSTER RESET HARD; A> CLUSTER MEET C; advance 3s;"
+        f"heal A B; heal B C; advance 100s; A> GET {KEY_OF_6}",
+        A="slots: [6]",
+        B="slots: []",
+        C="slots: []",
     )
 
 
@@ -164,3 +187,83 @@ def test_the_destination_takes_a_slot_long_after_its_source_was_forgotten(play):
 def test_imported_keys_stay_readable_if_another_source_is_named(play):
     commands = "B> CLUSTER SETSLOT 7 IMPORTING D; B> CLUSTER FORGET D; crash D"
     play(f"{MOVE_KEY}; {commands}", D="slots: []")
+
+
+@pytest.mark.parametrize("newcomer", ["epoch: 0, slots: []", "replica-of: C"])
+@pytest.mark.parametrize(
+    "promotion",
+    [
+        "crash A; N> CLUSTER FAILOVER TAKEOVER",
+        "N> CLUSTER FAILOVER; advance 2s; A> CLUSTER REPLICATE B",
+    ],
+)
+def test_a_replica_replaces_a_master_that_it_knows_second_hand(play, newcomer, promotion):
+    assert '"v0"' in play(
+        f"partition N A1; N> CLUSTER REPLICATE A; advance 5s; {promotion}; advance 3s; crash N;"
+        f"heal N A1; advance 100s; A1> GET {KEY}",
+        N=newcomer,
+        A1="replica-of: A",
+    )
+
+
+@pytest.mark.parametrize(
+    ("source", "forget"),
+    [
+        ("A", "partition A C; advance 17s; C> CLUSTER FORGET A; heal A C"),
+        ("S", "C> CLUSTER FORGET S; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE S; advance 3s"),
+    ],
+)
+def test_a_replica_keeps_a_key_that_arrives_after_an_unrelated_record(play, source, forget):
+    assert '"v0"' in play(
+        f"{forget}; hold C A; hold C B; hold C S; B> CLUSTER SETSLOT 7 IMPORTING {source};"
+        f"{source}> CLUSTER SETSLOT 7 MIGRATING B; C> CLUSTER ADDSLOTS 7; advance 10ms;"
+        f'{source}> MIGRATE B "" 0 5000 KEYS {KEY}; advance 20ms; crash B; release C A;'
+        "release C B; release C S; B1> CLUSTER FAILOVER TAKEOVER; advance 5s; restart B;"
+        f"advance 200s; B1> GET {KEY}",
+        B1="replica-of: B",
+        S="slots: []",
+    )
+
+
+@pytest.mark.parametrize("node", ["A1", "A2"])
+def test_a_takeover_after_a_tie_is_not_undone(play, node):
+    assert '"v0"' in play(
+        "A1> CLUSTER FAILOVER TAKEOVER; A2> CLUSTER FAILOVER TAKEOVER; advance 5s;"
+        f"{node}> CLUSTER FAILOVER TAKEOVER; advance 60s; {node}> GET {KEY}",
+        A1="replica-of: A",
+        A2="replica-of: A",
+    )
+
+
+def test_a_master_replaces_a_successor_that_fails_at_once(play):
+    assert '"v0"' in play(
+        f"A1> CLUSTER FAILOVER TAKEOVER; advance 5ms; crash A1; advance 60s; A> GET {KEY}",
+        A1="replica-of: A",
+    )
+
+
+@pytest.mark.parametrize(
+    ("mode", "then", "waits"),
+    [
+        ("SOFT", "settle", False),
+        ("HARD", "settle", True),
+        ("HARD", "A> CLUSTER FORGET " + "1" * 40, False),
+    ],
+)
+def test_a_shard_waits_for_a_former_id_until_it_is_forgotten(play, mode, then, waits):
+    reply = play(
+        f"A1> CLUSTER RESET {mode}; A1> CLUSTER MEET A; advance 100s; {then}; {OPEN}",
+        A1=f"replica-of: A, id: '{'1' * 40}'",
+    )
+    assert ("(error)" in reply) == waits
+
+
+def test_a_forgotten_running_owner_and_its_heir_both_keep_their_writes(play):
+    assert "(integer) 3" in play(
+        "C> CLUSTER FORGET B; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 2s; hold C B;"
+        f"hold C A; C> CLUSTER ADDSLOTS 7; advance 6s; C> SET x{KEY} 1; B> SET y{KEY} 2;"
+        "release C A; release C B; advance 200s; C> CLUSTER MEET B; advance 200s;"
+        f'C> MIGRATE B "" 0 5000 KEYS x{KEY}; settle; C> CLUSTER SETSLOT 7 NODE B; settle;'
+        "B> DBSIZE",
+        B="slots: []",
+    )

@@ -117,6 +117,11 @@ bool apply_identity(const IncomingPacket& in) {
     record.no_addr = true;
     context.todo.save = true;
     context.effects.note("another node replies at this address: the old node is flagged noaddr");
+    if (!context.uses_handover() || record.fail) continue;
+    on_fail_packet(context, context.me(), id);  // SOURCE: valkey#1191
+    Packet failure = build_packet(context, PacketType::fail);
+    failure.subject = id;
+    broadcast_packet(context, failure);
   }
   if (sender_record != nullptr) return true;
   context.effects.note("heartbeat ignored: the sender is not known");
@@ -256,6 +261,7 @@ void apply_shard(const IncomingPacket& in) {
 void handle_ping_or_meet(const IncomingPacket& in) {
   Context& context = in.context;
   const PacketType type = in.header().type;
+  const bool is_for_former_id = context.uses_handover() && in.packet.subject != in.header().sender;
   if (type == PacketType::meet && in.sender == kNoNode) {
     const bool is_first = context.find(in.header().sender) == nullptr;
     start_handshake(context, in.header().sender, HandshakeType::ping);
@@ -264,7 +270,8 @@ void handle_ping_or_meet(const IncomingPacket& in) {
     if (is_first && context.rule(Rule::meet_without_inbound_link)) {
       process_gossip(context, in.header().sender, in.packet);
     }
-  } else if (context.rule(Rule::meet_without_inbound_link) && in.packet.subject == context.me() &&
+  } else if (context.rule(Rule::meet_without_inbound_link) &&
+             (in.packet.subject == context.me() || is_for_former_id) &&
              context.find(in.header().sender) == nullptr &&
              context.settings.heartbeats == Heartbeats::merged) {
     update_peer_state(context, in.header().sender,

@@ -697,6 +697,7 @@ class Run {
     settle();
     std::vector<ActorId> masters;
     for (const auto& [shard, master] : current_) masters.push_back(master);
+    for (const ActorId id : masters) forget_gone_nodes(id);  // a late record expires the entry
     for (SlotClass slot = 0; slot < compiled_.roles->slots.count(); ++slot) {
       const std::string number = std::to_string(compiled_.roles->slots.range(slot).first);
       for (const ActorId id : masters) {

@@ -25,7 +25,7 @@ const std::string& node_name(const Context& context, NodeId node) {
 bool may_report(const Context& context, NodeId node) {
   const auto at = context.state.config.nodes.find(node);
   if (at == context.state.config.nodes.end() || at->second.replica) return false;
-  return !context.rule(Rule::reports_need_slots) || owns_slots(context.state, node);
+  return !context.rule(Rule::reports_need_slots) || is_voter(context.state, node);
 }
 
 void set_failed(Context& context, NodeId node) {

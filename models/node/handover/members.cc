@@ -39,11 +39,10 @@ bool is_misplaced(Context& context, NodeId master, ShardId shard) {
 // A term can arrive second-hand. Its master must be in that shard in the node table, or its
 // replicas could neither follow nor replace it.
 void place_masters(Context& context) {
-  auto& nodes = context.config().nodes;
-  if (nodes.size() == 1) return;  // after CLUSTER RESET
+  if (context.config().nodes.size() == 1) return;  // after CLUSTER RESET
   for (const auto& [shard, term] : own(context).terms) {
     if (!is_misplaced(context, term.master, shard)) continue;
-    nodes[term.master].shard = shard;
+    context.config().nodes[term.master].shard = shard;
     save(context);
   }
 }
@@ -110,15 +109,16 @@ bool can_join(Context& context, NodeId member) {
 
 bool merge_terms(Context& context, const protocol::Terms& terms) {
   HandoverState& mine = own(context);
-  bool has_new_term = false;
+  const protocol::Term old_term = mine.terms.at(mine.shard);
   for (const auto& [shard, term] : terms) {
     if (mine.terms.contains(shard) && term <= mine.terms.at(shard)) continue;
+    const bool is_failover = mine.terms.contains(shard) && !term.is_dissolved;
+    if (is_failover) context.memory().blacklist.erase(term.master);  // see expire_forget()
     mine.terms[shard] = term;
     context.config().current_epoch = std::max(context.config().current_epoch, term.epoch);
-    has_new_term |= shard == mine.shard;
     save(context);
   }
-  return has_new_term;
+  return mine.terms.at(mine.shard) != old_term;
 }
 
 bool is_electable(const NodeState& state, const NodeSettings& settings) {
@@ -137,8 +137,7 @@ bool can_forget(const NodeState& state, NodeId node) {
   };
   const bool is_running = !is_failing(record) && !record.no_addr;
   if (is_running && std::ranges::any_of(state.config.handover->slots, needs_node)) return false;
-  const ShardId shard = record.shard;
-  return find_master(state, shard) != node || is_gone(state, shard, node);
+  return find_master(state, record.shard) != node || is_gone(state, record.shard, node);
 }
 
 bool enroll(Context& context, NodeId replica, const HandoverGossip& gossip) {

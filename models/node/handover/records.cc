@@ -50,9 +50,8 @@ NodeId derive_owner(Context& context, const SlotState& slot) {
   if (stays(context, slot) || find_master(context.state, slot.target) != kNoNode) {
     return find_master(context.state, own(context).shard);
   }
-  const bool cannot_redirect = slot.target != kNoShard;
   const NodeId master = find_master(context.state, slot.record.shard);
-  if (cannot_redirect || master == kNoNode) return kNoNode;
+  if (slot.target != kNoShard || master == kNoNode) return kNoNode;  // it cannot redirect
   return context.find(master)->shard == slot.record.shard ? master : kNoNode;
 }
 
@@ -61,6 +60,12 @@ NodeId derive_owner(Context& context, const SlotState& slot) {
 SlotRecord skip_dissolved_shard(const NodeState& state, const SlotRecord& record) {
   if (record.previous == kNoShard || !is_dissolved(state, record.shard)) return record;
   return {record.version + 1, /*is_handover=*/true, record.previous, kNoShard, record.assignment};
+}
+
+// FORGET says nothing about what a shard receives later: a node that was reset can have rejoined.
+void expire_forget(Context& context, ShardId shard) {
+  const protocol::Terms& terms = own(context).terms;
+  if (terms.contains(shard)) context.memory().blacklist.erase(terms.at(shard).master);
 }
 
 void publish_record(Context& context, SlotClass slot, const SlotRecord& record) {
@@ -132,6 +137,7 @@ bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   const SlotRecord newest = skip_dissolved_shard(context.state, std::max(record, mine.record));
   if (newest == mine.record) return record == newest;
   const SlotState old = std::exchange(mine, advance_state(context, slot, mine, newest));
+  expire_forget(context, newest.shard);
   save(context);
   if (!is_master(context.state)) return record == newest;
   for (PendingSetslot& pending : context.memory().pending) pending.slots.remove(slot);
@@ -211,7 +217,11 @@ protocol::ShardUpdate make_snapshot(const NodeState& state) {
 
 void apply_update(Context& context, const protocol::ShardUpdate& update) {
   merge_terms(context, update.terms);
-  own(context).roster = update.roster;
+  const bool was_admitted = is_electable(context.state, context.settings);
+  protocol::Roster& roster = own(context).roster;
+  const bool is_new_member = std::exchange(roster, update.roster).empty();
+  // A new master can have missed the admission, but it has the roster that preceded it.
+  if (was_admitted && roster.contains(context.me())) roster.at(context.me()).is_admitted = true;
   for (const auto& [slot, state] : update.slots) {
     SlotState& mine = own(context).slots[slot];
     if (!merge_record(context, slot, state.record)) {
@@ -223,8 +233,9 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
     mine.source = state.source;
     mine.is_atomic = state.is_atomic;
     mine.has_orphans = state.has_orphans;
+    if (mine.target != state.target) expire_forget(context, state.target);
+    if (is_new_member || is_ours(context, slot)) mine.target = state.target;
     if (!is_ours(context, slot)) continue;
-    mine.target = state.target;
     if (state.is_atomic && !stays(context, state)) delete_keys_in_slot(context, slot);
   }
   save(context);

@@ -19,12 +19,13 @@ MASTERS = {
 def play(slotlab, tmp_path):
     """Runs commands, requires that nothing is lost, and returns the output of the last one."""
 
-    def run(commands, **nodes):
+    def run(commands, heartbeats="merged", **nodes):
         cluster = "".join(f"  {name}: {{{node}}}\n" for name, node in (MASTERS | nodes).items())
         path = tmp_path / "scenario.yaml"
         path.write_text(
             f"title: handover\ndialect: handover\ncluster:\n{cluster}check:\n"
             "  eventually-always: [no-key-loss, no-lost-writes, slot-has-owner, views-agree]\n"
+            f"network: {{heartbeats: {heartbeats}}}\n"
         )
         result = slotlab.run("step", path, "--do", f"{commands}; settle; check")
         assert result.returncode == 0, result.stderr
@@ -210,7 +211,11 @@ def test_a_replica_replaces_a_master_that_it_knows_second_hand(play, newcomer, p
     ("source", "forget"),
     [
         ("A", "partition A C; advance 17s; C> CLUSTER FORGET A; heal A C"),
-        ("S", "C> CLUSTER FORGET S; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE S; advance 3s"),
+        (
+            "S",
+            "A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE S; advance 3s; partition S C; advance 25s;"
+            "C> CLUSTER FORGET S; heal S C",
+        ),
     ],
 )
 def test_a_replica_keeps_a_key_that_arrives_after_an_unrelated_record(play, source, forget):
@@ -260,10 +265,130 @@ def test_a_shard_waits_for_a_former_id_until_it_is_forgotten(play, mode, then, w
 
 def test_a_forgotten_running_owner_and_its_heir_both_keep_their_writes(play):
     assert "(integer) 3" in play(
-        "C> CLUSTER FORGET B; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 2s; hold C B;"
+        "A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 2s; partition B C; advance 25s;"
+        "C> CLUSTER FORGET B; heal B C; hold C B;"
         f"hold C A; C> CLUSTER ADDSLOTS 7; advance 6s; C> SET x{KEY} 1; B> SET y{KEY} 2;"
         "release C A; release C B; advance 200s; C> CLUSTER MEET B; advance 200s;"
         f'C> MIGRATE B "" 0 5000 KEYS x{KEY}; settle; C> CLUSTER SETSLOT 7 NODE B; settle;'
         "B> DBSIZE",
+        B="slots: []",
+    )
+
+
+@pytest.mark.parametrize("failed", ["B", "C"])
+def test_a_source_without_slots_breaks_the_tie_in_an_election(play, failed):
+    assert "role:master" in play(
+        f"{MOVE_KEY}; crash {failed}; A> CLUSTER SETSLOT 7 NODE B; advance 100s;"
+        "R> INFO replication",
+        A="slots: [7], keys: {7: 1}",
+        R=f"replica-of: {failed}",
+    )
+
+
+@pytest.mark.parametrize(
+    ("minority", "majority", "c_slots"), [("CDR", "ABE", "[anchor]"), ("CDER", "AB", "[]")]
+)
+def test_masters_without_slots_do_not_outvote_the_owners(play, minority, majority, c_slots):
+    links = [f"{one} {other}" for one in minority for other in majority]
+    cut, heal = ("; ".join(f"{step} {link}" for link in links) for step in ("partition", "heal"))
+    assert "role:slave" in play(
+        f"{cut}; advance 60s; {heal}; R> INFO replication",
+        C=f"slots: {c_slots}",
+        D="slots: []",
+        E="slots: []",
+        R="replica-of: A",
+    )
+
+
+def test_the_only_owner_is_replaced_by_a_takeover(play):
+    assert '"v0"' in play(
+        f"{MOVE_KEY}; crash B; A> CLUSTER SETSLOT 7 NODE B; advance 100s;"
+        f"B1> CLUSTER FAILOVER TAKEOVER; advance 10s; B1> GET {KEY}",
+        A="slots: [7], keys: {7: 1}",
+        B="slots: []",
+        C="slots: []",
+        B1="replica-of: B",
+    )
+
+
+@pytest.mark.parametrize("heartbeats", ["merged", "ping-pong"])
+def test_a_master_is_replaced_after_a_hard_reset(play, heartbeats):
+    links = [f"{one} {other}" for one in ("A", "A1") for other in ("A2", "B", "C")]
+    cut, heal = ("; ".join(f"{step} {link}" for link in links) for step in ("partition", "heal"))
+    assert '"v0"' in play(
+        f"{cut}; A1> CLUSTER FAILOVER TAKEOVER; advance 1ms; A> CLUSTER RESET HARD; crash A1;"
+        f"{heal}; advance 100s; A> CLUSTER MEET B; A2> GET {KEY}",
+        heartbeats,
+        A1="replica-of: A",
+        A2="replica-of: A",
+    )
+
+
+@pytest.mark.parametrize(
+    ("then", "command", "reply"),
+    [
+        ("advance 1ms", f"GET {KEY}", "ASK"),
+        ("A> CLUSTER FORGET " + "1" * 40, "CLUSTER SETSLOT 7 NODE B", "OK"),
+    ],
+)
+def test_a_former_id_counts_as_failed(play, then, command, reply):
+    assert reply in play(
+        f"{MOVE_KEY}; A1> CLUSTER RESET HARD; advance 10s; {then}; A1> CLUSTER MEET A; advance 10s;"
+        f"A> {command}",
+        A1=f"replica-of: A, id: '{'1' * 40}'",
+    )
+
+
+@pytest.mark.parametrize("node", ["slots: []", "replica-of: D"])
+def test_forget_does_not_cover_a_slot_that_the_node_receives_later(play, node):
+    assert "(error)" in play(
+        "hold C A; hold C D; B> CLUSTER RESET SOFT; C> CLUSTER FORGET B; B> CLUSTER MEET A;"
+        "advance 5s; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 2s; release C A;"
+        "release C D; C> CLUSTER ADDSLOTS 7",
+        B=node,
+        D="slots: [anchor]",
+    )
+
+
+def test_a_master_that_missed_an_admission_does_not_revoke_it(play):
+    assert '"v0"' in play(
+        "hold A1 A; N> CLUSTER REPLICATE A; advance 3s; hold A A1; release A1 A; advance 1s;"
+        f"crash A; A1> CLUSTER FAILOVER TAKEOVER; advance 5s; crash A1; advance 60s; N> GET {KEY}",
+        A1="replica-of: A",
+        N="slots: []",
+    )
+
+
+def test_a_deposed_master_that_restarted_can_be_promoted_by_force(play):
+    assert '"v0"' in play(
+        "A1> CLUSTER FAILOVER TAKEOVER; advance 10ms; crash A1; crash A; restart A; advance 100s;"
+        f"A> CLUSTER FAILOVER FORCE; advance 10s; A> GET {KEY}",
+        A1="replica-of: A",
+    )
+
+
+def test_a_later_member_of_the_source_waits_for_the_destination_too(play):
+    assert "(error)" in play(
+        "hold B A; hold B N; A> CLUSTER SETSLOT 6 MIGRATING B; A> CLUSTER SETSLOT 6 NODE B;"
+        "N> CLUSTER REPLICATE A; advance 4s; N> CLUSTER FAILOVER TAKEOVER; advance 2s;"
+        "A> CLUSTER REPLICATE C; advance 2s; partition B N; release B A; release B N; heal B N;"
+        "N> CLUSTER REPLICATE C",
+        A="slots: [6]",
+        N="slots: []",
+    )
+
+
+def test_clients_wait_for_a_member_that_only_its_master_cannot_reach(play):
+    assert "TRYAGAIN" in play(
+        f'{OPEN}; advance 1s; partition A A1; A> MIGRATE B "" 0 5000 KEYS {KEY}; advance 200s;'
+        f"heal A A1; A> GET {KEY}",
+        A1="replica-of: A",
+    )
+
+
+def test_an_export_ends_if_a_destination_that_was_reset_restarts(play):
+    assert "(error)" not in play(
+        "B> CLUSTER RESET; hold A B; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; crash B;"
+        f"restart B; release A B; advance 200s; {OPEN}",
         B="slots: []",
     )

@@ -38,7 +38,8 @@ class EffectTracker {
     if (mismatch.subject() == "crash") return {};  // it always gets an entry of its own
     const auto field = fields_.find({mismatch.node, mismatch.field});
     if (field != fields_.end()) return {field->second, Origin::later_effect};
-    if (primary_ != nullptr && mismatch.event == primary_event_) return {primary_, Origin::same_event};
+    if (primary_ != nullptr && mismatch.event == primary_event_)
+      return {primary_, Origin::same_event};
     if (changed_state_ != nullptr) return {changed_state_, Origin::later_effect};
     // A restart turns a difference in nodes.conf into one of the state.
     for (const auto& [key, group] : fields_) {

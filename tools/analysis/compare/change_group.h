@@ -22,8 +22,8 @@ class ChangeGroup {
  public:
   // How a mismatch relates to the earlier ones of its run.
   enum class Origin : std::uint8_t {
-    primary,       // none can have caused it
-    same_event,    // it comes with a primary one
+    primary,     // none can have caused it
+    same_event,  // it comes with a primary one
     later_effect,
   };
 

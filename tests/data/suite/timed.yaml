@@ -14,6 +14,7 @@
 #   delay A B 200       sets the latency from A to B, in ms
 #   move A, move A B    gives A, which is down, a new IP address or the initial address of B
 #   edit A old new      replaces text in the nodes.conf of A
+#   ping B A ver 2      sends A a PING of B, with these fields changed, and compares the reply
 #   wipe A              deletes all files of A
 #
 # <name> stands for a macro. A run with `cases` is executed once for each, in place of <case>.
@@ -195,10 +196,24 @@ runs:
       reset: reset A B C A1
       slow: delay A B 700; sleep 1200
       one-way: delay A B 9000; delay A C 9000; sleep 2000
-      killed: "A: DEBUG CLUSTERLINK KILL ALL @B; look A"
+      killed: "A: DEBUG CLUSTERLINK KILL ALL @B; look A; A: DEBUG CLUSTERLINK KILL ALL ALL"
       buffer-limit: >-
         A: CONFIG SET cluster-link-sendbuf-limit 100000; pause B;
         A: EVAL "redis.call('publish', 'c', string.rep('x', 5000000))" 0; sleep 200; resume B
+  # Packets of other versions, and damaged ones. Of an ID, the first byte is set; 97 is "a".
+  packet:
+    events: <case>; look A; sleep 300; look A
+    cases:
+      plain: "ping B A; ping A A1; A: CONFIG SET cluster-announce-hostname a.test; ping A1 A"
+      other-version: ping B A ver 2
+      no-capabilities: kill A; partition A B; restart A; ping B A mflags 0 flags 1
+      unknown-type: ping B A type 99
+      wrong-length: ping B A totlen 9; ping B A type 3; ping B A type 7
+      other-port: ping B A port 9
+      unknown-sender: ping B A sender 97; ping B A sender 97 type 1; ping B A sender 97 type 2
+      unknown-master: ping A1 A slaveof 97
+      unknown-nodes: ping B A gossip.nodename 97
+      all-failing: ping B A gossip.flags 5; ping A1 A gossip.flags 5
 
   # Membership.
   forget:
@@ -298,6 +313,11 @@ runs:
       no-epochs: edit A "vars currentEpoch" "vars unknown"
       no-bus-port: edit A @17002 ""
       failure-flags: edit A " master " " master,fail,nofailover "; edit A " slave " " slave,fail? "
+      split-shard: >-
+        edit A "shard-id=1111111111111111111111111111111111111111 slave"
+        "shard-id=9999999999999999999999999999999999999999 slave"
+      no-role: edit A myself,master myself
+      no-master: edit A myself,master myself,slave
       keys-without-slot: edit A 0-5460 0-99
       keys-of-other-node: edit A 0-5460 0-99; edit A 5461-10922 100-10922
 
@@ -384,6 +404,17 @@ runs:
     A: ZUNIONSTORE {b}2 1 foo; A: ZINTER 1 foo; A: SINTERCARD 1 foo; A: LMPOP 1 foo LEFT;
     A: SORT {b}2 STORE foo; A: GEORADIUS {b}2 0 0 1 m STORE foo; A: COPY {b}1 foo;
     A: BLMPOP 1 1 foo LEFT; A: FCALL f 1 foo; A: OBJECT ENCODING foo; A: WATCH foo
+  command-table: >-
+    A: EVAL "local t = redis.call('command', 'list', 'filterby', 'pattern', 'cluster*') table.sort(t)
+    return t" 0; A: COMMAND INFO migrate restore-asking asking cluster|setslot cluster|failover
+  slot-flush: >-
+    A: SET {f}1 x; A: SFLUSH 3300 3300 SYNC; A: CLUSTER FLUSHSLOT 3300 SYNC; sleep 100; look A A1;
+    A: SFLUSH 0 16383; A1: CLUSTER FLUSHSLOT 3168; sleep 100; A: DBSIZE; A1: DBSIZE
+  transactions:
+    events: >-
+      <open>; A: MULTI; A: <case>; A: EXEC; B: ASKING; B: MULTI; B: <case>; B: EXEC; A1: MULTI;
+      A1: <case>; A1: EXEC; A1: READONLY; A1: MULTI; A1: <case>; A1: EXEC
+    cases: {read: "MGET {b}1 {b}2", write: "SET {b}1 x", publish: "SPUBLISH {b}c x", no-key: DBSIZE}
   slot-statistics: >-
     A: CONFIG SET cluster-slot-stats-enabled yes; <slot-stats>; A: GET {b}1; A: SPUBLISH {b}c x;
     <slot-stats>; A: CLUSTER DELSLOTS 3300; A: CLUSTER ADDSLOTS 3300; <slot-stats>;

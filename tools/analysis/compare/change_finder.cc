@@ -253,6 +253,18 @@ bool ChangeFinder::is_repeatable(const Occurrence& occurrence, ClusterCache& cac
   return is_repeatable(*occurrence.run, occurrence.mismatch, repetitions, cache);
 }
 
+// A mismatch before the first event comes from the commands that prepare the run. Another run may
+// show the change more directly, for instance in the reply to such a command.
+void ChangeFinder::select_example(ChangeGroup& group, ClusterCache& cache) const {
+  if (group.example.mismatch.event > 0) return;
+  for (const Occurrence& each : group.primaries()) {
+    if (each.mismatch.rank() >= group.example.mismatch.rank() || !is_repeatable(each, cache))
+      continue;
+    group.example = each;
+    if (!group.change.rule) group.change.kind = each.mismatch.name();
+  }
+}
+
 // If the change is accepted with another checksum, a mismatch that is new becomes the example.
 void ChangeFinder::name_change(ChangeGroup& group, ClusterCache& cache) const {
   Change& change = group.change;
@@ -278,13 +290,15 @@ void ChangeFinder::name_change(ChangeGroup& group, ClusterCache& cache) const {
 
 void ChangeFinder::describe_changes() {
   ClusterCache cache;
+  for (ChangeGroup& group : groups_) select_example(group, cache);
   for (ChangeGroup& group : groups_) name_change(group, cache);
   // Unaccepted changes come first. Of those, crashes and known rules are the easiest to understand.
   std::ranges::stable_sort(groups_, {}, [](const ChangeGroup& group) {
     const Change& change = group.change;
     const Mismatch& mismatch = group.example.mismatch;
     return std::tuple(change.is_accepted, mismatch.subject() != "crash", change.runs == 0,
-                      change.has_other_checksum, !change.rule, mismatch.event == 0);
+                      change.has_other_checksum, !change.rule, mismatch.event == 0,
+                      mismatch.rank());
   });
   for (std::size_t i = 0; i < groups_.size(); ++i) {
     ChangeGroup& group = groups_[i];

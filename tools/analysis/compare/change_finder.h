@@ -65,6 +65,7 @@ class ChangeFinder {
   bool is_repeatable(const TestRun& run, const Mismatch& mismatch, Repetitions& repetitions,
                      ClusterCache& cache) const;
   bool is_repeatable(const Occurrence& occurrence, ClusterCache& cache) const;
+  void select_example(ChangeGroup& group, ClusterCache& cache) const;
   void name_change(ChangeGroup& group, ClusterCache& cache) const;
   Occurrence shrink_example(const Occurrence& example, std::size_t budget,
                             ClusterCache& cache) const;

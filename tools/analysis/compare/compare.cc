@@ -108,7 +108,7 @@ class SideComparer {
   }
 
   void compare_suite() {
-    suite_.dialect = select_dialect();
+    suite_.dialect = determine_dialects();
     const std::vector<TestRunPtr> probes = make_probe_runs(suite_);
     const std::vector<TestRunPtr> directed = make_directed_runs(suite_);
     std::vector<TestRunPtr> replayed = probes;
@@ -152,7 +152,7 @@ class SideComparer {
 
   // Returns the dialect of the model that generates the runs: that of the old side, unless only the
   // new side is a model. Sets the dialects of both sides, except that of a second binary.
-  std::string select_dialect() {
+  std::string determine_dialects() {
     if (result_.count_binaries() != 1) {
       if (old_.binary) measure_rules(old_);
       return old_.dialect;
@@ -208,23 +208,27 @@ class SideComparer {
         options_.only.empty() || options_.only == "probe" || options_.only == new_probe;
     if (!is_selected || find_evidence(old_, rule) != measured || finder_.has_change(rule)) return;
 
-    const bool is_changed = find_evidence(new_, rule) == measured && finder_.is_changed(rule);
-    const bool is_undecided =
-        find_evidence(new_, rule) == undecided && result_.count_binaries() == 2 && has_equal_probe;
-    if (!is_changed && !is_undecided) return;
-    if (is_changed && result_.count_binaries() != 1) {
-      // A replay ignores heartbeats that the model does not send, so some rules show only if the
-      // model has the rule. Look for an example with the probe in the dialect of the new side.
+    if (find_evidence(new_, rule) == undecided) {
+      // The new binary fits the model neither with nor without the rule. That is reported already
+      // if the old side is the model, or if the two binaries differed in the probe.
+      if (result_.count_binaries() == 2 && has_equal_probe)
+        finder_.add_unseen_rule(rule, /*is_undecided=*/true);
+      return;
+    }
+    if (find_evidence(new_, rule) != measured || !finder_.is_changed(rule)) return;
+    // A replay ignores heartbeats that the model does not send, so some rules show only in a run of
+    // the dialect that has them. Between a binary and a model, all runs have the model's dialect.
+    if (result_.count_binaries() != 1) {
       const std::vector<TestRunPtr> runs =
           make_probe_runs({.dialect = new_.dialect, .only = new_probe}, kNewProbeSuffix);
       finder_.attribute_runs(runs, runner_.compare_batch(runs));
     }
-    if (!finder_.has_change(rule)) finder_.add_unseen_rule(rule, is_undecided);
+    if (!finder_.has_change(rule)) finder_.add_unseen_rule(rule, /*is_undecided=*/false);
   }
 
   const CompareOptions& options_;
   const AnalysisContext& context_;
-  Comparison result_;
+  Comparison result_;  // `runner_` reads its sides, and `finder_` adds to its counts and lists
   Side& old_ = result_.old_side;
   Side& new_ = result_.new_side;
   SuiteOptions suite_;

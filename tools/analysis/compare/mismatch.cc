@@ -55,13 +55,14 @@ constexpr SubjectRow kSubjects[] = {
     {"CLUSTER SHARDS", "cluster-shards", "CLUSTER SHARDS", true},
     {"", ""}};
 
-// Returns the words of a text, without numbers and the names of nodes and keys.
+// Returns the words of a text, without numbers and the names of nodes and keys. A rank, such as #1
+// in a log, counts as a word.
 std::vector<std::string> list_plain_words(std::string text) {
   std::ranges::replace_if(text, [](char c) { return std::strchr(",;=+-", c) != nullptr; }, ' ');
   std::vector<std::string> words;
   for (const std::string_view word : split_whitespace(text)) {
-    if (word.size() > 1 && word.find_first_of("0123456789{@%") == word.npos)
-      words.emplace_back(word);
+    const bool is_plain = word.size() > 1 && word.find_first_of("0123456789{@%") == word.npos;
+    if (is_plain || word.starts_with('#')) words.emplace_back(word);
   }
   return words;
 }

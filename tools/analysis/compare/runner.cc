@@ -1,8 +1,11 @@
 #include "tools/analysis/compare/runner.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "models/protocol/key_slot.h"
@@ -10,6 +13,7 @@
 #include "sim/base/text.h"
 #include "tools/analysis/compare/migration_steps.h"
 #include "tools/analysis/compare/view_json.h"
+#include "tools/analysis/replay/bus_packet.h"
 
 namespace slotlab::compare {
 namespace {
@@ -20,6 +24,8 @@ constexpr sim::Duration kCommandInterval = sim::milliseconds(3);
 constexpr sim::Duration kRestartDelay = sim::milliseconds(20);
 constexpr sim::Duration kPollLatency = sim::milliseconds(50);  // until a poll notices a condition
 constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
+
+constexpr int kGossipSamples = 16;
 
 bool is_cluster_command(const std::vector<std::string>& args) {
   return !args.empty() && equals_ignore_case(args[0], "CLUSTER");
@@ -106,9 +112,46 @@ class TranscriptRunner {
     return nullptr;
   }
 
+  cluster::ProcessCluster& require_servers() {
+    if (migration_) throw InputError("this step needs a server binary");
+    return dynamic_cast<cluster::ProcessCluster&>(cluster_);
+  }
+
+  // Sends `packet` on a new link to the bus port of `node`, and returns the immediate replies.
+  std::vector<replay::BusPacket> exchange_packets(const std::string& node,
+                                                  const std::string& packet) try {
+    sim::process::Simulation& simulation = require_servers().simulation();
+    const auto endpoint = std::ranges::find(cluster_.endpoints(), node, &cluster::Endpoint::name);
+    const auto port = static_cast<std::uint16_t>(endpoint->port + 10000);
+    const sim::process::StreamId link = simulation.connect(port, /*immediate=*/true);
+    simulation.write(link, packet);
+    std::string replies = simulation.read(link);
+    simulation.close(link);
+    return replay::take_bus_packets(replies);
+  } catch (const std::out_of_range&) {
+    throw InputError(node + " sends a malformed packet");
+  }
+
+  // Gossip is a random sample, so the packet is sent until the replies have all possible entries.
+  Json execute(const PacketStep& step) {
+    const auto heartbeats = exchange_packets(step.sender, replay::make_probe_packet());
+    if (heartbeats.empty()) throw InputError(step.sender + " does not reply to a PING");
+    std::string packet = heartbeats.back().bytes;
+    replay::set_packet_field(packet, "type", 0);  // PING
+    for (const auto& [name, value] : step.fields) replay::set_packet_field(packet, name, value);
+    std::set<std::string> parts;
+    for (int i = 0; i < kGossipSamples; ++i) {
+      for (const replay::BusPacket& reply : exchange_packets(step.node, packet)) {
+        if (reply.type != protocol::PacketType::pong) continue;
+        parts.insert("PONG " + replay::format_wire_details(reply.bytes));
+        for (const auto& [id, is_failing] : reply.gossip) parts.insert("gossip about " + id);
+      }
+    }
+    return parts.empty() ? "none" : names_.normalize(fmt::to_string(fmt::join(parts, ", ")));
+  }
+
   Json execute(const HostStep& step) {
-    if (migration_) throw InputError("a node of the model has no host");
-    auto& servers = dynamic_cast<cluster::ProcessCluster&>(cluster_);
+    cluster::ProcessCluster& servers = require_servers();
     sim::process::Simulation& simulation = servers.simulation();
     const sim::process::HostId host = servers.host(step.node);
     if (step.kind == HostStep::Kind::terminate) servers.terminate(step.node);

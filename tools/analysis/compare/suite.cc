@@ -234,6 +234,7 @@ std::vector<std::string> describe_cluster(const TestRun& run) {
     const std::string owned = slots.empty() ? "no slots" : join_with_spaces(slots);
     std::vector<std::string> parts = {node.replica_of ? "replica of " + node.replica_of->value
                                                       : "master of " + owned};
+    if (node.id && !run.is_timed()) parts.push_back("ID " + node.id->value);
     if (node.epoch) parts.push_back(fmt::format("config epoch {}", node.epoch->value));
     if (!keys.empty()) parts.push_back("keys " + join_with_spaces(keys));
     if (node.no_failover) parts.emplace_back("cluster-replica-no-failover");

@@ -94,6 +94,12 @@ struct StepDescriber {
         step.from.empty() ? "a new IP address" : "the address of " + step.from;
     return {step.node + " moves to " + address, "timed"};
   }
+  RecordedEvent operator()(const PacketStep& step) const {
+    std::string text = fmt::format("{} -> {}: PING on a new link", step.sender, step.node);
+    for (const auto& [name, value] : step.fields)
+      text += fmt::format(", with {} set to {}", name, value);
+    return {text, "heartbeat"};
+  }
   RecordedEvent operator()(const sim::Fault& fault) const {
     const std::string &node = fault.actor, &peer = fault.peer;
     switch (fault.kind) {
@@ -175,6 +181,8 @@ class StepRecorder {
       stop_at_missing_command(*command, result);
     } else if (const auto* deferred = std::get_if<DeferredReplyStep>(&action)) {
       if (deferred_.contains(deferred->name)) record_reply(*deferred_[deferred->name], result);
+    } else if (const auto* packet = std::get_if<PacketStep>(&action)) {
+      log_.add({event, packet->node, "packet in reply", result, /*default_output=*/"none"});
     } else if (std::holds_alternative<ViewStep>(action)) {
       for (const auto& [node, view] : result.items()) record_view(node, view, names);
       record_.replies_and_views += result.size();

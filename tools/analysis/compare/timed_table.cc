@@ -30,7 +30,7 @@ CommandStep make_timed_command(const Words& event) {
   return command;
 }
 
-std::uint32_t read_time(const std::string& word) {
+std::uint32_t parse_timed_number(const std::string& word) {
   return read_number<std::uint32_t>(word).value();
 }
 
@@ -48,7 +48,7 @@ std::vector<Step::Action> parse_timed_fault(const std::string& keyword, const Wo
   if (fault.kind == sim::FaultKind::delay) {
     fault.peer = args[1];
     fault.one_way = true;
-    fault.delay = sim::milliseconds(read_time(args.at(2)));
+    fault.delay = sim::milliseconds(parse_timed_number(args.at(2)));
     return {fault};
   }
   std::vector<Step::Action> faults;
@@ -59,17 +59,26 @@ std::vector<Step::Action> parse_timed_fault(const std::string& keyword, const Wo
   return faults;
 }
 
+PacketStep parse_timed_packet(const Words& args) {
+  PacketStep step{args.at(0), args.at(1)};
+  for (std::size_t i = 2; i < args.size(); i += 2)
+    step.fields[args[i]] = parse_timed_number(args.at(i + 1));
+  return step;
+}
+
 std::vector<Step::Action> parse_timed_event(const Words& event, const Words& nodes) {
   if (event.empty()) return {};
   if (!replay::find_connection(event).empty()) return {make_timed_command(event)};
   const std::string& keyword = event[0];
   const Words args(event.begin() + 1, event.end());
   if (keyword == "reply") return {DeferredReplyStep{.name = args.at(0), .reply = nullptr}};
-  if (keyword == "sleep") return {SleepStep{.ms = read_time(args.at(0))}};
+  if (keyword == "sleep") return {SleepStep{.ms = parse_timed_number(args.at(0))}};
   if (keyword == "look") return {ViewStep{.nodes = args.empty() ? nodes : args, .views = nullptr}};
+  if (keyword == "ping") return {parse_timed_packet(args)};
   if (keyword != "wait") return parse_timed_fault(keyword, args);
+  const std::uint32_t timeout_s = parse_timed_number(args.at(0));
   const std::string condition = join_with_spaces({args.begin() + 1, args.end()});
-  return {WaitStep{parse_condition(condition).value(), condition, read_time(args[0])}};
+  return {WaitStep{parse_condition(condition).value(), condition, timeout_s}};
 }
 
 Transcript make_timed_transcript(const SuiteEntry& entry) {
@@ -108,7 +117,7 @@ std::vector<Transcript> list_timed_runs(const protocol::Dialect& dialect) {
   std::vector<Transcript> runs;
   for (const auto& [name, value] : file.at("runs").items()) {
     const Json run = value.is_string() ? Json::object({{"events", value}}) : value;
-    if (run.contains("needs-valkey-9") && !is_valkey_9) continue;
+    if (run.value("needs-valkey-9", false) && !is_valkey_9) continue;
     const std::string cluster = expand_macros(run.value("cluster", "<four>"), macros);
     const Json cases = run.value("cases", Json::object({{"", ""}}));  // by default, one empty case
     for (const auto& [case_name, case_text] : cases.items()) {

@@ -114,9 +114,17 @@ struct HostStep {
   std::string node, from = {}, to = {};
 };
 
+// Sends `node` a PING that has the header and gossip of `sender`, except for `fields`, as a server
+// of another version or with a bug would. Only the built-in runs have such steps.
+struct PacketStep {
+  std::string sender, node;
+  std::map<std::string, std::uint32_t> fields = {};  // see replay::set_packet_field()
+};
+
 struct Step {
-  using Action = std::variant<CommandStep, WaitStep, ViewStep, sim::Fault, HandoffStep,
-                              DeferredReplyStep, HoldStep, StoredKeysStep, SleepStep, HostStep>;
+  using Action =
+      std::variant<CommandStep, WaitStep, ViewStep, sim::Fault, HandoffStep, DeferredReplyStep,
+                   HoldStep, StoredKeysStep, SleepStep, HostStep, PacketStep>;
   Action action;
   std::size_t line = 0;  // 0 if it is not a step of a file
 };

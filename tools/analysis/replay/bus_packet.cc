@@ -16,6 +16,7 @@ using protocol::PacketType;
 // The position of a field, in bytes. Numbers are big-endian.
 struct WireField {
   std::size_t offset, size;
+  WireField within(std::size_t start) const { return {start + offset, size}; }
 };
 constexpr std::size_t kHeaderSize = 2256;
 constexpr WireField kLength{4, 4};
@@ -32,6 +33,7 @@ constexpr WireField kMaster{2128, 40};
 constexpr WireField kExtensionCount{2214, 2};
 constexpr WireField kBusPort{2248, 2};
 constexpr WireField kNodeFlags{2250, 2};
+constexpr WireField kClusterState{2252, 1};
 constexpr WireField kMessageFlags{2253, 1};
 constexpr WireField kFailedNode{kHeaderSize, 40};
 constexpr WireField kUpdateEpoch{kHeaderSize, 8};
@@ -137,6 +139,18 @@ std::string make_packet(std::uint64_t type_code, const std::string& sender, std:
   return bytes.replace(kSender.offset, kSender.size, sender);
 }
 
+// Returns the offset of each extension, in bytes.
+std::vector<std::size_t> list_extensions(std::string_view heartbeat) {
+  std::vector<std::size_t> offsets;
+  std::size_t at = kHeaderSize + read_integer(heartbeat, kGossipCount) * kGossipSize;
+  while (offsets.size() < read_integer(heartbeat, kExtensionCount) &&
+         at + kExtensionType.offset + kExtensionType.size <= heartbeat.size()) {
+    offsets.push_back(at);
+    at += read_integer(heartbeat, kExtensionLength.within(at));
+  }
+  return offsets;
+}
+
 }  // namespace
 
 std::vector<BusPacket> take_bus_packets(std::string& input) {
@@ -215,16 +229,41 @@ void clear_no_failover(std::string& packet) {
 }
 
 void reset_blacklist_ttls(std::string& heartbeat) {
-  std::size_t at = kHeaderSize + read_integer(heartbeat, kGossipCount) * kGossipSize;
-  for (std::size_t left = read_integer(heartbeat, kExtensionCount); left > 0; --left) {
-    const WireField ttl{at + kForgottenTtl.offset, kForgottenTtl.size};
+  for (const std::size_t at : list_extensions(heartbeat)) {
+    const WireField ttl = kForgottenTtl.within(at);
     if (ttl.offset + ttl.size > heartbeat.size()) return;  // too short to hold a TTL
-    const std::string_view extension = std::string_view(heartbeat).substr(at);
-    if (read_integer(extension, kExtensionType) == kForgottenNodeExtension) {
+    if (read_integer(heartbeat, kExtensionType.within(at)) == kForgottenNodeExtension) {
       write_integer(heartbeat, ttl, kBlacklistTtlSeconds);
     }
-    at += read_integer(extension, kExtensionLength);
   }
+}
+
+void set_packet_field(std::string& packet, const std::string& name, std::uint64_t value) {
+  const std::map<std::string, WireField> fields = {{"ver", kVersion},
+                                                   {"totlen", kLength},
+                                                   {"type", kType},
+                                                   {"port", kPort},
+                                                   {"flags", kNodeFlags},
+                                                   {"mflags", kMessageFlags},
+                                                   {"sender", {kSender.offset, 1}},
+                                                   {"slaveof", {kMaster.offset, 1}},
+                                                   {"gossip.nodename", {kGossipNode.offset, 1}},
+                                                   {"gossip.flags", kGossipFlags}};
+  if (!name.starts_with("gossip.")) return write_integer(packet, fields.at(name), value);
+  for (std::size_t i = 0; i < read_integer(packet, kGossipCount); ++i) {
+    write_integer(packet, fields.at(name).within(kHeaderSize + i * kGossipSize), value);
+  }
+}
+
+std::string format_wire_details(const std::string& heartbeat) {
+  const auto read = [&](WireField field) { return read_integer(heartbeat, field); };
+  std::string text = fmt::format("ver {}, port {}, cport {}, flags {:#x}, state {}, mflags {:#x}",
+                                 read(kVersion), read(kPort), read(kBusPort), read(kNodeFlags),
+                                 read(kClusterState), read(kMessageFlags));
+  for (const std::size_t at : list_extensions(heartbeat)) {
+    text += fmt::format(", extension {}", read(kExtensionType.within(at)));
+  }
+  return text;
 }
 
 std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,

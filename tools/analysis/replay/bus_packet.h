@@ -47,6 +47,12 @@ std::string make_probe_packet();
 
 // Returns the bytes of `ping` with the type changed to PONG.
 std::string convert_to_pong(std::string ping);
+// Sets a field that has its name from clusterMsg, such as "ver" or "gossip.flags". A field of the
+// gossip section is set in every entry, and of a node ID only the first byte is set.
+// ERRORS: throws std::out_of_range for an unknown field.
+void set_packet_field(std::string& packet, const std::string& name, std::uint64_t value);
+// Formats the flags, ports and types of extensions of a server's heartbeat, which the model lacks.
+std::string format_wire_details(const std::string& heartbeat);
 // Returns `heartbeat` with the gossip section of `sample`.
 BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample);
 // Removes the sender's NOFAILOVER flag, which the replay itself causes when it delays an election.

@@ -76,6 +76,7 @@ std::string summarize_change(const Change& change) {
   }
   const std::map<std::string, const char*> predicates = {
       {"role", "lists other nodes or roles"},
+      {"exit", "has another exit status"},
       {"address", "has another address for a node"},
       {"cluster-info", "replies differently to CLUSTER INFO"},
       {"cluster-links", "has other links on the cluster bus"},
@@ -138,7 +139,7 @@ std::vector<ListedStep> list_steps(const Change& change) {
 std::vector<std::string> describe_variants(const Change& change) {
   std::vector<std::string> lines;
   for (const auto& [run, mismatch] : change.variants) {
-    lines.push_back(fmt::format("{}: on {}, {} (old: {:.100}; new: {:.100})", run, mismatch.node,
+    lines.push_back(fmt::format("{}: on {}, {} (old: {}; new: {})", run, mismatch.node,
                                 mismatch.field, mismatch.old_value, mismatch.new_value));
   }
   return lines;
@@ -213,7 +214,10 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   for (const std::string& name : invocation.accepted) {
     if (std::ranges::count(result.changes, name, &Change::name) > 0) continue;
     if (result.lost.contains(name)) continue;
-    text += wrap_text("Unused:     ", fmt::format("--accept {}", printable(name)));
+    const bool lacks_checksum = std::ranges::count(result.changes, name, &Change::kind) > 0;
+    text += wrap_text("Unused:     ",
+                      fmt::format("--accept {}{}", printable(name),
+                                  lacks_checksum ? "; add the checksum, as shown above" : ""));
   }
   std::vector<std::string> groups;
   for (const auto& [group, count] : result.runs) {
@@ -309,6 +313,12 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
   if (number > 0 && !result.stopped_early && !result.is_interrupted) {
     text += fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
                         printable(fmt::to_string(fmt::join(list_unaccepted_changes(result), ","))));
+  }
+  if (number > 0 && result.count_binaries() == 2) {
+    text += wrap_text(
+        "Notation:   ",
+        "A or @A in a command is the ID of node A, and %A its address. IDs ascend in the order of "
+        "the nodes, unless they are shown. HEARTBEAT is a PING or PONG.");
   }
   return text + format_comparison_scope(result, invocation);
 }

@@ -1,3 +1,4 @@
+// How the records of two sides are compared.
 #include "tools/analysis/compare/mismatch.h"
 
 #include <gtest/gtest.h>

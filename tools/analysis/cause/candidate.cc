@@ -74,14 +74,14 @@ const protocol::NodeLine* Candidate::find_listed_peer() const {
 }
 
 Candidate::Voters Candidate::count_voters() const {
-  int running = 0, total = 0;
+  Voters voters;
   for (const protocol::NodeLine& line : after->nodes) {
     if (line.slots.empty()) continue;
     const History::Node* const voter = history->find_node(history->find_name(line.id));
-    if (voter != nullptr && voter->view && history->is_running(*voter)) ++running;
-    ++total;
+    if (voter != nullptr && voter->view && history->is_running(*voter)) ++voters.running;
+    ++voters.total;
   }
-  return {.running = running, .total = total};
+  return voters;
 }
 
 const Change* Candidate::find_last(const Test& test) const {

@@ -213,7 +213,6 @@ class MechanismFinder {
     return result;
   }
 
-  // Tries the explanations from the most specific to the least, and returns the first that matches.
   Result find_for_slot(protocol::Slot slot) const {
     const Node* const claimant = find_claimant(history_, slot);
     if (const Result result = find_for_final_owner(slot)) return result;

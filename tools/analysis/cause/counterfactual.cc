@@ -115,7 +115,7 @@ class CounterfactualReplay {
 // early, which avoids the violation without addressing its cause.
 bool has_new_refusal(const RunHistory& history, Continuation& continuation) {
   bool found = false;
-  continuation.space().visit_state(continuation.state().components, [&](const auto& view) {
+  continuation.visit([&](const auto& view) {
     const std::vector<sim::ActorId>& operators = history.roles().operators;
     for (std::size_t op = 0; op < operators.size(); ++op) {
       const bool had_error = !history.event(history.size()).operators[op].error.empty();

@@ -20,16 +20,17 @@ struct ExaminedRun {
   Classifier& classifier;  // of history.target()
   std::size_t property;    // the index of the violated property in that target
   std::size_t events;      // the length of the counterexample; `history` continues until quiescence
-  std::vector<Delay> delays;  // the result of find_needed_delays()
+  std::vector<Delay> delays;  // the late messages and timers that the violation needs
 };
 
 // How a replay differs from the original run. For example, {.omitted = {5}} leaves out event 5.
 struct Counterfactual {
   std::optional<scenario::Scenario> scenario = {};  // replaces the target's; has the same actors
+  // If `scenario` edits the steps of an operator: its index, and the new index of each old step.
   std::size_t changed_operator = 0;
-  std::vector<std::size_t> step_positions = {};  // of that operator: PlanChange::positions
+  std::vector<std::size_t> step_positions = {};  // see PlanChange::positions
   std::set<std::size_t> omitted = {};            // positions of the events that do not happen
-  bool finishes_procedures = false;              // Operators go on after the run, even unfair ones.
+  bool finishes_procedures = false;              // Operators then send their remaining steps.
 };
 
 // Returns the scenario in which operator `op` has the plan of `change`.

@@ -12,10 +12,9 @@ namespace slotlab {
 namespace {
 
 using DamageKind = properties::Damage::Kind;
-using properties::Violation;
 
-bool has_scope(const std::string& property, properties::Scope scope) {
-  const properties::PropertyInfo* const info = properties::find_property(property);
+bool has_scope(const sim::Property& property, properties::Scope scope) {
+  const properties::PropertyInfo* const info = properties::find_property(property.name);
   return info != nullptr && info->scope == scope;
 }
 
@@ -49,6 +48,39 @@ std::string describe_recovery(const RunHistory& history) {
   return fmt::format("{} hears from {}", event.label.to, event.label.from);
 }
 
+// Whether the outcome concerns the ownership of a slot, rather than keys, replies or a failover.
+bool is_about_ownership(const Classification& run, const sim::Property& property) {
+  if (run.damage)
+    return run.damage == DamageKind::unowned_slot || run.damage == DamageKind::documented_slot;
+  if (run.severity == sim::Severity::transient) return false;
+  return properties::has_row(property, properties::kViewsAgree) ||
+         properties::has_row(property, properties::kSlotHasOwner);
+}
+
+// Describes a violating state if that says more than the outcome of the run. Otherwise returns "".
+std::string describe_state_for_headline(const RunHistory& history, Classifier& classifier,
+                                        const sim::Property& property) {
+  const Classification& run = history.run();
+  const auto describe_state = [&](std::size_t position) {
+    const auto violation = find_violation_at(classifier, property, run, position);
+    return violation ? format_violation(*violation) : "";
+  };
+  if (run.damage == DamageKind::documented_data && has_scope(property, properties::Scope::data))
+    return describe_state(run.first_violation);
+  if (run.severity == sim::Severity::transient) {  // "... until A gets SETSLOT NODE"
+    const bool occurs_once = run.onset == run.first_violation;
+    if (!occurs_once || property.modality != sim::Modality::always) return {};
+    const std::string state = describe_state(run.first_violation), end = describe_recovery(history);
+    return state.empty() || end.empty() ? "" : state + " until " + end;
+  }
+  // The last state shows neither other damage nor past events, such as a client's redirections.
+  if (run.damage && run.damage != DamageKind::documented_slot) return {};
+  if (has_scope(property, properties::Scope::history)) return {};
+  const std::string state = describe_state(run.actions.size());
+  const bool is_about_views = properties::has_row(property, properties::kViewsAgree);
+  return is_about_views && !state.empty() ? "the nodes never agree on " + state : state;
+}
+
 }  // namespace
 
 bool is_hang(const Classification& run, const sim::Property& property) {
@@ -60,37 +92,11 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
                           const sim::Property& property) {
   const Classification& run = history.run();
   if (is_hang(run, property)) return describe_hang(history);
-  // The violation persists, and the only damage, if any, is to a slot and of severity `documented`.
-  const bool is_lasting = run.severity != sim::Severity::transient &&
-                          (!run.damage || run.damage == DamageKind::documented_slot);
-  const bool is_about_views = properties::has_row(property, properties::kViewsAgree);
-  const bool is_about_slots =
-      run.damage || is_about_views || properties::has_row(property, properties::kSlotHasOwner);
-  const bool is_about_owner =
-      run.damage == DamageKind::unowned_slot || (is_lasting && is_about_slots);
-  if (is_about_owner && !history.has_owner(history.size(), history.slot())) {
+  if (is_about_ownership(run, property) && !history.has_owner(history.size(), history.slot())) {
     const bool is_one = history.roles().slots.size(history.slot()) == 1;
     return history.slot_name() + (is_one ? " is" : " are") + " left without an owner";
   }
-  const auto describe_state = [&](std::size_t position) {
-    const auto violation = find_violation_at(classifier, property, run, position);
-    return violation ? format_violation(*violation) : "";
-  };
-  const bool is_documented_loss = run.damage == DamageKind::documented_data;
-  const bool occurs_once =
-      run.severity == sim::Severity::transient && run.onset == run.first_violation;
-  // A description of the violating state is more specific than the general headline.
-  std::string text;
-  if (is_lasting && !has_scope(property.name, properties::Scope::history)) {
-    text = describe_state(run.actions.size());
-    if (is_about_views && !text.empty()) text.insert(0, "the nodes never agree on ");
-  } else if (is_documented_loss && has_scope(property.name, properties::Scope::data)) {
-    text = describe_state(run.first_violation);
-  } else if (occurs_once && property.modality == sim::Modality::always) {
-    const std::string end = describe_recovery(history);
-    if (!end.empty()) text = describe_state(run.first_violation);
-    if (!text.empty()) text += " until " + end;
-  }
+  const std::string text = describe_state_for_headline(history, classifier, property);
   return text.empty() ? format_headline(select_outcome(classifier, property, run)) : text;
 }
 

@@ -1,5 +1,12 @@
-// The table of the mechanisms by which servers damage a cluster. It serves the model and binaries
-// alike. Internal to this directory.
+// The table of the mechanisms by which servers damage a cluster. Internal to this directory.
+//
+// A run is recorded as a list of changes (change.h), such as "B no longer stores k". A Candidate
+// (candidate.h) is one change together with the violation that it may explain. A row of the table
+// in mechanisms.cc recognizes a candidate and describes it. For example:
+//
+//   {"A node restarts without a key", kUnlisted, risk, {deletion},
+//    [](C c) { return c.reason == Reason::restart && has_lost_key(c); },
+//    "{node} restarts without {key}."}
 #pragma once
 
 #include <cstdint>
@@ -10,40 +17,39 @@
 
 namespace slotlab::cause {
 
-// The role of a row (a Mechanism) of the table. A row matches a Change in the history of a run, or
-// the final view of a node. cause.cc decides which groups to try, in which order and on what.
+// The question that a row answers. cause.cc asks those that suit the violation: for a lost key,
+// `decisive`, then `risk`, then `symptom`. Most new rows belong to the first two.
 enum class Group : std::uint8_t {
-  // Rows that match any kind of change:
-  decisive,  // The change is the decisive step of a known mechanism.
-  risk,      // The change can do the damage, but also occurs in harmless runs.
-  symptom,   // The change shows how the damage appears. Needs History::is_complete().
-  context,   // The row adds a sentence to another mechanism. These rows have no name.
-  // Rows for one kind of violation:
-  joined_clusters,  // Two clusters that own the same slots have merged.
-  payload,          // A node rejects the RDB version of a migrated key.
-  election,         // An election has two winners or too few votes.
-  // Rows that match the final view of a node. Change::peer is the slot's owner or another node:
-  view,          // The node does not list the slot under its owner.
-  rival,         // The node lists another owner, with a config epoch that is at least as great.
-  address,       // The node lacks the address of `peer`.
-  failover,      // The node is a replica of `peer`, which is down.
-  master,        // The node is a replica of `peer`, which is no master any more.
-  departure,     // The owner has been forgotten, or a change has given it a new ID.
-  open_slot,     // The node is left in the migrating or importing state.
-  topology,      // The node gives a wrong reply about the topology.
-  failure_flag,  // The node has the wrong failure flag for `peer`.
-  summary,       // No mechanism is known. These rows have no name.
+  // Asked of each change:
+  decisive,         // Is it the step at which a known failure happens?
+  risk,             // Can it have done the damage, although harmless runs have it too?
+  symptom,          // Does it at least show the damage? Only in the model; also asked of views.
+  context,          // Does it deserve a sentence besides the cause?
+  joined_clusters,  // Does it merge two clusters that own the same slots?
+  payload,          // Does a node reject the RDB version of a migrated key?
+  election,         // Does it give an election two winners or too few votes?
+
+  // Asked of a node's view (its last CLUSTER NODES table). That is passed as a change of the kind
+  // final_view, whose `peer` is the owner, master or other node in the question:
+  view,          // Why does the node not list the slot under its owner?
+  rival,         // Does it list another owner, with a config epoch that is at least as great?
+  address,       // Why does it lack the address of another node?
+  failover,      // Why has it not replaced its master, which is down?
+  master,        // Why does it follow a node that is no master any more?
+  departure,     // Has it forgotten the owner? Also asked of a change of the owner's ID.
+  open_slot,     // Why is it left in the migrating or importing state?
+  topology,      // Why is its reply about the topology wrong?
+  failure_flag,  // Why does it have the wrong failure flag for another node?
+  summary,       // What happened last before a server crashed or a script's assertion failed?
 };
 
-// Values of Mechanism::entry: not documented, or listed in docs/campaign.md. A positive value is
-// the number of a finding in docs/findings.md.
-inline constexpr int kUnlisted = 0, kCampaign = -1;
+inline constexpr int kUnlisted = 0, kCampaign = -1;  // see Mechanism::entry
 
 struct Mechanism {
-  // Identifies a failure. If docs/campaign.md lists the mechanism, this is its title there, without
-  // markup. Rows that share a name are one mechanism with different effects.
+  // Rows that share a name are one mechanism. It is empty in the groups `context` and `summary`.
   const char* name;
-  int entry;  // where the mechanism is documented; see kUnlisted
+  // Its number in docs/findings.md, kCampaign if docs/campaign.md lists `name`, or else kUnlisted.
+  int entry;
   Group group;
   std::vector<Change::Kind> kinds;  // of the changes to which the row applies
   bool (*matches)(const Candidate&);

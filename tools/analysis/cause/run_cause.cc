@@ -372,7 +372,7 @@ class ConditionFinder {
       }
       // The fault explains the delays if they only hold back the last messages of a node that it
       // stops, or if it is a permanent partition and only gossip is delayed.
-      const bool is_abrupt =
+      const bool cuts_off_messages =
           !run_.delays.empty() && std::ranges::all_of(run_.delays, [&](const Delay& d) {
             return holds_last_messages(d, position);
           });
@@ -381,9 +381,9 @@ class ConditionFinder {
           std::ranges::all_of(run_.delays,
                               [](const Delay& d) { return d.kind == Delay::Kind::bus; });
       const std::string text = describe_fault(event) + describe_timing(history_, position) +
-                               (is_abrupt ? ", before its last messages arrive" : "");
+                               (cuts_off_messages ? ", before its last messages arrive" : "");
       const bool is_needed = test({.text = text, .position = position}, {.omitted = {position}});
-      if (is_needed && (is_abrupt || drops_gossip)) explains_delays = true;
+      if (is_needed && (cuts_off_messages || drops_gossip)) explains_delays = true;
     }
     // The delays need no test: find_needed_delays() has shown that the outcome depends on them.
     if (!run_.delays.empty() && !explains_delays)

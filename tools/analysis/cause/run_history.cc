@@ -127,7 +127,6 @@ void RunHistory::record(const sim::World& world, Event event) {
   events_.push_back(std::move(event));
 }
 
-// Sets slot_ to the slot class that is most involved in the outcome, and key_ to one of its keys.
 void RunHistory::select_slot_and_key(const sim::World& end) {
   const std::vector<properties::KeyStatus> keys = properties::inspect_keys(roles(), end);
   SlotRelevance best;

@@ -16,8 +16,8 @@
 namespace slotlab {
 namespace {
 
-// The maximum of (events * links) for probe(), which replays a run many times with all its gossip.
-constexpr std::size_t kMaxProbedSize = 200'000;
+// The maximum of (events * links) for find_conditions(), which replays a run many times.
+constexpr std::size_t kMaxReplayedSize = 200'000;
 
 // Sets `mechanism` and `finding` of `summary`, and returns the sentences that describe them.
 std::string find_mechanism(const RunHistory& run, const sim::Property& property,
@@ -62,7 +62,7 @@ class RunDescriber {
     try {
       if (is_too_long()) shorten_stem();
       if (!is_too_long()) {
-        probe(history, summary);
+        find_conditions(history, summary);
       } else {
         summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
       }
@@ -80,7 +80,7 @@ class RunDescriber {
   }
 
   bool is_too_long() const {
-    return stem_.actions.size() * target_.system->link_count() > kMaxProbedSize;
+    return stem_.actions.size() * target_.system->link_count() > kMaxReplayedSize;
   }
 
   // Removes, by binary search, the last events that the default schedule can replace.
@@ -93,7 +93,7 @@ class RunDescriber {
   }
 
   // Replays variants of the run to set `decisive_event`, `delays` and `cause` in `summary`.
-  void probe(const RunHistory& history, RunSummary& summary) {
+  void find_conditions(const RunHistory& history, RunSummary& summary) {
     if (!has_same_outcome(stem_)) {
       summary.delays = {"the order of events in the cycle must repeat forever"};
       summary.cause = "Messages and timers keep occurring in one unfavourable order.";
@@ -104,7 +104,7 @@ class RunDescriber {
     std::size_t fork = stem_.actions.size();
     while (fork > 0 && has_same_outcome(make_prefix(stem_.actions, fork - 1))) --fork;
     if (fork > 0) {
-      while (fork < result_.onset && !is_key_event(fork)) ++fork;
+      while (fork < result_.onset && !is_notable_event(fork)) ++fork;
       summary.decisive_event = fork;
     }
     const std::vector<Delay> delays =
@@ -115,7 +115,7 @@ class RunDescriber {
     find_run_cause(examined, mechanism_, budget_, summary);
   }
 
-  bool is_key_event(std::size_t position) const {
+  bool is_notable_event(std::size_t position) const {
     const sim::ActionKind kind = result_.actions[position - 1].kind();
     return sim::is_fault(kind) || kind == sim::ActionKind::recovery ||
            std::ranges::count(result_.milestones, position, &properties::Milestone::event) > 0;

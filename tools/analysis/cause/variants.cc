@@ -19,7 +19,7 @@
 namespace slotlab {
 namespace {
 
-constexpr std::uint64_t kMaxVariantStates = 150'000;  // per order and level
+constexpr std::uint64_t kMaxVariantStates = 150'000;  // for each search that a check runs
 constexpr std::size_t kMaxCorrections = 32;
 
 CheckResult check_variant(scenario::Scenario scenario, const CheckTarget& original,
@@ -40,8 +40,8 @@ void keep_only_check(const std::string& name, scenario::Scenario& scenario) {
   std::erase_if(scenario.checks, [&](const auto& check) { return check.name() != name; });
 }
 
-// A change is derived from a run, and so states the epochs and IDs of that run.
-void reopen_order(const scenario::Scenario& original, scenario::Scenario& changed) {
+// `changed` has the epochs and IDs of one counterexample. This lets a search try the others too.
+void restore_epochs_and_ids(const scenario::Scenario& original, scenario::Scenario& changed) {
   for (scenario::NodeSpec& node : changed.nodes) {
     node.epoch = original.node(node.name.value)->epoch;
     node.id = original.node(node.name.value)->id;
@@ -105,7 +105,7 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
   std::vector<std::string> fixes;
   for (ViolationSummary::Change change : result.violations[property]->changes) {
     if (options.budget.exhausted()) break;
-    reopen_order(*target.scenario, change.scenario);
+    restore_epochs_and_ids(*target.scenario, change.scenario);
     if (!has_default_checks(target)) keep_only_check(violated.name, change.scenario);
     const CheckResult found =
         check_variant(change.scenario, target, choose_variant_delays(result, property), options);
@@ -126,7 +126,7 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
                                             const SearchOptions& options) try {
   if (!has_default_checks(target) || target.scenario->operators.size() != 1) return {};
   scenario::Scenario documented = *target.scenario;
-  std::vector<std::string> differences;
+  std::vector<std::string> differences;  // Correct one at a time, as each shifts the other steps.
   for (std::size_t count = 0;; ++count) {
     const auto corrections = list_corrections(documented, documented.operators.front().steps);
     if (corrections.empty()) break;
@@ -149,9 +149,10 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
     comparison.shares_failure =
         found.search.properties.front().severity == sim::Severity::permanent;
   }
-  if (reported && !needs_fault && !comparison.shares_failure)
-    return comparison;  // It is the effect.
+  // In this case the reported failure already shows what the user's steps cause without a fault.
+  if (reported && !needs_fault && !comparison.shares_failure) return comparison;
   if (const auto own = find_own_violation(target, documented, options)) {
+    // The user does not know the client that make_fault_free() has added, or its limit.
     const bool is_loop =
         own->row() == properties::kBoundedRedirects && target.scenario->clients.sessions.empty();
     const std::string effect = is_loop ? "a client is redirected in a loop" : format_headline(*own);

@@ -11,14 +11,13 @@
 namespace slotlab {
 
 // Returns sentences such as "Send step 4 before step 5. That prevents this run, but not every
-// failure." Each has been checked by a replay of the run, and by a search in every open order.
+// failure." Each has been checked by a replay of the run, and by a search of the changed scenario.
 // REQUIRES: explain_violations() has described the violation of `property` in `result`.
 std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
                                     std::size_t property, const SearchOptions& options);
 
 struct ProcedureComparison {
-  std::string effect =
-      {};  // A sentence on what only the user's steps cause without a fault, or "".
+  std::string effect = {};  // What only the user's steps cause, even without a fault; may be empty.
   bool shares_failure = false;  // The documented steps have the reported failure too.
   std::optional<sim::StopCause> cancelled_by = {};  // If set, an effect may have been missed.
 };

@@ -48,7 +48,7 @@ BriefAnswer make_brief_answer(const CheckResult& result) {
   }
   for (const properties::Violation& each : result.tolerated) {
     if (!each.is_documented_loss()) continue;
-    // A lost key also raises the severity of other violations in its run, which say less.
+    // Prefer the violation that names the lost key to others in the same run.
     if (!brief.violation || !each.key.empty()) brief.violation = each;
   }
   if (result.answer != Answer::pass && result.bounded && !result.bounded->level_states.empty()) {

@@ -42,9 +42,8 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
   for (const sim::PropertyResult& property : properties) {
     if (!target.must_reach && property.modality == sim::Modality::sometimes) continue;
     if (property.verdict == sim::Verdict::violated) return sim::Verdict::violated;
-    if (property.verdict != sim::Verdict::holds && verdict != sim::Verdict::inconclusive) {
-      verdict = property.verdict;
-    }
+    if (property.verdict == sim::Verdict::inconclusive || verdict == sim::Verdict::holds)
+      verdict = property.verdict;  // `inconclusive` outweighs `bounded`, which outweighs `holds`.
   }
   return verdict;
 }
@@ -123,7 +122,6 @@ bool validate_reduced_run(const CheckTarget& target, std::size_t index,
   return true;
 }
 
-// Returns false if validate_reduced_run() does.
 bool add_timelines(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
@@ -135,7 +133,8 @@ bool add_timelines(const CheckTarget& target, CheckResult& result) {
   return true;
 }
 
-// Returns the target's assumptions, except for limits (as on elections) that no run has reached.
+// Returns the target's assumptions, except those that have not restricted the search: the order of
+// epochs or IDs if all orders were searched, and limits (as on elections) that no run has reached.
 std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
                                                      const CheckResult& check) {
   const sim::ExploreResult& result = check.search;
@@ -200,7 +199,7 @@ void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
                 .explanation = result.gaps[i]};
     if (!result.bounded)
       property.explanation = "the search for a permanent violation is incomplete";
-    if (!property.explanation.empty()) continue;
+    if (!property.explanation.empty()) continue;  // The verdict stays inconclusive.
     property.verdict = result.always_recovers ? sim::Verdict::holds : sim::Verdict::bounded;
     property.explanation = result.always_recovers ? "apart from transient violations"
                                                   : "no permanent violation " +
@@ -306,31 +305,13 @@ const char* answer_name(Answer answer) {
 }
 
 const char* verdict_name(sim::Verdict verdict) {
-  switch (verdict) {
-    case sim::Verdict::holds:
-      return "holds";
-    case sim::Verdict::violated:
-      return "violated";
-    case sim::Verdict::inconclusive:
-      return "inconclusive";
-    case sim::Verdict::bounded:
-      return "bounded";
-  }
-  return "";
+  constexpr std::array kNames = {"holds", "violated", "inconclusive", "bounded"};
+  return kNames.at(static_cast<std::size_t>(verdict));
 }
 
 const char* modality_name(sim::Modality modality) {
-  switch (modality) {
-    case sim::Modality::always:
-      return "always";
-    case sim::Modality::eventually_always:
-      return "eventually-always";
-    case sim::Modality::leads_to:
-      return "leads-to";
-    case sim::Modality::sometimes:
-      return "sometimes";
-  }
-  return "";
+  constexpr std::array kNames = {"always", "eventually-always", "leads-to", "sometimes"};
+  return kNames.at(static_cast<std::size_t>(modality));
 }
 
 }  // namespace slotlab

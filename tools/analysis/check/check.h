@@ -47,12 +47,12 @@ struct ViolationSummary {
   std::optional<int> finding = {};  // The number of that mechanism in docs/findings.md.
 };
 
-// Where a staged search has found the run of a property.
+// The initial config epochs and node IDs, and the delays, with which a search has found a run.
 struct RunOrigin {
-  std::shared_ptr<const CheckTarget> target = {};  // In the order of epochs and IDs of the run.
-  std::string order = {};                          // See InitialOrders::describe().
-  std::uint32_t delays = 0;       // No run with fewer delays, and no more faults, is as severe.
-  bool has_exact_delays = false;  // A run with that many is.
+  std::shared_ptr<const CheckTarget> target = {};  // The scenario with those epochs and IDs.
+  std::string order = {};                          // "config epochs B 1, A 2; node IDs A1 < B"
+  std::uint32_t delays = 0;       // The fewest that so severe a run needs without more faults.
+  bool has_exact_delays = false;  // If false, `delays` is only a lower bound.
 };
 
 // A run in which an operator gets no further, because of an error or a condition that stays false.
@@ -65,10 +65,10 @@ struct ProcedureStop {
 };
 
 struct CheckResult {
-  sim::ExploreResult search;  // Its bounds include the limits from SearchOptions.
+  // The verdicts. The counts are those of the exhaustive search if it is complete or no level is.
+  sim::ExploreResult search;
   // The requested delay bound. A delay is one deviation from the default schedule, and level N has
-  // the runs with up to N delays. The statistics in `search` are sums over the orders of epochs and
-  // IDs. They describe the levels, unless none is complete or the exhaustive search is.
+  // the runs with up to N delays.
   std::optional<std::uint32_t> max_delays;
   std::optional<sim::BoundedSummary> bounded;  // Set if delay-bounded levels were searched.
   sim::WalkStatistics walks;                   // The random walks of a BoundedSearch.

@@ -35,10 +35,36 @@ void record_truth(bool holds, Classification& result) {
   result.recovery.reset();
 }
 
-Violation find_lasting_violation(const sim::Property& property, const sim::SystemView& end) {
+// Returns the violation of `property` that remains in `end`, the last state of `run`, if any.
+std::optional<Violation> find_lasting_violation(const sim::Property& property,
+                                                const properties::ActorRoles& roles,
+                                                const Classification& run,
+                                                const sim::SystemView& end) {
+  // A property about the clients' history (too many redirections) never becomes true again, so its
+  // violation lasts only if the nodes still redirect in a loop.
+  if (find_scope(property) == properties::Scope::history)
+    return properties::find_redirection_loop(roles, end);
+  if (run.recovery) return std::nullopt;
   const std::optional<Violation> violation = properties::find_violation(property, end);
-  if (violation && !format_violation(*violation).empty()) return *violation;
-  return {.property = property.name, .kind = Violation::Kind::still_violated};
+  if (violation && !format_violation(*violation).empty()) return violation;
+  return Violation{.property = property.name, .kind = Violation::Kind::still_violated};
+}
+
+bool is_data_property(const sim::Property& property) {
+  return find_scope(property) == properties::Scope::data;
+}
+
+// Whether `damage` is reported instead of a lasting violation of `property`. Nothing is worse than
+// permanent damage, and a documented loss of data is the reason why a data property is violated.
+bool supersedes_violation(const Damage& damage, const sim::Property& property) {
+  if (damage.violation.severity == sim::Severity::permanent) return true;
+  return is_data_property(property) && damage.kind == Damage::Kind::documented_data;
+}
+
+bool checks_property(const CheckTarget& target, const char* name) {
+  return std::ranges::any_of(target.properties, [&](const sim::Property& each) {
+    return each.name == name && each.modality != sim::Modality::sometimes;
+  });
 }
 
 // Returns the position of the last promotion if a node stays down, or else 0. A counterexample must
@@ -97,85 +123,71 @@ std::size_t Classifier::count_related_events(std::size_t property, const sim::Ru
 // Returns the worst damage that the run has caused.
 std::optional<Damage> Classifier::select_damage(const sim::Property& property,
                                                 std::vector<Damage> list) const {
-  const bool is_documented_loss =
-      find_scope(property) == properties::Scope::data &&
-      std::ranges::count(list, Damage::Kind::documented_data, &Damage::kind) > 0;
-  // If a data property finds a documented loss, an unowned slot or differing views must not raise
-  // its severity, provided that the check includes the property `name`, which reports that damage.
-  const auto is_reported_by = [&](const char* name) {
-    return is_documented_loss && std::ranges::any_of(target_.properties, [&](const auto& other) {
-             return other.name == name && other.modality != sim::Modality::sometimes;
-           });
+  const auto ignore = [&](Damage::Kind kind) {
+    std::erase_if(list, [&](const Damage& damage) { return damage.kind == kind; });
   };
-  // Initial damage is ignored too, and so are differing views if heartbeats are suppressed.
+  // A documented loss stays the outcome of a data property if another one reports the worse damage.
+  if (is_data_property(property) &&
+      std::ranges::count(list, Damage::Kind::documented_data, &Damage::kind) > 0) {
+    if (checks_property(target_, properties::kSlotHasOwner)) ignore(Damage::Kind::unowned_slot);
+    if (checks_property(target_, properties::kViewsAgree)) ignore(Damage::Kind::views);
+  }
+  // Views need heartbeats to converge.
+  if (!target_.scenario->network.suppressed_heartbeats.empty()) ignore(Damage::Kind::views);
   std::erase_if(list, [&](const Damage& damage) {
-    if (std::ranges::count(initial_damage_, damage.violation, &Damage::violation) > 0) return true;
-    if (damage.kind == Damage::Kind::unowned_slot) return is_reported_by(properties::kSlotHasOwner);
-    return damage.kind == Damage::Kind::views &&
-           (is_reported_by(properties::kViewsAgree) ||
-            !target_.scenario->network.suppressed_heartbeats.empty());
+    return std::ranges::count(initial_damage_, damage.violation, &Damage::violation) > 0;
   });
   return list.empty() ? std::nullopt : std::optional(list.front());
 }
 
-// Sets the outcome and the evidence of a violating run that has become quiescent in `end`. The
-// outcome is the remaining damage, or else the lasting violation, or else the recovery.
-void Classifier::decide(const sim::Property& property, const properties::DamageMonitor& monitor,
-                        const sim::SystemView& end, Classification& result) const {
-  const properties::Scope scope = find_scope(property);
-  // A property about the clients' history (too many redirections) never becomes true again. Its
-  // violation counts as persistent only if the nodes still redirect in a loop.
-  const bool is_history = scope == properties::Scope::history;
-  const std::optional<Violation> loop =
-      is_history ? properties::find_redirection_loop(*target_.roles, end) : std::nullopt;
-  const bool persists = is_history ? loop.has_value() : !result.recovery;
-  const std::optional<Damage> damage = select_damage(property, monitor.list_damage(end));
-  result.evidence = persists ? result.onset : result.first_violation;
-  if (!persists && !damage) {
+// Sets `outcome`, `damage` and `shown_at` of a violating run that has become quiescent in `end`.
+void Classifier::set_outcome(const sim::Property& property,
+                             const properties::DamageMonitor& monitor, const sim::SystemView& end,
+                             Classification& result) const {
+  const auto lasting = find_lasting_violation(property, *target_.roles, result, end);
+  const auto damage = select_damage(property, monitor.list_damage(end));
+  if (!lasting && !damage) {
     result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
     result.outcome.rate(properties::classify({.has_recovered = true}));
+    result.shown_at = result.first_violation;
     return;
   }
-  const bool is_data = scope == properties::Scope::data;
-  const bool is_permanent = damage && damage->violation.severity == sim::Severity::permanent;
-  const bool is_excused_loss = damage && is_data && damage->kind == Damage::Kind::documented_data;
-  // If the violation persists, only permanent damage or an excused loss replaces it as the outcome.
-  if (damage && (!persists || is_permanent || is_excused_loss)) {
-    result.damage = damage->kind;
+  if (!lasting || (damage && supersedes_violation(*damage, property))) {
     result.outcome = damage->violation;
-    // The counterexample must reach the damage, unless a lasting violation already shows it.
-    const bool needs_damage_event = !persists || damage->kind == Damage::Kind::undone_failover;
-    if (needs_damage_event) result.evidence = std::max(result.evidence, damage->event);
+    result.damage = damage->kind;
   } else {
-    result.outcome = is_history ? *loop : find_lasting_violation(property, end);
+    result.outcome = *lasting;
+    // The monitor rates lost data only as damage. A violation with an excuse is already rated.
     const properties::PropertyInfo* const row = properties::find_row(property);
-    if (!is_data && result.outcome.excuse.empty())
+    if (!is_data_property(property) && lasting->excuse.empty())
       result.outcome.rate(monitor.rate_lasting_violation(row ? row->name : "", end));
   }
-  result.evidence = std::max(result.evidence, find_last_promotion(result, end));
+
+  result.shown_at = lasting ? result.onset : std::max(result.first_violation, damage->event);
+  // No single state shows that a failover is undone, so the run must include that event.
+  if (result.damage == Damage::Kind::undone_failover)
+    result.shown_at = std::max(result.shown_at, damage->event);
+  result.shown_at = std::max(result.shown_at, find_last_promotion(result, end));
 }
 
 Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   const std::size_t related = count_related_events(property, run);
-  const auto visit = [&](const std::function<void(const sim::SystemView&)>& visitor) {
-    continuation_->space().visit_state(continuation_->state().components, visitor);
-  };
   continuation_->restart();
   Classification result;
   std::optional<properties::DamageMonitor> monitor;
-  visit([&](const sim::SystemView& view) { monitor.emplace(*target_.roles, view); });
+  continuation_->visit([&](const sim::SystemView& view) { monitor.emplace(*target_.roles, view); });
   record_truth(holds(property), result);
   const auto take = [&](sim::Action action) {
     continuation_->take(action);
     result.actions.push_back(action);
-    visit([&](const sim::SystemView& view) { monitor->observe(view); });
+    continuation_->visit([&](const sim::SystemView& view) { monitor->observe(view); });
     record_truth(holds(property), result);
   };
   for (std::size_t i = 0; i < related; ++i) take(run.actions[i]);
 
   const sim::Property& checked = target_.properties[property];
   const bool is_liveness = checked.modality != sim::Modality::always;
-  bool has_ended = is_liveness && run.cycle_start != SIZE_MAX;  // A lasso is not continued.
+  bool has_ended = is_liveness && run.cycle_start != SIZE_MAX;  // A cycle is not continued.
   if (has_ended) result.recovery.reset();                       // The cycle repeats the violation.
   while (!has_ended && result.actions.size() < related + kMaxContinuationEvents) {
     const std::optional<sim::Action> action = continuation_->choose_action(is_liveness);
@@ -185,12 +197,13 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   result.milestones = monitor->milestones();
   if (is_liveness && result.recovery) result.is_violation = false;
   if (!has_ended) {
-    result.evidence = result.first_violation;
+    result.shown_at = result.first_violation;
     result.outcome = {.property = checked.name,
                       .kind = Violation::Kind::not_quiescent,
                       .values = {format_count(kMaxContinuationEvents, "further event")}};
   } else if (result.is_violation) {
-    visit([&](const sim::SystemView& end) { decide(checked, *monitor, end, result); });
+    continuation_->visit(
+        [&](const sim::SystemView& end) { set_outcome(checked, *monitor, end, result); });
     result.severity = result.outcome.severity;
   }
   return result;

@@ -14,7 +14,8 @@
 
 namespace slotlab {
 
-// The std::size_t members are positions: N is the state after the first N of `actions`.
+// The std::size_t members are positions: N is the state after the first N of `actions`. Damage is a
+// lost key or slot, differing views or an undone failover, whichever property is violated.
 struct Classification {
   bool is_violation = false;  // If false, only `actions` and `milestones` are valid.
   sim::Severity severity = sim::Severity::permanent;
@@ -26,7 +27,7 @@ struct Classification {
   std::size_t first_violation = 0;
   std::size_t onset = 0;                     // Where the property last becomes false.
   std::optional<std::size_t> recovery = {};  // Where it becomes true again after `onset`.
-  std::size_t evidence = 0;                  // The shortest prefix that shows the outcome.
+  std::size_t shown_at = 0;                  // Where a reader can first see the outcome.
 
   bool has_same_outcome(const Classification& other) const {
     return is_violation == other.is_violation && severity == other.severity &&
@@ -61,8 +62,8 @@ class Classifier {
   std::size_t count_related_events(std::size_t property, const sim::Run& run);
   std::optional<properties::Damage> select_damage(const sim::Property& property,
                                                   std::vector<properties::Damage> list) const;
-  void decide(const sim::Property& property, const properties::DamageMonitor& monitor,
-              const sim::SystemView& end, Classification& result) const;
+  void set_outcome(const sim::Property& property, const properties::DamageMonitor& monitor,
+                   const sim::SystemView& end, Classification& result) const;
 
   const CheckTarget& target_;
   std::unique_ptr<Continuation> continuation_;

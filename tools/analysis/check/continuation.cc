@@ -67,7 +67,7 @@ void Continuation::finish(const std::function<void(const sim::SystemView&)>& vis
     const std::optional<sim::Action> action = choose_action(/*is_fair_only=*/false);
     if (!action) return;
     take(*action);
-    space_.visit_state(state_.components, visitor);
+    visit(visitor);
   }
 }
 

@@ -27,6 +27,9 @@ class Continuation {
   sim::DelayScheduler& scheduler() { return scheduler_; }
   const sim::ScheduledState& state() const { return state_; }
 
+  void visit(const std::function<void(const sim::SystemView&)>& visitor) const {
+    space_.visit_state(state_.components, visitor);
+  }
   void restart();  // Returns to the initial state.
   void take(sim::Action action) { scheduler_.stepper().take(state_, action); }
   // Returns the next action, or nullopt if the cluster is quiescent or only repeats its states.

@@ -121,20 +121,22 @@ bool InitialOrders::varies_ids() const { return std::ranges::count(has_stated_id
 void InitialOrders::add_epoch_orders() {
   const std::vector<Involvement> involvement = scenario::find_involvement(scenario_);
   const NodeIndices in_file_order = sort_masters(scenario_, orders_.front().epochs);
-  // Of the uninvolved masters, it matters only whether one has the greatest epoch. So the last with
-  // an open epoch and the last with a stated one are permuted, and the others precede them.
-  NodeIndices permuted, others;
-  std::set<bool> is_stated_seen;
-  for (auto i = in_file_order.rbegin(); i != in_file_order.rend(); ++i) {
-    const bool is_permuted = involvement[*i] >= Involvement::source ||
-                             is_stated_seen.insert(scenario_.nodes[*i].epoch.has_value()).second;
-    (is_permuted ? permuted : others).push_back(*i);
+  // Of the uninvolved masters, it matters only whether one has the greatest epoch. So only two are
+  // permuted: the last whose epoch the scenario states, and the last whose epoch it leaves open.
+  std::size_t last_stated = SIZE_MAX, last_open = SIZE_MAX;
+  for (const std::size_t i : in_file_order) {
+    if (involvement[i] >= Involvement::source) continue;
+    (scenario_.nodes[i].epoch ? last_stated : last_open) = i;
   }
-  std::ranges::sort(permuted);
-  std::ranges::sort(others);
+  NodeIndices permuted, others;
+  for (std::size_t i = 0; i < scenario_.nodes.size(); ++i) {
+    if (scenario_.nodes[i].replica_of) continue;
+    const bool is_involved = involvement[i] >= Involvement::source;
+    (is_involved || i == last_stated || i == last_open ? permuted : others).push_back(i);
+  }
   std::set classes = {classify_epochs(in_file_order, involvement)};
   for (std::size_t count = 0; count < kMaxEpochPermutations; ++count) {
-    // The others may also follow, since stated epochs can leave no room below them.
+    // The others are tried at both ends, since stated epochs can leave no room below them.
     for (const bool others_precede : {true, false}) {
       NodeIndices masters = permuted;
       masters.insert(others_precede ? masters.begin() : masters.end(), others.begin(),
@@ -206,7 +208,7 @@ std::optional<std::vector<std::string>> InitialOrders::assign_ids(std::vector<Id
     while (std::ranges::count(ids, id) > 0);
     return id;
   };
-  // An open ID may have to precede a stated one, which cannot be raised.
+  // The passes below only raise IDs, so start the open ones low enough to precede a stated one.
   const bool has_any_stated = std::ranges::count(has_stated_id_, true) > 0;
   for (std::size_t i = 0; has_any_stated && i < ids.size(); ++i) {
     if (!has_stated_id_[i]) ids[i] = find_unused_above(std::string(ids[i].size(), '0'));
@@ -224,7 +226,7 @@ std::optional<std::vector<std::string>> InitialOrders::assign_ids(std::vector<Id
   return std::nullopt;
 }
 
-void InitialOrders::split(std::size_t index, sim::Communicator* ranks) {
+void InitialOrders::add_id_orders(std::size_t index, sim::Communicator* ranks) {
   Order& order = orders_.at(index);
   for (const IdPair pair : list_compared_ids(order, ranks)) {
     std::vector<IdPair> reversed = order.chosen;

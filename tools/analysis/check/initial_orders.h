@@ -1,9 +1,9 @@
 // The orders of the initial config epochs and node IDs that a scenario leaves open. The epochs
 // decide whether a destination bumps its epoch, and the IDs which node wins an epoch collision.
 //
-// One order represents all that give the same runs. For epochs, that follows from the scenario
-// (models/scenario/involvement.h). For IDs, a search records the pairs that the nodes compare, and
-// each new pair adds the order in which it is reversed.
+// Only orders that can give different runs are listed. Those of the epochs are known at the start.
+// Those of the IDs are found by searching: if a search with A < B < C compares only the IDs of A
+// and B, add_id_orders() appends one order with B < A, and none that moves C.
 #pragma once
 
 #include <deque>
@@ -22,18 +22,17 @@ class InitialOrders {
   // procedure_goals.h. REQUIRES: `target` is a scenario and outlives this object.
   explicit InitialOrders(const CheckTarget& target);
 
-  std::size_t size() const { return orders_.size(); }  // grows in split()
+  std::size_t size() const { return orders_.size(); }  // grows in add_id_orders()
   bool is_truncated() const { return is_truncated_; }  // Too many orders of epochs to list.
   bool varies_epochs() const { return varies_epochs_; }
   bool varies_ids() const;
 
   // Returns the target in that order, pruned like the original. Compiles it on first use.
   const std::shared_ptr<CheckTarget>& target(std::size_t index);
-  // Call it after each search of target(index), on all `ranks` together if there are any. Appends
-  // the orders of IDs that the search has not covered.
-  void split(std::size_t index, sim::Communicator* ranks);
-  // Returns the open choices of an order, as in "config epochs B 1, A 2; node IDs A1 < B", or "".
-  // It has only the IDs that `run`, a path of target(index)->searched(), or its end compares.
+  // Call it after each search of target(index). Under MPI, all `ranks` must call it together.
+  void add_id_orders(std::size_t index, sim::Communicator* ranks);
+  // For example "config epochs B 1, A 2; node IDs A1 < B", or "" if the scenario states them all.
+  // Lists only the IDs compared in `run`, a path of target(index)->searched(), or its continuation.
   std::string describe(std::size_t index, const sim::Run& run) const;
 
  private:
@@ -44,7 +43,7 @@ class InitialOrders {
   struct Order {
     std::vector<protocol::Epoch> epochs;  // by node; unused for a replica
     std::vector<std::string> ids;         // by node
-    std::vector<IdPair> chosen = {};      // It represents the orders of IDs that agree with these.
+    std::vector<IdPair> chosen = {};      // Another order covers the reverse of each pair.
     std::shared_ptr<CheckTarget> target = {};
   };
 
@@ -56,7 +55,7 @@ class InitialOrders {
 
   const CheckTarget& original_;
   const scenario::Scenario& scenario_;
-  std::vector<IdPair> symmetric_;    // Assumed in every order, without loss of generality.
+  std::vector<IdPair> symmetric_;    // Interchangeable replicas, which no order reverses.
   std::vector<bool> has_stated_id_;  // by node
   std::deque<Order> orders_;
   bool is_truncated_ = false;

@@ -29,16 +29,17 @@ sim::Predicate test_shard(const CheckTarget& target, const std::string& name,
   };
 }
 
-// Whether the operator has just passed the step, and `effect` holds or, if that is null, the step
-// had no error. A step that pruning has removed counts as successful.
+// Whether the operator is past the step, and `effect` holds. A null `effect` means "had no error".
 sim::Predicate test_step(sim::ActorId id, const std::string& label, const sim::Predicate& effect) {
   return [=](const sim::SystemView& view) {
     const oper::Operator& op = properties::get_operator(view, id);
     const auto has_label = [&](const oper::Step& each) { return each.label.value == label; };
     const auto step = std::ranges::find_if(op.plan(), has_label);
     const auto next = op.plan().begin() + static_cast<std::ptrdiff_t>(op.phase());
-    if (next <= step) return step == op.plan().end();
+    if (step == op.plan().end()) return true;  // The step was removed with its uninvolved node.
+    if (next <= step) return false;
     if (effect) return effect(view);
+    // The operator remembers only the error of the last step that it has executed.
     const auto may_be_skipped = [](const oper::Step& each) { return each.only_if.has_value(); };
     return std::all_of(step + 1, next, may_be_skipped) && !op.state().has_ignored_failure;
   };
@@ -54,6 +55,8 @@ bool knows_met_node(const protocol::Directory& directory, const std::vector<std:
          });
 }
 
+// Three kinds of step can silently do nothing: one whose error is ignored, a MEET, which replies
+// before its handshake, and a move of a slot that an `if` may skip.
 void add_effect_goals(const CheckTarget& target, sim::ActorId id, const oper::Plan& plan,
                       const oper::Step& step, std::vector<sim::Property>& goals) {
   const auto add = [&](const char* failure, const sim::Predicate& effect) {
@@ -61,10 +64,10 @@ void add_effect_goals(const CheckTarget& target, sim::ActorId id, const oper::Pl
     goals.push_back({fmt::format("step {} ({}) {}", step.label.value, command, failure),
                      sim::Modality::sometimes, test_step(id, step.label.value, effect), nullptr});
   };
-  const bool is_tested = std::ranges::any_of(plan, [&](const oper::Step& other) {
+  const bool is_reply_used = std::ranges::any_of(plan, [&](const oper::Step& other) {
     return other.only_if && other.only_if->step == step.label;
   });
-  if (step.error_policy.on_error == oper::OnError::proceed && !is_tested)
+  if (step.error_policy.on_error == oper::OnError::proceed && !is_reply_used)
     add("fails in every run, and the procedure ignores the error", nullptr);
   if (!step.send) return;
   const std::string action = scenario::find_command_action(*step.send);
@@ -113,8 +116,8 @@ std::vector<sim::Property> make_procedure_goals(const CheckTarget& original,
   for (const sim::Property& goal : list_effect_goals(*original.scenario, searched)) {
     if (std::ranges::count(missed, goal.name, &sim::Property::name) > 0) goals.push_back(goal);
   }
-  if (const std::size_t room = sim::kMaxProperties - original.properties.size();
-      goals.size() > room) {
+  const std::size_t room = sim::kMaxProperties - original.properties.size();
+  if (goals.size() > room) {  // An unreachable goal makes the check inconclusive.
     goals.resize(room);
     goals.back().name = "in a run without faults and delays, too many steps have no effect";
     goals.back().holds = [](const sim::SystemView&) { return false; };

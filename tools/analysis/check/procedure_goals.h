@@ -1,4 +1,5 @@
-// The goals that a check with the default properties adds, to learn what becomes of the procedure.
+// A procedure that does nothing also does no damage. So a check with the default properties adds
+// goals, which are `sometimes` properties, to learn whether the operator's steps take effect.
 #pragma once
 
 #include "tools/analysis/check/check.h"
@@ -8,10 +9,11 @@ namespace slotlab {
 // Positions in the result of make_procedure_goals().
 inline constexpr std::size_t kRefusedGoal = 0, kDoneGoal = 1, kFirstEffectGoal = 2;
 
-// Returns `sometimes` properties for `searched`, which is `original` in some order and may be
-// pruned. Each step that can finish without its effect has a goal that it has this effect, whose
-// name is a clause that says it has not. The result is empty unless `original` has operators and
-// the default properties.
+// Returns the goals "a command is refused" and "the procedure is done", and then one for each step
+// whose effect is in doubt. The name of such a goal is the text to report if no run reaches it:
+// "step 2 (CLUSTER MEET D) joins the nodes in no run". The goals are for `searched`, a copy of
+// `original` that may have other epochs and IDs, and fewer nodes. There are none unless `original`
+// has operators and the default properties.
 std::vector<sim::Property> make_procedure_goals(const CheckTarget& original,
                                                 const CheckTarget& searched);
 

@@ -65,12 +65,8 @@ std::vector<RunVerdict> RunMonitor::finish(std::optional<std::size_t> cycle_star
 
 std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& run) {
   RunMonitor monitor(space);
-  std::vector<std::uint32_t> state = space.initial()[run.initial];
-  monitor.observe(space, state, 0);
-  for (std::size_t i = 0; i < run.actions.size(); ++i) {
-    state = successor(space, state, run.actions[i]);
-    monitor.observe(space, state, i + 1);
-  }
+  const auto states = sim::states_along(space, run);
+  for (std::size_t i = 0; i < states.size(); ++i) monitor.observe(space, states[i], i);
   return monitor.finish(run.cycle_start == SIZE_MAX ? std::nullopt
                                                     : std::optional(run.cycle_start));
 }

@@ -118,13 +118,9 @@ std::string find_coverage_gap(const CheckTarget& target, const CheckResult& resu
   };
   if (std::ranges::any_of(result.search.properties, reports_progress)) return {};
   const std::string step = find_unreached_step(target, result.coverage);
-  // A tool has no fixed steps.
+  // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish.
   const bool always_stops = result.stop && result.stop->is_certain;
   return step.empty() && always_stops ? "no run completes the procedure" : step;
-}
-
-bool needs_coverage(const SearchRequest& request) {
-  return std::visit([](const auto& each) { return each.requires_coverage; }, request);
 }
 
 }  // namespace
@@ -177,7 +173,8 @@ CheckResult search(const CheckTarget& target, const SearchRequest& request) {
     property.verdict = sim::Verdict::inconclusive;
     property.explanation = result.unchecked();
   }
-  if (needs_coverage(request)) require_coverage(target, result);
+  if (std::visit([](const auto& each) { return each.requires_coverage; }, request))
+    require_coverage(target, result);
   reject_overflowing_runs(target, result);
   return result;
 }

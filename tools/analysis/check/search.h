@@ -36,9 +36,9 @@ using SearchRequest = std::variant<ExhaustiveSearch, BoundedSearch>;
 // path of the unreduced system, even if the search has used a reduction.
 CheckResult search(const CheckTarget& target, const SearchRequest& request);
 
-// Applies the guard on unreached steps and faults to the merged results of several searches.
+// Applies the third rule above to the merged results of searches without `requires_coverage`.
 void require_coverage(const CheckTarget& target, CheckResult& result);
-// Withdraws the verdicts that rest on no run. `gap` is the reason, as a clause.
+// Makes each verdict without a counterexample or witness inconclusive. `gap` is the reason.
 void mark_inconclusive(const std::string& gap, CheckResult& result);
 
 // Describes a scenario to sim::search_bounded().

@@ -11,6 +11,7 @@
 namespace slotlab {
 
 bool PropertyEvidence::is_decided() const {
+  // A run without a severity is the witness of a `sometimes` property.
   if (worst.run) return !worst.severity || worst.severity == sim::Severity::permanent;
   return exhaustive && exhaustive->verdict != sim::Verdict::inconclusive;
 }
@@ -18,19 +19,17 @@ bool PropertyEvidence::is_decided() const {
 void PropertyEvidence::add_run(const sim::PropertyResult& found, std::size_t found_order,
                                std::uint32_t found_delays) {
   const bool is_level = found.found_by == sim::SearchStage::level;
-  bool replaces = !worst.run || found.severity > worst.severity;
-  if (!replaces) {
-    if (found.severity < worst.severity) return;
-    const std::uint32_t known = count_faults(*worst.run);
-    const std::uint32_t faults = prefers_fewer_faults ? count_faults(*found.run) : known;
-    const bool shows_delays = faults == known && is_level && !has_exact_delays;
-    if (faults >= known && !shows_delays) return;
-    // The exhaustive search has the shortest run, so a level then adds only the number of delays.
-    replaces = faults < known || worst.found_by != sim::SearchStage::exhaustive;
-  }
+  const auto rank = [&](const sim::PropertyResult& each) {  // The greater rank is reported.
+    const std::int64_t faults = prefers_fewer_faults ? count_faults(*each.run) : 0;
+    return std::pair(each.severity, -faults);
+  };
+  if (worst.run && rank(found) < rank(worst)) return;
+  // A run of equal rank is of use only to learn the number of delays, which only a level shows.
+  const bool is_tie = worst.run && rank(found) == rank(worst);
+  if (is_tie && (has_exact_delays || !is_level)) return;
   delays = found_delays;
   has_exact_delays = is_level;
-  if (!replaces) return;
+  if (is_tie && worst.found_by == sim::SearchStage::exhaustive) return;  // That run is shortest.
   worst = found;
   order = found_order;
 }
@@ -67,6 +66,7 @@ ProcedureStop describe_stop(const CheckTarget& target, const sim::Run& run) {
   sim::World world(target.system);
   for (const sim::Action action : run.actions) world.take(action, sim::TraceLevel::none);
   ProcedureStop stop;
+  // Describes the first operator that has got an error, or else the first that is still at a step.
   for (const sim::ActorId id : target.roles->operators) {
     const auto& op = static_cast<const oper::Operator&>(world.actor(id));
     if (op.is_done() || (!op.is_refused() && !stop.step.empty())) continue;

@@ -1,6 +1,5 @@
-// Combines the searches of a staged check (stages.h). One run in any order of epochs and IDs
-// decides a property, whereas a verdict without a run needs a stage that is complete in every
-// order.
+// Combines the searches of a staged check (stages.h), which repeats each stage for every order of
+// the initial epochs and IDs. A counterexample in one order suffices, but a pass needs all orders.
 #pragma once
 
 #include <optional>
@@ -13,13 +12,13 @@ namespace slotlab {
 
 // What the stages so far have found out about one property.
 struct PropertyEvidence {
-  sim::PropertyResult worst;  // Has the worst run, if there is any.
-  std::size_t order = 0;      // The order of that run.
+  sim::PropertyResult worst;  // Has the worst counterexample, or a witness, if one is known.
+  std::size_t order = 0;      // The index in InitialOrders of the order of that run.
   std::uint32_t delays = 0;   // See RunOrigin.
   bool has_exact_delays = false;
-  // False if a counterexample may do without a fault only because an operator idles forever.
+  // False for liveness with an operator that may idle forever, which is a violation without faults.
   bool prefers_fewer_faults = true;
-  // The verdicts of the exhaustive search and of the highest complete level, if they have no run.
+  // The verdicts of the exhaustive search and of the highest complete delay bound ("level").
   std::optional<sim::PropertyResult> exhaustive, level;
   std::string gap;  // Why a search may have missed a violation.
 

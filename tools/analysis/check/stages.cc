@@ -1,4 +1,8 @@
 // StageRunner::run() has the sequence of the stages. The functions after it run one stage each.
+//   level N             all runs with up to N deviations ("delays") from a default schedule
+//   order               one choice of the initial config epochs and node IDs (initial_orders.h)
+//   default properties  those of a scenario without a `check` key; the others are "named"
+//   decided             no further run can change the verdict or the severity of a property
 #include "tools/analysis/check/stages.h"
 
 #include <fmt/format.h>
@@ -84,7 +88,7 @@ class StageRunner {
         context_(context),
         exhaustive_options_(make_exhaustive_options(target, options, context)),
         has_default_checks_(has_default_checks(target)),
-        is_deep_(has_deep_failover(*target.scenario)),
+        has_failover_(has_deep_failover(*target.scenario)),
         orders_(target),
         budget_(kWorkPerBudgetState *
                 std::min<std::uint64_t>(options.max_states.value_or(kBudgetStates), UINT32_MAX)) {
@@ -119,11 +123,12 @@ class StageRunner {
   // The first permanent violation ends the search, so the simplest runs come first.
   void search_default_properties() {
     search_levels(kMinDelays, kMinLevelsFactor * budget_);
-    const auto max_work = is_deep_ ? kMaxLevelWorkForTrialWithFailover : kMaxLevelWorkForTrial;
+    const auto max_work = has_failover_ ? kMaxLevelWorkForTrialWithFailover : kMaxLevelWorkForTrial;
     const bool is_small = work_ / orders_.size() <= max_work;
-    if (can_continue() && options_.max_states && !is_deep_) {
-      try_exhaustive_search(UINT64_MAX);
-    } else if (can_continue() && (options_.max_states || is_small)) {
+    if (!can_continue()) return;
+    if (options_.max_states && !has_failover_) {
+      try_exhaustive_search(UINT64_MAX);  // up to the user's limit
+    } else if (options_.max_states || is_small) {
       try_exhaustive_search(kTrialStates);
     }
     spend_remaining_budget();
@@ -131,10 +136,10 @@ class StageRunner {
 
   // Each property needs its own verdict, so the search that can prove one comes first.
   void search_named_properties() {
-    try_exhaustive_search(is_deep_ ? kTrialStates : kBudgetStates);
+    try_exhaustive_search(has_failover_ ? kTrialStates : kBudgetStates);
     search_levels(kMinDelays, kMinLevelsFactor * budget_);
     spend_remaining_budget();
-    if (can_continue() && !is_deep_) search_exhaustively(exhaustive_options_.max_states);
+    if (can_continue() && !has_failover_) search_exhaustively(exhaustive_options_.max_states);
   }
 
   std::span<const PropertyEvidence> checked() const {  // without the procedure's goals
@@ -161,7 +166,7 @@ class StageRunner {
   // Records a search of one order. found.search.properties[i] is the property `indices[i]`.
   void record(std::size_t order, const CheckResult& found, const std::vector<std::size_t>& indices,
               std::uint32_t delays) {
-    orders_.split(order, context_.communicator);
+    orders_.add_id_orders(order, context_.communicator);
     for (std::size_t i = 0; i < indices.size(); ++i) {
       PropertyEvidence& evidence = evidence_[indices[i]];
       const sim::PropertyResult& property = found.search.properties[i];
@@ -319,7 +324,8 @@ class StageRunner {
         limited_by_ = *found.stopped_by;
         return false;
       }
-      for (std::size_t i = 0; order == 0 && i < request.properties.size(); ++i) {
+      if (order > 0) continue;  // A verdict without a run is the same in every order.
+      for (std::size_t i = 0; i < request.properties.size(); ++i) {
         verdicts[request.properties[i]] = found.properties[i];
       }
     }
@@ -333,7 +339,7 @@ class StageRunner {
   // Searches a further level if it is likely to take at most half of the rest, and then walks.
   void spend_remaining_budget() {
     const std::uint64_t half = find_work_left(budget_) / 2;
-    const std::uint64_t growth = is_deep_ ? kLevelGrowthWithFailover : kLevelGrowth;
+    const std::uint64_t growth = has_failover_ ? kLevelGrowthWithFailover : kLevelGrowth;
     if (count_complete_levels() > kMinDelays && growth * last_level_work_ <= half) {
       search_levels(kMaxDefaultDelays, work_ + half);
     }
@@ -343,10 +349,10 @@ class StageRunner {
 
   // Runs guided walks until work_ reaches `max_work`.
   void walk(std::uint64_t max_work) {
-    // Walks need much work in one order to build up a corpus. If that is scarce, they keep to the
-    // orders of epochs, which come first.
+    // Walks build on earlier ones, so they need much work in one order. If work is scarce, they
+    // keep to the orders of epochs, which come first.
     const std::uint64_t affordable = (max_work - work_) / kMinWalkWorkWithFailover;
-    const std::uint64_t count = std::clamp<std::uint64_t>(is_deep_ ? affordable : UINT64_MAX,
+    const std::uint64_t count = std::clamp<std::uint64_t>(has_failover_ ? affordable : UINT64_MAX,
                                                           epoch_orders_, orders_.size());
     for (std::size_t order = 0; order < count && can_continue() && work_ < max_work; ++order) {
       BoundedSearch request = make_request();
@@ -373,7 +379,8 @@ class StageRunner {
   void simplify_failure(std::size_t property, std::uint64_t max_work) {
     const PropertyEvidence& known = evidence_[property];
     BoundedSearch request = make_request();
-    if (!has_default_checks_) request.properties.clear();  // Any default one is as good.
+    // With the default properties, a simpler failure of any other one will do as well.
+    if (!has_default_checks_) request.properties.clear();
     request.properties.push_back(property);
     request.options.stop_at = known.worst.severity;
     const std::uint32_t faults = count_faults(*known.worst.run);
@@ -382,7 +389,7 @@ class StageRunner {
       const std::uint32_t last = std::min(result_.max_delays.value_or(kMinDelays), kMinDelays);
       for (std::uint32_t level = known.delays; level <= last; ++level) {
         for (std::size_t order = 0; order < orders_.size(); ++order) {
-          if (!is_level_safe(order, level, request, max_work)) return;
+          if (!rule_out_level(order, level, request, max_work)) return;
         }
       }
     }
@@ -391,13 +398,13 @@ class StageRunner {
     const bool is_next_level = known.delays > kMinDelays && known.delays == count_complete_levels();
     if (is_next_level && 2 * last_level_work_ / orders_.size() > find_work_left(max_work)) return;
     for (std::uint32_t level = known.delays; level <= kMaxDefaultDelays; ++level) {
-      if (known.has_exact_delays || !is_level_safe(known.order, level, request, max_work)) return;
+      if (known.has_exact_delays || !rule_out_level(known.order, level, request, max_work)) return;
     }
   }
 
-  // Returns whether the level is complete in that order, without a run that stops `request`.
-  bool is_level_safe(std::size_t order, std::uint32_t level, BoundedSearch request,
-                     std::uint64_t max_work) {
+  // Searches the level. Returns true if it is complete and has no run as severe as `stop_at`.
+  bool rule_out_level(std::size_t order, std::uint32_t level, BoundedSearch request,
+                      std::uint64_t max_work) {
     request.options.max_delays = level;
     request.options.max_level_work = find_work_left(max_work);
     const sim::ExploreResult found = search_order(order, request, level).search;
@@ -438,8 +445,7 @@ class StageRunner {
     return runner.describe_stop_of(runner.evidence_.front());
   }
 
-  // Looks for a run without faults in which an operator waits forever. One that never finishes
-  // without a fault is a recovery, and is meant to wait.
+  // Looks for a run without faults in which an operator waits forever.
   std::optional<ProcedureStop> find_endless_wait() {
     const CheckTarget target =
         make_recovering_target(target_, properties::kProcedureTerminates, /*has_faults=*/false);
@@ -449,11 +455,14 @@ class StageRunner {
     runner.search_levels(result_.max_delays.value_or(kMaxDefaultDelays), kMaxWaitWork);
     cancelled_by_ = runner.cancelled_by_;
     std::optional<ProcedureStop> stop = runner.describe_stop_of(runner.evidence_.front());
-    if (!stop || !stop->reply.empty() || !runner.evidence_.back().worst.run) return std::nullopt;
+    // An operator that finishes in no run without a fault is meant to wait for one.
+    const bool can_finish = runner.evidence_.back().worst.run.has_value();
+    if (!stop || !stop->reply.empty() || !can_finish) return std::nullopt;
     stop->is_endless = true;
     return stop;
   }
 
+  // Prefers an endless wait, then an error in a run without faults and delays, then any other stop.
   std::optional<ProcedureStop> find_stop() {
     if (goals().empty()) return std::nullopt;
     const bool has_verdict = exhaustive_.complete || describe_shortfall().empty();
@@ -535,7 +544,7 @@ class StageRunner {
   const AnalysisContext& context_;
   const sim::ExploreOptions exhaustive_options_;
   const bool has_default_checks_;
-  const bool is_deep_;
+  const bool has_failover_;               // see has_deep_failover()
   bool is_silent_ = has_default_checks_;  // Violations are not announced during the search.
   const os::Stopwatch stopwatch_;
   InitialOrders orders_;

@@ -96,7 +96,6 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
   return target;
 }
 
-// Builds `space` and `full_space`.
 void make_system_spaces(CheckTarget& target) {
   reset_space(target);
   target.full_space = [system = target.system, checked = target.properties] {

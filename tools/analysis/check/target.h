@@ -22,9 +22,9 @@ struct CheckTarget {
   std::string title;
   std::string dialect;  // Empty for textbook models.
   SearchKind search = SearchKind::exact;
-  // Reduced unless `search` is full. It caches transitions, and a running search may replace it.
+  // The states to explore. It is mutable because it caches transitions, which reset_space() frees.
   mutable std::unique_ptr<sim::Space> space;
-  // Creates the unreduced state space.
+  // Creates the space of SearchKind::full, which also keeps the messages that have no effect.
   std::function<std::unique_ptr<sim::Space>()> full_space;
   std::shared_ptr<const sim::System> system;  // Null for textbook models.
   std::vector<sim::Property> properties;      // In the order of `space`; empty for textbook models.
@@ -46,7 +46,7 @@ struct CheckTarget {
   std::unique_ptr<CheckTarget> reduced;
   std::vector<std::string> pruned_nodes;  // Names of the removed nodes.
   std::string pruned_description;         // For example "D to T (represented by C)".
-  bool has_bystanders = false;      // Whether delay-bounded levels may treat nodes as bystanders.
+  bool has_bystanders = false;      // If set, routine gossip of uninvolved nodes is never delayed.
   bool has_own_properties = false;  // Whether set_properties() has replaced the scenario's.
 
   const CheckTarget& searched() const { return reduced ? *reduced : *this; }
@@ -65,8 +65,8 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
                                                       const scenario::CheckSpec& check,
                                                       const std::string& dialect);
 
-// Applies the bystander reduction: sets `has_bystanders`, and `reduced` if uninvolved nodes can
-// be pruned. Has no effect on a full search or a textbook model.
+// Bystanders are nodes that the scenario's migration and faults do not involve. Sets
+// `has_bystanders`, and `reduced` if some can be removed. Ignores a full search or textbook model.
 void prune_bystanders(CheckTarget& target);
 
 // Replaces a scenario's `space` with one that no search has used.

@@ -20,12 +20,6 @@ bool gains_subject(const TimelineEvent& event, const sim::Fact& fact, std::strin
   });
 }
 
-// For example "B: no longer true: importing 7 from A".
-std::string format_lost_fact(sim::Fact fact) {
-  fact.text = "no longer true: " + fact.text;
-  return sim::format_fact(fact);
-}
-
 // Whether the fact is routine, or follows from a change of its actor's status, such as a crash.
 bool is_implied_change(const TimelineEvent& event, const sim::Fact& fact) {
   return fact.routine || (fact.subject != sim::kStatus && gains_subject(event, fact, sim::kStatus));
@@ -108,9 +102,11 @@ std::vector<std::string> format_event_changes(const TimelineEvent& event) {
   for (const sim::Fact& fact : event.gained) {
     if (!is_implied_change(event, fact)) lines.push_back(sim::format_fact(fact));
   }
-  for (const sim::Fact& fact : event.lost) {
+  for (sim::Fact fact : event.lost) {
     const bool replaced = gains_subject(event, fact, fact.subject);
-    if (!replaced && !is_implied_change(event, fact)) lines.push_back(format_lost_fact(fact));
+    if (replaced || is_implied_change(event, fact)) continue;
+    fact.text = "no longer true: " + fact.text;
+    lines.push_back(sim::format_fact(fact));
   }
   return lines;
 }

@@ -56,17 +56,8 @@ bool is_rule_experiment(const CheckTarget& target) {
 
 const char* verdict_label(sim::Modality modality, sim::Verdict verdict) {
   const bool sometimes = modality == sim::Modality::sometimes;
-  switch (verdict) {
-    case sim::Verdict::holds:
-      return sometimes ? "reached" : "holds";
-    case sim::Verdict::violated:
-      return sometimes ? "UNREACHABLE" : "VIOLATED";
-    case sim::Verdict::inconclusive:
-      return "inconclusive";
-    case sim::Verdict::bounded:
-      return "bounded";
-  }
-  return "";
+  if (verdict == sim::Verdict::violated) return sometimes ? "UNREACHABLE" : "VIOLATED";
+  return verdict == sim::Verdict::holds && sometimes ? "reached" : verdict_name(verdict);
 }
 
 std::string describe_verdict(const CheckTarget& target, const CheckResult& result,

@@ -18,7 +18,7 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
 // Returns what the scenario expects of a property, as 'expect' spells it.
 std::string describe_expectation(const CheckTarget& target, std::size_t index);
 
-// Returns a text such as "all runs with up to 1 delay (64,000 states); 500 guided walks".
+// Returns a text such as "all runs with up to 1 delay (64,000 states); 500 random runs".
 std::string describe_bounded_search(const sim::BoundedSummary& summary);
 
 // Formats the counterexample or witness of find_reported_property(); empty if there is none.
@@ -28,7 +28,7 @@ std::string format_counterexample(const CheckResult& result);
 // violation found with up to 1 delay".
 std::string describe_severity_search(const CheckResult& result);
 
-// Whether a verdict rests on levels or walks, which otherwise only looked for worse violations.
+// Whether some verdict comes from the delay-bounded search instead of a complete exhaustive one.
 bool depends_on_bounded_search(const CheckResult& result);
 
 // Whether no shorter counterexample or witness exists. REQUIRES: property.run is set.

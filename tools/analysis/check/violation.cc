@@ -55,11 +55,11 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
                           const sim::PropertyResult& result, const sim::Budget& budget) {
   sim::Run run = *result.run;
   const Classification original = classifier.evaluate(property, run);
-  bool shows_outcome = false;  // `run` is long enough to show the outcome, and must remain so
-  if (result.modality == sim::Modality::always && original.evidence <= run.actions.size()) {
-    shows_outcome = true;
-  } else if (result.modality == sim::Modality::always) {
-    const sim::Run extended = make_prefix(original.actions, original.evidence);
+  // The run of an invariant may end before its outcome shows, and is then extended. That can fail,
+  // because the classifier allows more elections and timeouts than the scenario.
+  bool shows_outcome = result.modality == sim::Modality::always;
+  if (shows_outcome && run.actions.size() < original.shown_at) {
+    const sim::Run extended = make_prefix(original.actions, original.shown_at);
     shows_outcome = fits_scenario(target, extended);
     if (shows_outcome) run = extended;
   }
@@ -68,7 +68,7 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
   const auto keeps_outcome = [&](const sim::Run& candidate) {
     const Classification found = classifier.evaluate(property, candidate);
     return found.has_same_outcome(original) &&
-           (!shows_outcome || found.evidence <= candidate.actions.size()) &&
+           (!shows_outcome || found.shown_at <= candidate.actions.size()) &&
            fits_scenario(target, candidate);
   };
   const sim::SystemSpace space(target.system, {target.properties[property]});
@@ -132,9 +132,8 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
   continuation.restart();
   for (std::size_t i = 0; i < events; ++i) continuation.take(run.actions[i]);
   std::optional<properties::Violation> violation;
-  continuation.space().visit_state(continuation.state().components, [&](const auto& view) {
-    violation = properties::find_violation(property, view);
-  });
+  continuation.visit(
+      [&](const auto& view) { violation = properties::find_violation(property, view); });
   if (!violation || format_violation(*violation).empty()) return std::nullopt;
   if (violation->property == properties::kNoKeyLoss)
     violation->kind = properties::Violation::Kind::lost_key;

@@ -103,7 +103,7 @@ void evaluate_constraint(const OrderConstraint& constraint, OrderAnalysis& analy
     } else if (fails) {
       excludes_failure = true;
     } else {
-      return;
+      return;  // An order breaks the constraint and does not fail.
     }
   }
   if (!excludes_failure || !admits_success) return;

@@ -23,10 +23,10 @@ struct OrderResult {
 
 struct OrderAnalysis {
   std::vector<OrderResult> orders;  // All that satisfy the given constraints; not empty.
-  // The constraints that some failing order breaks, and that every order without a failure
-  // satisfies. Blocked orders are ignored. Empty if another order is inconclusive, or if all fail.
+  // For example "4 before 5", if every order with 5 before 4 fails and some other order does not.
+  // Blocked orders are ignored. Empty if any other order is inconclusive.
   std::vector<OrderConstraint> necessary;
-  std::vector<OrderConstraint> sufficient;        // Those under which every order has been proved.
+  std::vector<OrderConstraint> sufficient;        // Those of `necessary` that alone ensure PASS.
   std::vector<std::string> unchecked;             // What no order has tested.
   std::vector<scenario::Assumption> assumptions;  // Those of the orders without a failure.
 };

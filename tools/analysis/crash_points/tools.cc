@@ -82,11 +82,10 @@ void set_up_rebalance(scenario::Scenario& scenario, scenario::ToolSpec& tool) {
 }
 
 std::optional<sim::Action> find_next_step(const sim::World& world, sim::ActorId operator_id) {
-  const std::vector<sim::Action> enabled = world.enabled_actions();
-  const auto next = std::ranges::find_if(enabled, [&](sim::Action action) {
-    return action.kind() == sim::ActionKind::step && action.a() == index(operator_id);
-  });
-  return next == enabled.end() ? std::nullopt : std::optional(*next);
+  for (const sim::Action action : world.enabled_actions()) {
+    if (action.kind() == sim::ActionKind::step && action.a() == index(operator_id)) return action;
+  }
+  return std::nullopt;
 }
 
 void expand_tool(scenario::Scenario& scenario, const std::string& dialect) {

@@ -20,8 +20,8 @@ class BusProxy {
  public:
   BusProxy(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
 
-  // Notes which packets will be delivered, and which nodes each receiver does not know then.
-  // Call this for each activation of the run before the replay starts.
+  // A server gossips about random nodes, which matters if the receiver does not know them yet. This
+  // notes those nodes for each packet. Call it for each activation before the replay starts.
   void anticipate(const Activation& activation);
   // Pairs the packets of an activation that the server has executed, and returns their number.
   // ERRORS: throws Divergence.
@@ -61,8 +61,8 @@ class BusProxy {
     Socket outbound;                             // opened by the server
     std::map<protocol::NodeId, Socket> inbound;  // opened by the proxy, per identity of the peer
     std::vector<BusPacket> unpaired;             // sent by the server, oldest first
-    std::optional<BusPacket> last_meet;
-    std::set<std::string> reported;  // the nodes that the server has ever gossiped as failing
+    std::optional<BusPacket> last_meet;  // kept because the model repeats MEET, unlike a server
+    std::set<std::string> reported;      // the nodes that the server has ever gossiped as failing
   };
 
   void poll(ActorId node);
@@ -81,13 +81,13 @@ class BusProxy {
   const ModelRun& model_;
   ServerGroup& servers_;
   std::map<std::pair<ActorId, ActorId>, Link> links_;  // by server and peer
-  std::map<ActorId, Socket> probes_;  // by server: the connection for make_probe_packet()
+  std::map<ActorId, Socket> probes_;  // by server: a connection on which to ask it for a PONG
   DroppedPackets dropped_;
   std::map<MessageKey, BusPacket> in_flight_;  // the server's packet for each of the model's
-  std::vector<BusPacket> earlier_samples_;     // PONGs saved by deliver(), for their gossip
+  std::vector<BusPacket> earlier_samples_;     // PONGs from just before the server forgot a node
   // Identifies a packet: the number of the activation that sends it, and its index in the outputs.
   using Origin = std::pair<std::size_t, std::size_t>;
-  std::map<MessageKey, Origin> anticipated_;  // filled by anticipate()
+  std::map<MessageKey, Origin> anticipated_;  // lets anticipate() trace a delivery to its sending
   // For each packet that will be delivered, the nodes that its receiver could learn from gossip.
   std::map<Origin, protocol::NodeSet> learnable_;
   std::uint64_t capabilities_ = 0;  // of the binary, as seen in its packets

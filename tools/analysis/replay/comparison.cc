@@ -65,8 +65,7 @@ std::string compute_value_digest(const std::string& value, bool has_expiry) {
 }
 
 // Returns the first field that differs. A field that one side lacks has the value "none" there.
-std::optional<Divergence> compare_fields(ActorId node, std::map<std::string, std::string> model,
-                                         std::map<std::string, std::string> server) {
+std::optional<Divergence> compare_fields(ActorId node, Fields model, Fields server) {
   for (const auto& [field, value] : server) model.emplace(field, "none");
   for (const auto& [field, value] : model) {
     const std::string& other = server.emplace(field, "none").first->second;
@@ -179,13 +178,12 @@ Fields Comparator::register_keys(const node::NodeState& state) {
   Fields fields;
   for (const node::Keys& slot : state.keys) {
     for (const auto& [key, value] : slot) {
-      const bool has_expiry = state.expires.contains(key);
-      const std::string text = fmt::format("\"{}\"{}", value, has_expiry ? " with an expiry" : "");
+      const std::string plain = fmt::format("\"{}\"", value);
+      const std::string expiring = plain + " with an expiry";
       keys_.insert(key);
-      values_[compute_value_digest(value, has_expiry)] = text;
-      values_.try_emplace(compute_value_digest(value, !has_expiry),
-                          fmt::format("\"{}\"{}", value, has_expiry ? "" : " with an expiry"));
-      fields["key " + key] = text;
+      values_[compute_value_digest(value, /*has_expiry=*/false)] = plain;
+      values_[compute_value_digest(value, /*has_expiry=*/true)] = expiring;
+      fields["key " + key] = state.expires.contains(key) ? expiring : plain;
     }
   }
   return fields;

@@ -144,7 +144,7 @@ void DataProxy::poll() {
     connections_.push_back({std::move(accepted.socket), {.node = accepted.destination}});
   }
   for (Connection& connection : connections_) {
-    drop_early_replies(connection);
+    discard_handshake_replies(connection);
     const std::string& input = servers_.receive(connection.initiator);
     if (connection.purpose != Purpose::unknown || input.empty()) continue;
     const Args first = split_frames(input).front().args;
@@ -191,17 +191,17 @@ void DataProxy::forget_remainder(ActorId replica) {
 // Sets whether SETSLOT on the master waits for this replica. A server does so from the tick after
 // it has sent the snapshot, but the model only once the replica acknowledges the snapshot. A server
 // never waits for a replica older than 8.0, so the proxy reports a version on the replica's behalf.
-void DataProxy::count_for_setslot(ActorId replica, ActorId master, bool counts) {
+void DataProxy::set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited) {
   Connection* link = find_replication(replica, master);
   if (link == nullptr) return;
   std::string request;
   protocol::append_request(request, {"CLIENT", "REPLY", "SKIP"});
-  protocol::append_request(request, {"REPLCONF", "VERSION", counts ? "8.0.0" : "7.2.0"});
+  protocol::append_request(request, {"REPLCONF", "VERSION", is_awaited ? "8.0.0" : "7.2.0"});
   servers_.send(link->acceptor, request);
 }
 
-// Splits the sender's output with split_effects(), and gives each of `messages` one part. If there
-// are fewer parts than messages, the last message gets them all. Surplus parts go to the first one.
+// Gives each of `messages` one part of the sender's output, and the first any surplus. With too few
+// parts, as for a MULTI that the model sends command by command, the last message gets them all.
 void DataProxy::assign(Connection& connection, ActorId sender, const Messages& messages) {
   std::vector<std::string> parts =
       split_effects(std::exchange(servers_.receive(connection.end_at(sender)), {}),
@@ -285,14 +285,14 @@ void DataProxy::collect(const Activation& activation) {
   // Follow the model's master as its replicas begin a full sync, complete it, or are detached.
   const node::VolatileState& after = activation.after.memory;
   if (const auto* request = message_as<protocol::SyncRequest>(activation.message)) {
-    is_ahead_[activation.from] =
+    needs_full_sync_[activation.from] =
         request->is_ahead && std::ranges::any_of(activation.outputs, [](const sim::Output& output) {
           return message_as<protocol::SyncData>(output.message) != nullptr;
         });
   }
   for (const protocol::NodeId replica : activation.before.memory.syncing) {
     if (after.syncing.contains(replica) || after.without_setslot.contains(replica)) continue;
-    count_for_setslot(model_.actor_of(replica), activation.node, true);
+    set_awaited_by_setslot(model_.actor_of(replica), activation.node, true);
   }
   for (const protocol::NodeId replica : activation.before.memory.attached) {
     if (after.attached.contains(replica)) continue;
@@ -353,8 +353,7 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
     if (!forward(link->initiator, link->acceptor)) break;
     forward(link->acceptor, link->initiator);
   }
-  // If the model has no partial resync, or has refused it (see is_ahead_), request a full sync.
-  if (is_ahead_[replica] || !model_.settings().partial_resync) {
+  if (needs_full_sync_[replica] || !model_.settings().partial_resync) {
     link->initiator.input.clear();
     protocol::append_request(link->initiator.input, {"PSYNC", "?", "-1"});
   }
@@ -370,7 +369,7 @@ void DataProxy::request_snapshot(ActorId replica, ActorId master) {
   }
   link->snapshot = std::exchange(link->acceptor.input, {});
   if (model_.state(master).memory.syncing.contains(model_.state(replica).config.me)) {
-    count_for_setslot(replica, master, false);
+    set_awaited_by_setslot(replica, master, false);
   }
 }
 
@@ -458,23 +457,22 @@ std::vector<DataProxy::Connection*> DataProxy::find_job_connections(const JobMes
   return found;
 }
 
-// The model sends a whole handshake as one message, but a server awaits a reply to each command. So
-// the proxy replies in place of the peer; drop_early_replies() later discards the peer's replies.
-void DataProxy::acknowledge_handshake(Connection& connection) {
+// Replies in place of the acceptor, so that the initiator writes its whole handshake.
+void DataProxy::answer_handshake(Connection& connection) {
   while (true) {
     const std::vector<Frame> frames = split_frames(servers_.receive(connection.initiator));
-    if (connection.acknowledged_frames >= frames.size()) return;
-    const std::string reply = find_handshake_reply(frames[connection.acknowledged_frames++].args);
+    if (connection.answered_commands >= frames.size()) return;
+    const std::string reply = find_handshake_reply(frames[connection.answered_commands++].args);
     if (reply.empty()) return;
-    connection.early_replies += reply;
+    connection.replies_to_discard += reply;
     servers_.send(connection.initiator, reply);
   }
 }
 
 // Reads the acceptor's output, and removes the replies that the initiator has already received.
-void DataProxy::drop_early_replies(Connection& connection) {
+void DataProxy::discard_handshake_replies(Connection& connection) {
   std::string& input = servers_.receive(connection.acceptor);
-  std::string& expected = connection.early_replies;
+  std::string& expected = connection.replies_to_discard;
   const auto [in_input, in_expected] = std::ranges::mismatch(input, expected);
   input.erase(input.begin(), in_input);
   expected.erase(expected.begin(), in_expected);
@@ -499,7 +497,7 @@ void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId p
     connection->established = true;
     connection->job = message.job;
     connection->attempt = message.attempt;
-    acknowledge_handshake(*connection);
+    answer_handshake(*connection);
     return true;
   };
   const bool has_connected = servers_.tick_until(initiator, adopt_oldest);
@@ -576,7 +574,7 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
       // contain. The DEBUG command has the same effect without the secret.
       servers_.send(socket,
                     frame.args[0] == "AUTH" ? "DEBUG MARK-INTERNAL-CLIENT\r\n" : frame.bytes);
-      drop_early_replies(*connection);
+      discard_handshake_replies(*connection);
     }
   }
 }

@@ -42,11 +42,11 @@ class DataProxy {
   // Replaces those three calls if the replica cannot load the RDB version, and closes the link.
   void reject_snapshot(ActorId replica, ActorId master);
   void acknowledge_snapshot(ActorId replica, ActorId master);
-  // A partial resync. The servers fall back to a full sync if their streams differ in commands that
-  // belong to no message; the comparison then shows whether that matters.
+  // A partial resync. The servers may choose a full sync instead, since their offsets also count
+  // commands that the model lacks, such as SELECT. The proxy then carries that out.
   void resume_replication(ActorId replica, ActorId master);
-  // If the model's replica has caught up with its master, delivers the commands that belong to no
-  // message, such as PING. Returns true if there were any.
+  // If the model's replica has caught up with its master, delivers the commands that the model
+  // lacks, such as SELECT. Returns true if there were any.
   bool flush_replication(ActorId replica);
 
   // Resets the connection of the MIGRATE in progress, and discards its unsent commands.
@@ -56,15 +56,18 @@ class DataProxy {
 
  private:
   enum class Purpose : std::uint8_t { unknown, replication, migrate, job };
+  // Two sockets of the proxy: to the server that has connected, and to the one it wanted to reach.
   struct Connection {
     Socket initiator, acceptor;
-    Purpose purpose = Purpose::unknown;
-    bool established = false;   // it has been synchronized or assigned to a job
+    Purpose purpose = Purpose::unknown;  // known from the first command
+    bool established = false;  // The model has begun its sync or job. A server may connect earlier.
     std::string snapshot = {};  // the reply to PSYNC, until the replica gets it
     protocol::JobId job = {};
-    std::uint8_t attempt = 0;             // distinguishes the retries of `job`
-    std::size_t acknowledged_frames = 0;  // handshake commands that the proxy has processed
-    std::string early_replies = {};       // the proxy's replies, until the acceptor repeats them
+    std::uint8_t attempt = 0;  // distinguishes the retries of `job`
+    // A job's handshake is one message in the model, but several round trips between servers. So
+    // the proxy answers each command itself, and later discards the acceptor's own replies.
+    std::size_t answered_commands = 0;
+    std::string replies_to_discard = {};
 
     Socket& end_at(ActorId node) { return initiator.node == node ? initiator : acceptor; }
   };
@@ -88,8 +91,7 @@ class DataProxy {
   bool forward(Socket& from, const Socket& to);  // returns true if there were any bytes
 
   void forget_remainder(ActorId replica);
-  // Sets whether SETSLOT on `master` waits for `replica`.
-  void count_for_setslot(ActorId replica, ActorId master, bool counts);
+  void set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited);
 
   void assign(Connection& connection, ActorId sender, const Messages& messages);
   void collect_replication(const Activation& activation, ActorId peer);
@@ -99,20 +101,20 @@ class DataProxy {
   std::vector<Connection*> find_job_connections(const protocol::JobMessage& message, ActorId sender,
                                                 ActorId receiver);
   void open_job(const protocol::JobMessage& message, ActorId initiator, ActorId peer);
-  void acknowledge_handshake(Connection& connection);
-  void drop_early_replies(Connection& connection);
+  void answer_handshake(Connection& connection);
+  void discard_handshake_replies(Connection& connection);
   void await_job_message(const Activation& activation, const sim::Output& output);
   void collect_jobs(const Activation& activation);
   void deliver_job(const Activation& activation, const protocol::JobMessage& message);
 
   const ModelRun& model_;
   ServerGroup& servers_;
-  std::deque<Connection> connections_;  // oldest first; never removed
+  std::deque<Connection> connections_;  // oldest first; never removed, as Transfers point to them
   std::map<MessageKey, Transfer> in_flight_;
   std::set<Channel> awaiting_remainder_;  // see awaits_remainder()
-  // By replica: whether the model has refused its last partial resync because periodic PINGs put it
-  // ahead of its master. The servers send no such PINGs, so the proxy must force the full sync.
-  std::map<ActorId, bool> is_ahead_;
+  // By replica: the model has refused its partial resync, as the old master's periodic PINGs put it
+  // ahead of the new one. A replay turns those PINGs off, so the servers would accept the resync.
+  std::map<ActorId, bool> needs_full_sync_;
 };
 
 }  // namespace slotlab::replay

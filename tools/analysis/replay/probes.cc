@@ -31,7 +31,7 @@ class DialectProber {
 
   // Copies another binary's measured rules. `suspects` and rules decided by count are probed again.
   void inherit(const MeasuredDialect& other, const std::set<protocol::Rule>& suspects) {
-    for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
+    for (std::size_t i = 0; i < other.rules.size(); ++i) {
       const RuleMeasurement& known = other.rules[i];
       if (known.evidence != RuleEvidence::measured) continue;
       rules_[i] = known.enabled;
@@ -135,9 +135,7 @@ std::size_t MeasuredDialect::count(RuleEvidence evidence) const {
 
 MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
                                 const std::atomic<bool>* interrupt) {
-  MeasuredDialect result;
-  os::run_pinned_workers(1, [&](unsigned) { result = DialectProber(binary, interrupt).run(); });
-  return result;
+  return remeasure_dialect(binary, /*other=*/{}, /*suspects=*/{}, interrupt);
 }
 
 MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,

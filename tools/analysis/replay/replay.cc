@@ -20,6 +20,8 @@
 namespace slotlab::replay {
 namespace {
 
+// take() executes one event in the model, which yields an activation for each handler that a node
+// runs (model_run.h). execute() then repeats each activation on that node's server.
 // Partitions and pauses need no counterpart: a server only ever receives what its model node does.
 class Replayer {
  public:
@@ -246,7 +248,7 @@ class Replayer {
     if (activation.kind == Activation::Kind::receive) {
       servers_.attempt([&] { deliver(activation); });
     }
-    if (resumes_migrate) timers_.finish(activation);
+    if (resumes_migrate) timers_.finish(activation);  // now, since flush() will block the server
     if (is_blocked(activation.before) && !is_blocked(activation.after)) {
       timers_.prepare_commands(activation);
     }

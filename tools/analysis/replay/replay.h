@@ -39,9 +39,8 @@ struct Observation {
   std::string node = {};
   std::string field = {};  // "nodes.conf: config epoch of B"
   std::string value = {};  // "none" if the field no longer exists
-  // Set for an output such as a reply, which exists only in its event: the value on a server for
-  // which nothing was recorded. If unset, the field is a state, and keeps its value until it
-  // changes.
+  // Unset for a state, which keeps its value until the next observation. Set for a reply or packet,
+  // which is recorded only if it differs from the model's: this is then the model's value.
   std::optional<std::string> default_output = {};
 };
 
@@ -92,7 +91,7 @@ struct ReplayOptions {
   // chooses the events. The replay diverges only if a server crashes or hangs. Two events are added
   // to the run, in which time passes and the servers' own timers fire.
   bool observes = false;
-  std::size_t last_event = SIZE_MAX;  // later events only affect the clocks (clock_plan.h)
+  std::size_t last_event = SIZE_MAX;  // stops there, with the clock readings of the whole run
   ServerCache* cache = nullptr;       // does not change the result
 };
 

@@ -43,8 +43,8 @@ std::string describe_termination(const sim::process::Termination& end) {
                                   : fmt::format("exited with status {}", end.code);
 }
 
-cluster::ServerBinaries bind_binaries(const cluster::ServerBinary& binary,
-                                      cluster::ServerBinaries named) {
+cluster::ServerBinaries add_default_binary(const cluster::ServerBinary& binary,
+                                           cluster::ServerBinaries named) {
   named[""] = binary;
   return named;
 }
@@ -92,7 +92,7 @@ ServerGroup::ServerGroup(const scenario::Scenario& scenario, const ModelRun& mod
                          const cluster::ServerBinary& binary, const ReplayOptions& options)
     : model_(model),
       continues_after_divergence_(options.observes),
-      binaries_(bind_binaries(binary, options.named_binaries)),
+      binaries_(add_default_binary(binary, options.named_binaries)),
       servers_(list_replayed_servers(scenario, binaries_)),
       started_(find_started_servers(servers_, binaries_, options)),
       simulation_(started_->simulation) {

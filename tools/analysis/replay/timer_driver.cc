@@ -1,3 +1,4 @@
+// Start at prepare(), fire() and finish(). timer_driver.h defines "activation", "tick" and "hold".
 // SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState in
 // src/cluster.c.
 #include "tools/analysis/replay/timer_driver.h"
@@ -229,7 +230,7 @@ void TimerDriver::prepare_vote_request(const Activation& activation) {
       overrides_[node].awaits_retry) {
     // The packet must make the server retry its election, unless it has already done so.
     overrides_[node].awaits_retry = false;
-    if (comparator_.compare_view(node, activation.after)) set_packet_timeout(node, kRetryTimeout);
+    if (!has_model_view(activation)) set_packet_timeout(node, kRetryTimeout);
   }
   if (!awaits_election(activation.after) && !has_requested_votes) return;
   // Late votes can make a majority before the request, which must still be sent.
@@ -310,19 +311,21 @@ void TimerDriver::finish(const Activation& activation) {
   if (timing.start < timing.now) servers_.set_wall_clock(node, timing.start);
 }
 
+bool TimerDriver::has_model_view(const Activation& activation) {
+  return !comparator_.compare_view(activation.node, activation.after).has_value();
+}
+
 // Runs ticks until the server's view equals the model's. If it never does, the caller reports it.
 void TimerDriver::await_view(const Activation& activation) {
-  servers_.tick_until(activation.node,
-                      [&] { return !comparator_.compare_view(activation.node, activation.after); });
+  servers_.tick_until(activation.node, [&] { return has_model_view(activation); });
 }
 
 void TimerDriver::schedule_election(const Activation& activation) {
   const ActorId node = activation.node;
   hold_election(node, activation.after, false);
   const bool is_retry = std::exchange(overrides_[node].awaits_retry, false);
-  if (activation.after.memory.election.sent && !comparator_.compare_view(node, activation.after)) {
-    return;  // the views agree, so force_failover() has already started the election
-  }
+  // force_failover() may already have started the election.
+  if (activation.after.memory.election.sent && has_model_view(activation)) return;
   if (is_retry) return tick_with_timeout(node, activation.before, kRetryTimeout);
   servers_.advance(node);
 }
@@ -397,9 +400,9 @@ void TimerDriver::repeat_meet(const Activation& activation) {
   const protocol::NodeId peer = node::step_node(activation.step);
   bus_.send_keepalives(node, activation.before);
   servers_.set_wall_clock(node, plan_[activation].now - kLongAgo);
-  bus_.close_inbound(node, peer);
+  bus_.close_inbound(node, peer);  // The server dates the loss of the link long ago.
   servers_.set_wall_clock(node, plan_[activation].now);
-  bus_.close_inbound(node, peer);
+  bus_.close_inbound(node, peer);  // This only restarts the node timeout, to avoid PFAIL.
   tick_with_timeout(node, activation.before, kShortTimeout, peer);
   bus_.expect_meet(node, model_.actor_of(peer));
   bus_.send_keepalives(node, activation.before);

@@ -71,6 +71,7 @@ class TimerDriver {
   void prepare_packet_timer(const Activation& activation);
   void schedule_election(const Activation& activation);
   void end_election_delay(const Activation& activation);
+  bool has_model_view(const Activation& activation);  // the view after the activation
   void await_view(const Activation& activation);
   void tick_with_timeout(ActorId node, const node::NodeState& state, WallTime timeout,
                          protocol::NodeId silent = protocol::kNoNode);

@@ -48,6 +48,7 @@ def test_timed_run_replays_to_the_same_events(slotlab, tmp_path):
     replay = json.loads(slotlab.run("show", trace, "--json").stdout)
     assert first["events"] == replay["events"]
     assert first["fingerprint"] == replay["fingerprint"]
+    assert replay["origin"].startswith("a saved trace, seed 3")
 
 
 def test_textbook_run_replays(slotlab, tmp_path):

@@ -145,8 +145,7 @@ SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, st
 SelectedRun select_saved_run(const CheckTarget& target, const sim::Trace& trace,
                              const std::optional<std::string>& property, const std::string& path) {
   SelectedRun selected{.trace = trace, .origin = "a saved trace"};
-  // Traces with the "replay" driver were built by hand, for example in `slotlab step`.
-  if (trace.driver != "replay")
+  if (trace.driver == "exhaustive" || trace.driver == "bounded")
     selected.origin += fmt::format(", found by {} search", trace.driver);
   if (trace.seed) selected.origin += fmt::format(", seed {}", *trace.seed);
   const std::unique_ptr<sim::Space> full = target.full_space();

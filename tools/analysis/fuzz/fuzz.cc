@@ -157,9 +157,10 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
   }
   const std::size_t index = failure.property_index;
   result.selected_property = index;
-  result.search.properties[index].verdict = sim::Verdict::violated;
-  result.search.properties[index].run = failure.run;
-  result.search.properties[index].found_by = sim::SearchStage::walk;
+  sim::PropertyResult& violated = result.search.properties[index];
+  violated.verdict = sim::Verdict::violated;
+  violated.run = failure.run;
+  violated.found_by = sim::SearchStage::walk;
   const sim::Budget budget{.interrupt = options.budget.interrupt};
   summarize_violations(target, budget, result);
   explain_violations(target, budget, result);
@@ -180,8 +181,8 @@ void finish_result(const Sample& sample, const RunOptions& options, FuzzResult& 
     return;
   }
   if (result.coverage_gap.empty()) result.coverage_gap = sample.unchecked;
-  const bool used_budget = !sample.stopped_by || sample.stopped_by == sim::StopCause::time;
-  if (used_budget && sample.statistics.runs > 0 && result.coverage_gap.empty()) {
+  const bool has_ended_normally = !sample.stopped_by || sample.stopped_by == sim::StopCause::time;
+  if (has_ended_normally && sample.statistics.runs > 0 && result.coverage_gap.empty()) {
     result.status = Status::passed;
   }
 }
@@ -196,7 +197,7 @@ Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
     if (sample.stopped_by || !sample.failures.empty()) break;
     const CheckTarget target =
         make_target(make_scenario(generate_scenario(seed, dialect, has_fault)));
-    RunOptions rest = options;
+    RunOptions rest = options;  // search_walks() ends at a violation, so resume it after each
     rest.seed = 1;
     rest.threads = 1;
     while (rest.runs > 0 && !sample.stopped_by) {
@@ -216,10 +217,11 @@ Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
   return sample;
 }
 
-// Groups the failures by whether they need a fault, by property and by mechanism.
+// Groups the failures by whether they need a fault, and by mechanism. One mechanism can violate
+// several properties, so the property separates only failures whose mechanism is unknown.
 std::vector<std::vector<ViolatingRun>> group_failures(const std::vector<ViolatingRun>& failures) {
   std::map<std::tuple<bool, std::string, std::string>, std::vector<ViolatingRun>> by_kind;
-  std::map<std::string, std::string> first_property;  // One mechanism can violate several.
+  std::map<std::string, std::string> first_property;  // by mechanism; it sorts the groups
   for (const ViolatingRun& each : failures) {
     first_property.try_emplace(each.mechanism, each.property);
     const std::string& property =

@@ -2,8 +2,7 @@
 // overload. That selects actions of the model: a delivery on a link, a step of an actor, or a
 // fault. take() executes one, and record() reports it. The model has no clock, so `deadlines_`
 // gives each timer a time, and pass_time() fires them in that order.
-// An event is visible if it changes something that the user sees, and routine otherwise. To tell
-// which a message will be, it is first delivered to a copy of its receiver.
+// To tell whether a message will have a visible effect, it is delivered to a copy of its receiver.
 #include "tools/analysis/learn/driver.h"
 
 #include <fmt/format.h>
@@ -191,7 +190,7 @@ std::vector<Answer> Driver::execute(const Line& line, const Observer& observer) 
   observer_ = &observer;
   answers_.clear();
   std::visit([&](const auto& request) { run(line, request); }, line.request);
-  if (!std::holds_alternative<TakeEvent>(line.request)) {
+  if (!std::holds_alternative<TakeEvent>(line.request)) {  // `take` executes exactly one event
     deliver_routine_messages();
     if (world_.capacity_hit() && !had_overflow) {
       throw InputError("too many messages would be in flight; release them or let time pass first");
@@ -303,7 +302,6 @@ void Driver::run(const Line& line, const sim::Fault& fault) {
   update_timers();
 }
 
-// Sends one command. Returns false if the actor has ended, waits, or cannot reach its node.
 bool Driver::step_operator(sim::ActorId id) {
   for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
     const sim::Action action = sim::make_step_action(id, step.code);

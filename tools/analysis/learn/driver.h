@@ -78,7 +78,7 @@ class Driver {
 
  private:
   enum class Effect : std::uint8_t { none, routine, visible };
-  // The predicted effect of sending a heartbeat on a link; see `versions_`.
+  // What a heartbeat on a link would do. That is costly to find, so it is cached until a node runs.
   struct Heartbeat {
     std::size_t sender_version = 0, receiver_version = 0;
     Effect effect = Effect::none;
@@ -124,7 +124,7 @@ class Driver {
   std::set<NodePair> held_;                        // (sender, receiver)
   std::map<sim::Action, sim::Instant> deadlines_;  // of the running timers
   std::vector<Call> calls_;                        // by console
-  std::vector<std::size_t> versions_;              // by actor; increases when a handler runs
+  std::vector<std::size_t> versions_;              // by actor, how often it has run
   std::vector<Heartbeat> heartbeats_;              // by link; valid while both versions are current
   std::size_t event_count_ = 0;
   const Observer* observer_ = nullptr;  // set during execute()

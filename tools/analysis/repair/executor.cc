@@ -82,15 +82,15 @@ class Executor {
 
   void run() {
     diagnose_cluster(probe_cluster(environment_.transport, options_.probe, options_.plan.budget));
-    known_slots_ = find_open_slots(topology());
+    may_be_open_ = find_open_slots(topology());
     start_ = topology();
     for (unsigned retries = 0;; ++retries) {
       try {
         if (retries > 0) {
           environment_.wait(sim::seconds(retries));
-          diagnose_again();
+          diagnose_and_check_drift();
         }
-        while (run_round()) diagnose_again();
+        while (run_round()) diagnose_and_check_drift();
         return conclude();
       } catch (const RepairStop& stop) {
         result_.outcome = stop.outcome;
@@ -123,8 +123,9 @@ class Executor {
     return describe_disagreement(merge_views(probe(ProbeScope::topology))).empty();
   }
 
-  // Counting keys is expensive, so the full probe runs only after the node tables have converged.
-  void diagnose_again() {
+  // Stops the repair if something else has changed the cluster. Counting keys is expensive, so the
+  // full probe runs only after the node tables have converged.
+  void diagnose_and_check_drift() {
     while (!has_converged()) {
       if (!wait_for_gossip()) break;
     }
@@ -136,7 +137,7 @@ class Executor {
       const Member* now = topology().find_by_id(member.line.id);
       if (now != nullptr && !now->line.replica) require_no_flush(member, now->facts.statistics);
     }
-    const SlotSet opened = find_open_slots(topology()) & ~known_slots_;
+    const SlotSet opened = find_open_slots(topology()) & ~may_be_open_;
     if (opened.none()) return;
     throw RepairStop{RepairOutcome::drift, "another tool or a restart has opened slot " +
                                                format_slot_list(list_slots(opened))};
@@ -259,7 +260,7 @@ class Executor {
                         const std::vector<Slot>& slots) {
     SlotSet done;
     for (std::size_t i = 0; i < slots.size() && !runner.has_new_epoch(); ++i) {
-      known_slots_.set(slots[i]);
+      may_be_open_.set(slots[i]);
       try {
         runner.run(substitute_slot(plan, slots[i]),
                    fmt::format("slot {} ({} of {})", slots[i], i + 1, slots.size()));
@@ -277,6 +278,7 @@ class Executor {
     if (result_.slots.any() && result_.keys_after)
       verify_key_total(environment_, start_, topology(), receivers_);
     result_.outcome = classify_final_state();
+    // The rounds end with a plan left only if that plan has been completed before.
     const bool was_executed = result_.outcome == RepairOutcome::unrepaired && last_.plans.next;
     result_.reason = was_executed ? "a problem remains although its plan was executed" : "";
     if (result_.outcome == RepairOutcome::verified)
@@ -305,7 +307,7 @@ class Executor {
   std::map<std::string, std::string> run_ids_;  // node id -> run_id, for each node in a plan
   Topology start_;                              // of the first diagnosis
   Names receivers_;                             // the ids of the nodes that were sent keys
-  SlotSet known_slots_;                         // open at the start, or opened by a plan
+  SlotSet may_be_open_;                         // open at the start, or opened by a plan
 };
 
 }  // namespace

@@ -112,7 +112,6 @@ Statistics await_position(const RepairEnvironment& environment, Sessions& sessio
   throw RepairStop{.reason = subject + " has not caught up within --max-wait"};
 }
 
-// Returns by how much a counter has grown, or 0 if it has not.
 std::uint64_t count_growth(std::uint64_t before, std::uint64_t after) {
   return after > before ? after - before : 0;
 }
@@ -201,6 +200,7 @@ void verify_replicas(const RepairEnvironment& environment, const Topology& start
   };
   for (const auto& [name, master] : now.members) {
     const SlotSet slots = master.slots & environment.result.slots;
+    // Without keys there is nothing to compare, but a source that became a replica must still sync.
     const bool has_demoted = std::ranges::any_of(now.list_replicas(master), was_master);
     if (slots.none() || (count_keys_in(master.facts.keys, slots) == 0 && !has_demoted)) continue;
     verify_replica_keys(environment, now, master, slots);
@@ -210,7 +210,7 @@ void verify_replicas(const RepairEnvironment& environment, const Topology& start
     }
   }
 } catch (const RepairStop& stop) {
-  if (stop.outcome != RepairOutcome::failed) throw;
+  if (stop.outcome != RepairOutcome::failed) throw;  // `failed`: the check itself could not finish
   throw RepairStop{
       RepairOutcome::unverified,
       "the slots are repaired, but their keys may be missing after a failover: " + stop.reason};

@@ -20,9 +20,9 @@ std::uint64_t await_replicas(const RepairEnvironment& environment, const Topolog
 void verify_replicas(const RepairEnvironment& environment, const Topology& start,
                      const Topology& now, const Names& receivers);
 
-// Requires that no node was flushed since the diagnosis `start`, and that expiry or clients can
-// explain a decrease from RepairResult::keys_before to keys_after. `now` is the diagnosis that
-// counted the latter. REQUIRES: keys_after is set.
+// If the repaired slots had 100 keys and now have 90, requires an explanation for the other 10:
+// deleted duplicates, expiry, eviction or a client's command. A flushed node always fails.
+// REQUIRES: RepairResult::keys_after is set, from `now`.
 void verify_key_total(const RepairEnvironment& environment, const Topology& start,
                       const Topology& now, const Names& receivers);
 

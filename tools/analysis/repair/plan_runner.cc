@@ -3,8 +3,7 @@
 //   1. before_command() waits between polls, and checks that the cluster is still as planned.
 //   2. send() calls execute(), which also writes each mutating command to the journal.
 //   3. inspect_reply() backs up duplicate keys, and detects a migration without progress.
-// A batch is one GETKEYSINSLOT and its MIGRATE. Any problem throws RepairStop. locate_hidden_keys()
-// is separate: it finds keys in slots that a node neither owns nor imports.
+// A batch is one GETKEYSINSLOT and its MIGRATE. Any problem throws RepairStop.
 #include "tools/analysis/repair/plan_runner.h"
 
 #include <fmt/format.h>
@@ -42,7 +41,6 @@ constexpr sim::Duration kCommandGrace = sim::seconds(2);
 
 const oper::Step& current_step(const oper::Operator& op) { return op.plan()[op.state().finished]; }
 
-// Explains why the operator has refused `reply`.
 RepairStop explain_refusal(const oper::Operator& op, const std::string& node, const Args& args,
                            const Reply& reply) {
   const oper::Step& step = current_step(op);
@@ -173,7 +171,7 @@ void PlanRunner::run(oper::Plan plan, const std::string& title) {
   }
   title_ = title;
   environment_.context.on_progress(title);
-  sync_slot_states(plan);
+  save_configs(plan);
   drive(std::move(plan));
 }
 
@@ -225,7 +223,7 @@ void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
 // Saves nodes.conf, which SETSLOT does not sync. Otherwise, after a power loss, a node would hide
 // or delete migrated keys, or claim a slot that it had released; on Redis 7.0.15 the new owner then
 // deletes the keys. A failed SAVECONFIG adds no risk, so it only causes a warning.
-void PlanRunner::sync_slot_states(const oper::Plan& plan) {
+void PlanRunner::save_configs(const oper::Plan& plan) {
   for (const oper::Step& step : plan) {
     const std::string& node = step.to.value;
     if (!saved_nodes_.insert(node).second) continue;
@@ -236,12 +234,12 @@ void PlanRunner::sync_slot_states(const oper::Plan& plan) {
   }
 }
 
-// Repeats the CLUSTER NODES checks that precede the migration step, every kBatchesPerViewCheck
-// batches. If the target has replicas, they run before each batch, because a master that has been
-// failed over loses the keys that it still accepts.
+// Makes sure that the next keys can move safely. This includes repeating the plan's CLUSTER NODES
+// checks, every kBatchesPerViewCheck batches. If the target has replicas, they run before each
+// batch, because a master that has been failed over loses the keys that it still accepts.
 void PlanRunner::before_batch(const oper::Operator& op) {
   const oper::MigrateKeys& move = *current_step(op).move;
-  sync_slot_states(op.plan());
+  save_configs(op.plan());
   const Member& target = topology_.at(move.to.value);
   const bool replicated = !topology_.list_replicas(target).empty();
   if (replicated) require_replication(target);
@@ -312,17 +310,17 @@ Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Reques
   if (!before || sessions_.count_restores(target.name) != before) {
     tested_sources_.insert(request.node);
     if (reply == Reply::ok()) first_key_backup_ = copy;
-  } else if (reply == Reply::ok()) {
-    if (copy) environment_.observer.save(*copy);
-    throw RepairStop{
-        .reason = fmt::format(
-            "the target announces the address {}, but {} reaches another server there. That server "
-            "now has one key of the slot{}. Correct cluster-announce-ip or cluster-announce-port, "
-            "and restore the key",
-            target.peer_address.text(), request.node,
-            copy ? ", and so has the journal's duplicates file" : "")};
+    return reply;
   }
-  return reply;
+  if (reply != Reply::ok()) return reply;  // no key has moved, so the next one tests the route
+  if (copy) environment_.observer.save(*copy);
+  throw RepairStop{
+      .reason = fmt::format(
+          "the target announces the address {}, but {} reaches another server there. That server "
+          "now has one key of the slot{}. Correct cluster-announce-ip or cluster-announce-port, "
+          "and restore the key",
+          target.peer_address.text(), request.node,
+          copy ? ", and so has the journal's duplicates file" : "")};
 }
 
 Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request,
@@ -345,7 +343,7 @@ Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request
         printable(protocol::to_text(reply).substr(0, kMaxJournalledReplyBytes)));
   }
   if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
-    saved_nodes_.erase(request.node);  // sync_slot_states() must save the newly opened slot
+    saved_nodes_.erase(request.node);  // save_configs() must save the newly opened slot
   return reply;
 }
 

@@ -46,7 +46,7 @@ class PlanRunner {
  private:
   void drive(oper::Plan plan);
   void before_command(const oper::Operator& op, Backoff& polls);
-  void sync_slot_states(const oper::Plan& plan);
+  void save_configs(const oper::Plan& plan);
   void before_batch(const oper::Operator& op);
   void require_replication(const Member& target);
   protocol::Reply send(const oper::Operator& op, const protocol::Args& args);
@@ -61,18 +61,22 @@ class PlanRunner {
   const Topology& topology_;
   Sessions& sessions_;
   oper::OperatorConfig config_;
-  oper::ReportedEpochs epochs_;  // from the replies to CLUSTER NODES, by node ID
-  Names saved_nodes_;            // nodes whose open slots are on disk
-  Names tested_sources_;         // nodes from which a MIGRATE has reached the target
+  oper::ReportedEpochs epochs_;  // for has_new_epoch()
+  Names saved_nodes_;            // need no SAVECONFIG until they open another slot
   std::string title_;
-  std::uint64_t commands_since_check_ = 0, batches_ = 0, listed_keys_ = 0;
-  bool is_polling_ = false;        // the last command belonged to a step with `until`
-  std::uint64_t ttl_ms_ = 0;       // of the duplicate key that is being backed up
-  protocol::Reply last_key_list_;  // to detect a migration without progress
+  std::uint64_t listed_keys_ = 0;                         // for the progress line
+  std::uint64_t commands_since_check_ = 0, batches_ = 0;  // to space out the periodic checks
+  bool is_polling_ = false;  // a step with `until` pauses before each attempt but the first
+  // A migration is stuck if GETKEYSINSLOT keeps returning the same keys.
+  protocol::Reply last_key_list_;
   unsigned repeated_key_lists_ = 0;
-  std::uint64_t replica_losses_ = 0;  // commands rejected and keys evicted by the target's replicas
-  std::optional<std::string> dumped_key_;       // the last duplicate backed up or found missing
-  std::optional<LosingCopy> first_key_backup_;  // kept until that key is replicated
+  // Of a key that exists on two nodes, one copy is deleted, but only after its PTTL and DUMP.
+  std::uint64_t ttl_ms_ = 0;
+  std::optional<std::string> dumped_key_;
+  // Each source first moves a single key, whose backup is saved if it fails to arrive or replicate.
+  Names tested_sources_;
+  std::optional<LosingCopy> first_key_backup_;
+  std::uint64_t replica_losses_ = 0;  // from await_replicas(); an increase stops the repair
 };
 
 // Returns the slots in which the node of `plan` has keys, although it neither owns nor imports

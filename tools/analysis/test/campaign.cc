@@ -20,8 +20,8 @@ namespace {
 constexpr std::size_t kRunsPerWorker = 64;  // between two progress reports
 constexpr double kMaxWorkersPerThread = 16, kMaxWorkers = 64;
 
-// One entry per run. It is empty if the run was interrupted, and otherwise has one element.
-using RunResults = std::vector<std::vector<TestRun>>;
+// Empty if the run was interrupted. It is not a std::optional, which MPI ranks cannot exchange.
+using OptionalRun = std::vector<TestRun>;
 
 std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {
   std::vector<scenario::Assumption> list;
@@ -77,10 +77,10 @@ class Campaign {
 
  private:
   std::uint64_t budget() const { return options_.budget.value_or(kDefaultBudget); }
-  std::vector<TestRun> run_one(TestRunner& runner, const RunRequest& request) const;
+  OptionalRun run_one(TestRunner& runner, const RunRequest& request) const;
   TestRun run_baseline(std::uint64_t seed);
   bool run_baselines();
-  RunResults run_batch(std::span<const PlannedRun> batch);
+  std::vector<OptionalRun> run_batch(std::span<const PlannedRun> batch);
   void run_plan(const FaultPlan& plan);
   void run_faults();
   Status compute_status() const;
@@ -92,10 +92,10 @@ class Campaign {
   unsigned workers_ = 1;  // the number of runs with faults that execute in parallel
 };
 
-std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& request) const {
+OptionalRun Campaign::run_one(TestRunner& runner, const RunRequest& request) const {
   const bool has_faults = !request.faults.empty();
   const TestRun* baseline = has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr;
-  std::vector<TestRun> result;
+  OptionalRun result;
   try {
     result.push_back(runner.run(request, baseline));
   } catch (const os::Interrupted&) {
@@ -114,14 +114,15 @@ std::vector<TestRun> Campaign::run_one(TestRunner& runner, const RunRequest& req
 // result of rank 0, so that they derive the same plan even from a nondeterministic program.
 TestRun Campaign::run_baseline(std::uint64_t seed) {
   context_.on_progress("fault-free run with seed " + std::to_string(seed));
-  RunResults results = sim::run_local_batch({.is_pinned = true}, 1, [&](std::size_t) {
+  std::vector<OptionalRun> results = sim::run_local_batch({.is_pinned = true}, 1, [&](std::size_t) {
     TestRunner runner(options_, search_);
     return run_one(runner, {.seed = seed});
   });
   sim::share_results(context_.communicator, results);
-  if (results.front().empty()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
-  results.front().front().request.seed = seed;
-  return std::move(results.front().front());
+  OptionalRun& run = results.front();
+  if (run.empty()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
+  run.front().request.seed = seed;  // ranks do not exchange the request
+  return std::move(run.front());
 }
 
 // Executes one fault-free run per seed, until these runs have used a quarter of the budget. Returns
@@ -138,7 +139,7 @@ bool Campaign::run_baselines() {
   return true;
 }
 
-RunResults Campaign::run_batch(std::span<const PlannedRun> batch) {
+std::vector<OptionalRun> Campaign::run_batch(std::span<const PlannedRun> batch) {
   const sim::Workers workers{.threads = workers_,
                              .ranks = context_.communicator,
                              .is_pinned = true,
@@ -146,7 +147,7 @@ RunResults Campaign::run_batch(std::span<const PlannedRun> batch) {
   // Each thread gets a copy of the lambda, and so its own runner, which serves all its runs.
   std::shared_ptr<TestRunner> runner;
   return sim::run_batch(workers, batch.size(), [this, batch, runner](std::size_t i) mutable {
-    if (options_.is_interrupted()) return std::vector<TestRun>();
+    if (options_.is_interrupted()) return OptionalRun();
     if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
     return run_one(*runner, batch[i].request);
   });
@@ -162,7 +163,7 @@ void Campaign::run_plan(const FaultPlan& plan) {
   for (std::size_t first = 0; first < count; first += size) {
     context_.on_progress(format_number(first) + " of " + format_count(count, "run"));
     const auto batch = std::span(plan.runs).subspan(first, std::min(size, count - first));
-    RunResults results = run_batch(batch);
+    std::vector<OptionalRun> results = run_batch(batch);
     for (std::size_t i = 0; i < batch.size(); ++i) {
       if (results[i].empty()) {
         ++result_.missing;

@@ -93,8 +93,7 @@ std::set<std::string> list_errors(const TestRun& run) {
   return errors;
 }
 
-// Returns whether the program sent this command again after a redirection.
-bool is_redirected(const ToolCommand& command, std::span<const ToolCommand> later) {
+bool was_resent_after_redirection(const ToolCommand& command, std::span<const ToolCommand> later) {
   return protocol::parse_redirection(command.error) &&
          std::ranges::find(later, command.args, &ToolCommand::args) != later.end();
 }
@@ -107,7 +106,8 @@ const ToolCommand* find_last_error(const TestRun& run, const TestRun& baseline) 
   for (std::size_t number = run.commands.size(); number > 0; --number) {
     const ToolCommand& command = run.commands[number - 1];
     if (command.error.empty() || usual.contains(command.describe() + command.error)) continue;
-    if (!is_redirected(command, std::span(run.commands).subspan(number))) return &command;
+    if (!was_resent_after_redirection(command, std::span(run.commands).subspan(number)))
+      return &command;
   }
   return nullptr;
 }

@@ -1,7 +1,4 @@
-// Plans runs that each repeat a finished run, the parent, with one more fault. A point is one fault
-// at one command: "A crashes at command 12". Points that differ only in slots, keys and numbers
-// form a group. FaultPlanner sorts all points by priority, and select() takes them until the budget
-// is used up: first one point of each group, and then the others.
+// FaultPlanner gives each fault point a Priority, and select() takes the points in that order.
 #include "tools/analysis/test/fault_plan.h"
 
 #include <array>
@@ -86,11 +83,16 @@ struct FaultPoint {
   auto operator<=>(const FaultPoint&) const = default;
 };
 
-// The order in which points are selected. Every point but the first of its group has kRepeated.
-enum Priority : std::uint8_t { kDuringViolation, kAtMutation, kAtRead, kRepeated, kPriorityCount };
+// The order in which points are selected. The first three are for the first point of a group.
+enum Priority : std::uint8_t {
+  kDuringViolation,  // an invariant is briefly violated, and a fault may make that permanent
+  kAtMutation,
+  kAtRead,
+  kRepeated,  // any later point of a group
+  kPriorityCount
+};
 
 Priority prioritize_command(const TestRun& run, std::uint32_t number) {
-  // A fault here can make a transient violation permanent.
   for (const TestViolation& violation : run.resolved) {
     if (violation.origin != TestViolation::Origin::command) continue;
     if (properties::find_property(violation.property)->modality != sim::Modality::always) continue;
@@ -118,28 +120,25 @@ class FaultPlanner {
       }
     }
     std::ranges::sort(selected);
-    FaultPlan plan{
-        .runs = {},
-        .point_count = group_count_ + points_by_priority_[kRepeated].size() + omitted_count_,
-        .group_count = group_count_};
+    FaultPlan plan{.runs = {}, .point_count = point_count_, .group_count = group_count_};
     for (const FaultPoint& point : selected)
       plan.runs.push_back({make_request(point), point.group});
     return plan;
   }
 
  private:
-  // The groups of all commands with the same context: one per fault of list_faults(), from index
-  // `first_fault` on, numbered from `first_group`. `seed` is the first seed that reached them.
+  // The commands with the same context (see add_parent()) share one group for each fault.
   struct CommandGroups {
-    std::uint64_t seed = 0;
-    std::uint32_t first_group = 0, first_fault = 0, fault_count = 0;
+    std::uint64_t seed = 0;                          // of the first parent with this context
+    std::uint32_t first_group = 0;                   // the others have the following numbers
+    std::uint32_t first_fault = 0, fault_count = 0;  // a range of list_faults()
   };
 
-  // Finds the groups of a run's commands, from its last fault on. A command's context is its shape
-  // and those of the two mutating commands before it.
+  // Adds the points of a run, from its last fault on. A command's context is its shape and those of
+  // the two mutating commands before it, which tell a CLUSTER NODES before MIGRATE from one after.
   void add_parent(std::uint32_t parent) {
     const TestRun& run = parents_[parent];
-    if (!run.outcome.inapplicable.empty()) return;
+    if (!run.outcome.inapplicable.empty()) return;  // its own fault could not be injected
     const std::vector<TestFault>& faults = run.request.faults;
     const std::uint64_t last_fault = faults.empty() ? 0 : faults.back().command();
     std::string fault_context;              // the parent's last fault, which later contexts include
@@ -164,13 +163,13 @@ class FaultPlanner {
                    bool depends_on_seed) {
     const auto [entry, is_new] = groups_by_context_.try_emplace(context);
     CommandGroups& groups = entry->second;
-    if (is_new) groups = make_groups(parents_[parent], number);
-    const bool is_known_from_other_seed = groups.seed != parents_[parent].request.seed;
-    if (is_known_from_other_seed && !depends_on_seed) {
-      omitted_count_ += groups.fault_count;
-      return;
+    if (is_new) {
+      groups = make_groups(parents_[parent], number);
+      group_count_ += groups.fault_count;
     }
-    if (is_new) group_count_ += groups.fault_count;
+    point_count_ += groups.fault_count;
+    // Until the program has read a list of nodes, another seed only repeats the same points.
+    if (groups.seed != parents_[parent].request.seed && !depends_on_seed) return;
     const Priority priority = is_new ? prioritize_command(parents_[parent], number) : kRepeated;
     for (std::uint32_t i = 0; i < groups.fault_count; ++i) {
       points_by_priority_[priority].push_back(
@@ -219,7 +218,7 @@ class FaultPlanner {
   std::map<std::string, CommandGroups> groups_by_context_;
   std::array<std::vector<FaultPoint>, kPriorityCount> points_by_priority_;
   std::uint32_t group_count_ = 0;
-  std::uint64_t omitted_count_ = 0;  // points that repeat those of an earlier seed
+  std::uint64_t point_count_ = 0;
 };
 
 }  // namespace

@@ -1,7 +1,8 @@
-// Selects the runs with faults. A fault point is one fault at one command. Two points are in the
-// same group if they have the same fault, and their commands and the two mutating commands before
-// them differ only in slots, keys and numbers. For example, if a program migrates 100 slots from A
-// to B, "A crashes before SETSLOT NODE on B" is one group of about 100 points.
+// Chooses where `slotlab test` injects faults, since there is rarely time to try them everywhere.
+//
+// A fault point is one fault at one command of a run: "A crashes before command 12". Similar points
+// form a group. If a program migrates 100 slots from A to B, "A crashes before SETSLOT NODE on B"
+// is one group of about 100 points. Every group gets a run before any group gets a second.
 #pragma once
 
 #include <cstdint>
@@ -17,20 +18,17 @@ inline constexpr std::uint64_t kRunOverhead = 100;
 
 struct PlannedRun {
   RunRequest request;
-  std::size_t group = 0;
+  std::size_t group = 0;  // of its last fault; less than FaultPlan::group_count
 };
 
 struct FaultPlan {
-  std::vector<PlannedRun> runs;  // ordered by parent, command and fault
-  std::uint64_t point_count = 0, group_count = 0;
+  std::vector<PlannedRun> runs;                    // ordered by parent, command and fault
+  std::uint64_t point_count = 0, group_count = 0;  // including those that got no run
 };
 
-// Plans runs that each repeat one of the finished runs `parents` with one more, later fault. Until
-// the estimated number of commands reaches `budget`, selects the first point of each group, and
-// then points at random. Among the groups, it prefers commands around which the parent violates an
-// invariant, and then mutating commands. A point whose group an earlier seed already has is counted
-// but not run, unless the program has by then read a list of nodes, whose order depends on the
-// seed.
+// Plans runs that each repeat one of the finished runs `parents` with one more fault. It adds runs
+// until their estimated total of commands reaches `budget`. For example, if the parent has 400
+// commands, a run costs 400 + kRunOverhead, so a budget of 5,000 gives 10 runs.
 FaultPlan plan_faults(const ToolTestOptions& options, std::span<const TestRun> parents,
                       std::uint64_t budget);
 

@@ -15,9 +15,9 @@ class GossipSearch {
  public:
   explicit GossipSearch(const ToolTestOptions& options) : options_(options) {}
 
-  // Checks that `slot`, the open slots and the disputed slots keep an owner. Sets `search_skipped`
-  // instead on server binaries, and unless all members run and know each other. Also sets it if the
-  // state limit permits only a search among the masters.
+  // Adds a violation to `outcome` if some order of gossip leaves `slot`, or an open or disputed
+  // slot, without an owner. The search needs model nodes that all run and know each other. If it
+  // cannot run, or must omit the replicas to fit the state limit, this sets `search_skipped`.
   void check(serve::ClusterServer& server, protocol::Slot slot, TestOutcome& outcome);
 
  private:

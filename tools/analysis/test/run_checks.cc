@@ -2,8 +2,7 @@
 // in `invariants_` the command at which each violation begins; `position_` is the last mutating
 // command. At the end, check_end_state() gets the verdict from the monitor, and attribute() joins
 // the two: slot 7 has no owner in the end, and has had none since command 12.
-// The baseline is the run without faults, and `baseline_` is null in that run. The goal is the
-// final state that --goal requires. `traffic_` stands for the clients, which read and write keys.
+// `baseline_` is the run without faults, and is null in that run itself.
 #include "tools/analysis/test/run_checks.h"
 
 #include <fmt/format.h>
@@ -94,24 +93,20 @@ void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
   if (!command.is_mutating) return;
   position_ = {Origin::command, number};
   last_slot_ = find_command_slot(args);
-  if (!command.is_migrate() && !equals_ignore_case(args[0], "CLUSTER")) traffic_.watch_ttls();
-  const bool is_slot_without_keys =
-      last_slot_ && !std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
-  remaining_samples_ = is_slot_without_keys ? 1 : kSamplesPerMutation;
+  const bool may_set_ttl = !command.is_migrate() && !command.is("CLUSTER");
+  if (may_set_ttl) traffic_.watch_ttls();
+  affects_keys_ = !last_slot_ || std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
+  remaining_samples_ = affects_keys_ ? kSamplesPerMutation : 1;
   // A model node turns SHUTDOWN into an injected crash, so it is not recorded as a command too.
-  if (!server_.has_model_nodes() || !equals_ignore_case(args[0], "SHUTDOWN")) {
-    monitor_.record_command(command.node, args);
-  }
+  if (server_.has_model_nodes() && command.is("SHUTDOWN")) return;
+  monitor_.record_command(command.node, args);
 }
 
 bool RunChecks::sample() {
   if (remaining_samples_ == 0) return false;
   --remaining_samples_;
-  const std::vector<protocol::Slot>& slots = traffic_.key_slots();
-  const bool affects_keys = !last_slot_ || std::ranges::binary_search(slots, *last_slot_);
-  const bool lists_keys = affects_keys && slots.size() <= kMaxMonitoredKeySlots;
-  observe(lists_keys);
-  if (affects_keys) traffic_.run_round(last_slot_);
+  observe(/*with_keys=*/affects_keys_ && traffic_.key_slots().size() <= kMaxMonitoredKeySlots);
+  if (affects_keys_) traffic_.run_round(last_slot_);
   return true;
 }
 
@@ -130,17 +125,19 @@ void RunChecks::settle() {
   }
 }
 
-// Swaps the names of a master and its successor if a fault caused the failover, so that the goal
-// follows the role. A replica that is also promoted in the fault-free run keeps its name.
+// If a fault has made B1 replace B, a goal that gives a slot to B is met if B1 owns it. This swaps
+// the two names in `snapshot`, so that the goal need not change.
 void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
+  if (baseline_ == nullptr) return;
   const std::vector<std::string> masters = list_masters(snapshot);  // each node's master, or ""
   std::set<std::string> exchanged;
   for (const auto& [name, successor, follows_fault] : monitor_.history().failovers()) {
     const std::size_t old_master = server_.cluster().find_fault_target(name);
-    if (baseline_ == nullptr || !follows_fault || masters[old_master] != successor) continue;
+    const bool is_still_replaced = masters[old_master] == successor;
+    if (!follows_fault || !is_still_replaced) continue;
+    const bool is_intended = baseline_->final_masters[old_master] == successor;
+    if (is_intended || !exchanged.insert(name).second) continue;
     const std::size_t new_master = server_.cluster().find_fault_target(successor);
-    if (baseline_->final_masters[old_master] == successor) continue;
-    if (!exchanged.insert(name).second) continue;
     std::swap(snapshot.nodes[old_master].name, snapshot.nodes[new_master].name);
   }
 }
@@ -154,7 +151,6 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
     if (baseline_ == nullptr || !has_failover) return {Verdict::violated};
     return {.unknown = "the program's changes cannot be separated from those of the failover"};
   }
-  // If the program has restored the original roles after a failover, no names are exchanged.
   exchange_failed_over_names(snapshot);
   return properties::evaluate_goal(*options_.goal, snapshot);
 }
@@ -202,7 +198,8 @@ TestViolation RunChecks::attribute(Violation violation) const {
   return {violation, known->second.origin, known->second.since};
 }
 
-// A key that a final read misses is either lost, or stored on a node that does not serve it.
+// Refines the violation of a final read. A missing key is either lost, or orphaned on a node that
+// does not serve it. Either a miss or a wrong value may be due to an unfinished migration.
 Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& members) const {
   const bool is_stored = cluster::has_copy(read.key, members) == true;
   if (read.kind != Violation::Kind::wrong_read) {
@@ -217,9 +214,9 @@ Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& membe
     return node.view && node.view->myself().master &&
            cluster::has_copy(read.key, ClusterSnapshot{{node}}) == true;
   };
-  const bool is_only_copy_wrong = read.kind == Violation::Kind::wrong_read &&
-                                  std::ranges::count_if(members.nodes, stores_key) < 2;
-  if (!is_stored || is_only_copy_wrong || !read.excuse.empty()) return read;
+  const bool is_wrong_value = read.kind == Violation::Kind::wrong_read;
+  if (is_wrong_value && std::ranges::count_if(members.nodes, stores_key) < 2) return read;
+  if (!is_stored || !read.excuse.empty()) return read;  // lost permanently, or excused already
   // If the slot is open, its migration can make the key readable, so this is unfinished work.
   const protocol::Slot slot = protocol::key_slot(read.key);
   const auto open =

@@ -10,9 +10,7 @@
 
 namespace slotlab::test {
 
-// Call order: record_*() and sample() while the program runs, record_exit() and settle() after each
-// invocation, and check_end_state() last. observe_*() update is_violated() and may be called at any
-// time. check_*() add violations to the run, whereas find_*() return one for the caller to judge.
+// The check_*() functions add violations to the run; find_*() return one for the caller to judge.
 class RunChecks final : private cluster::Participants {
  public:
   // Adds its results to `run`. `baseline` is the fault-free run, or null if this is one.
@@ -24,29 +22,29 @@ class RunChecks final : private cluster::Participants {
   void record_fault() { observe(/*with_keys=*/true); }
   // Call just before a node executes a command of the program.
   void record_command(std::uint64_t number, const ToolCommand& command, const protocol::Args& args);
-  // Evaluates the properties and lets the clients run. Only a few samples are allowed after each
-  // mutating command. Beyond that limit, does nothing and returns false.
+  // Call between commands. Evaluates the properties and lets the clients run. That is expensive, so
+  // after a few calls without a new mutating command, it does nothing and returns false.
   bool sample();
-  void record_exit();
+  void record_exit();  // call each time the program has ended, and then settle()
   // Advances time until the cluster is quiescent, or else marks the run as inconclusive.
   void settle();
 
-  void observe_views() { observe(/*with_keys=*/false); }
+  void observe_views() { observe(/*with_keys=*/false); }  // updates is_violated()
   // Whether the property was violated when the cluster was last observed.
   bool is_violated(const char* property) const { return invariants_.active().contains(property); }
-  // Returns the roles and slots in all views as an opaque string, for detecting changes. Returns
-  // nullopt unless the goal and all properties of the views hold.
+  // If the goal and all properties of the views hold, returns encode_topology(), by which the
+  // caller can tell whether the cluster stays in that state.
   std::optional<std::string> observe_goal();
 
   // Reports slots that only a crashed master claims, although its replica has been promoted.
   void check_failovers();
   // Reports slots without an owner.
   void check_owners();
-  // Describes an unmet goal. The default goal is a new topology, with full coverage if required.
+  // Without --goal, the program must change the topology, and keep full coverage if required.
   std::optional<TestViolation> find_unmet_goal();
   std::optional<TestViolation> find_open_slot();
-  // Reports all violations. Unless `must_be_complete`, an unfinished task only has the mild
-  // severity `documented`.
+  // Call last. Reports all violations. Pass false if a fault excuses the program from finishing: an
+  // open slot, for example, then has only the mild severity `documented`.
   void check_end_state(bool must_be_complete);
 
  private:
@@ -76,14 +74,15 @@ class RunChecks final : private cluster::Participants {
   CommandLog& log_;
   TestRun& run_;
   const TestRun* baseline_;
-  RunPosition position_;
-  cluster::Monitor monitor_;
-  InvariantMonitor invariants_;
+  RunPosition position_;         // what a violation that begins now is attributed to
+  cluster::Monitor monitor_;     // decides what is violated at the end
+  InvariantMonitor invariants_;  // remembers since which command
   Traffic traffic_;
   ClusterSnapshot initial_;
   std::string initial_topology_;
   bool starts_without_slots_ = false, must_be_complete_ = true;
   std::optional<protocol::Slot> last_slot_;  // of the last mutating command
+  bool affects_keys_ = true;                 // false if that slot has no keys
   unsigned remaining_samples_ = 1;
 };
 

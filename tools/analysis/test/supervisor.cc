@@ -86,7 +86,7 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
   using Outcome = serve::ProgramResult::Outcome;
   ending_.reset();
   recent_requests_.clear();
-  last_progress_ = last_change_ = now();
+  last_progress_ = stable_since_ = now();
   const serve::ProgramResult result = frontend_.run_program(
       {.args = args,
        .timeout = sim::microseconds(static_cast<std::uint64_t>(options_.timeout_seconds * 1e6)),
@@ -119,7 +119,7 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
   stop_if_done();
   if (ending_) return false;
   current_ = &log_.append(node, args);
-  if (current_->is_migrate() || equals_ignore_case(args[0], "CLUSTER") ||
+  if (current_->is_migrate() || current_->is("CLUSTER") ||
       to_upper(args[0]).starts_with("RESTORE")) {
     // A request not seen recently is progress. This hashes `args`, since the log truncates them.
     const std::uint64_t request =
@@ -141,7 +141,7 @@ void Supervisor::record_faults(std::uint64_t command) {
   for (const TestFault& fault : run_.request.faults) {
     if (fault.command() != command) continue;
     record_progress();
-    last_fault_ = last_change_ = now();
+    last_fault_ = stable_since_ = now();
     for (const serve::FaultTrigger& trigger : fault.triggers) {
       const auto* action = std::get_if<serve::InjectFault>(&trigger.action);
       if (action == nullptr || action->fault.actor.empty() || action->fault.recovery) continue;
@@ -165,7 +165,7 @@ bool Supervisor::recover_nodes() {
   return has_recovered;
 }
 
-// Advances the cluster by a wait of the program; `is_real` if the wall clock measured the wait.
+// Advances the cluster by a wait of the program.
 // Samples densely at first, because the effects of the last command appear within milliseconds.
 void Supervisor::wait(sim::Duration time, bool is_real) {
   if (is_real) {
@@ -193,9 +193,9 @@ void Supervisor::follow_controller() {
   const bool has_failed_over = now().time >= last_fault_.time + compute_failover_time(options_);
   if (has_failed_over && recover_nodes()) {
     record_progress();
-    last_change_ = now();
+    stable_since_ = now();
   }
-  // From here on each command advances the clock, or gossip would stall and prevent convergence.
+  // Ends the fault "gossip stalls", which has stopped the clock: each command takes time again.
   if (server_.command_count() == last_fault_command_ + kCommandsPerPeriod) {
     server_.set_pace(sim::milliseconds(1));
   }
@@ -204,23 +204,24 @@ void Supervisor::follow_controller() {
   if (now().time < next_goal_check_ && !may_have_lost_goal) return;
   next_goal_check_ = now().time + kGoalCheckInterval;
   std::optional<std::string> topology = checks_.observe_goal();
-  if (!topology || topology != goal_topology_) last_change_ = now();
+  if (!topology || topology != goal_topology_) stable_since_ = now();
   goal_topology_ = std::move(topology);
 }
 
 // Whether `time` has passed, plus kSilentPeriod if the program has sent few commands meanwhile.
-bool Supervisor::has_elapsed(Timestamp since, sim::Duration time) const {
+bool Supervisor::had_time_to_act(Timestamp since, sim::Duration time) const {
   const bool has_acted = now().command >= since.command + kCommandsPerPeriod;
   return now().time >= since.time + (has_acted ? time : time + kSilentPeriod);
 }
 
 // Returns whether the goal has held for most of the time since the last progress.
-bool Supervisor::keeps_goal() const {
+bool Supervisor::has_mostly_kept_goal() const {
   const sim::Duration idle = now().time - last_progress_.time;
-  return goal_topology_ && 2 * (now().time - last_change_.time).us >= idle.us;
+  return goal_topology_ && 2 * (now().time - stable_since_.time).us >= idle.us;
 }
 
-// Stopping the program is itself a fault, so it happens between two migrations if possible.
+// Stopping the program is itself a fault, and must not be what loses a slot. So this waits while a
+// slot has no owner, and for up to kShortenedTail further commands while one is open.
 bool Supervisor::should_shorten() const {
   const std::uint64_t count = server_.command_count();
   if (!run_.request.shorten || count < last_fault_command_ + kShortenedTail) return false;
@@ -232,15 +233,16 @@ bool Supervisor::should_shorten() const {
 
 std::optional<Ending> Supervisor::find_ending() const {
   if (server_.command_count() >= kMaxRunCommands) return Ending::too_long;
-  if (server_.command_count() < last_fault_command_) return std::nullopt;
+  if (server_.command_count() < last_fault_command_) return std::nullopt;  // a fault is still due
   if (should_shorten()) return Ending::shortened;
-  if (goal_topology_ && recoveries_.empty() && has_elapsed(last_change_, kGoalPeriod)) {
+  if (goal_topology_ && recoveries_.empty() && had_time_to_act(stable_since_, kGoalPeriod)) {
     return Ending::goal_reached;
   }
   // A program with real timers may be waiting for one, however much cluster time has passed.
-  if (!must_progress() || run_.outcome.used_real_time() || keeps_goal()) return std::nullopt;
+  if (!must_progress() || run_.outcome.used_real_time() || has_mostly_kept_goal())
+    return std::nullopt;
   const sim::Duration limit = kStallPeriod + options_.node_timeouts(10);
-  if (has_elapsed(last_progress_, limit)) return Ending::stalled;
+  if (had_time_to_act(last_progress_, limit)) return Ending::stalled;
   return std::nullopt;
 }
 
@@ -260,7 +262,7 @@ Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
   // A controller that still waits for a failed node cannot be judged.
   if (options_.controller && !recoveries_.empty()) return Ending::timed_out;
   // A controller that is silent at its goal hits the timeout before find_ending() can stop it.
-  if (keeps_goal()) return Ending::goal_reached;
+  if (has_mostly_kept_goal()) return Ending::goal_reached;
   const bool has_polled = now().command > last_progress_.command + 1;  // + 1: the last new request
   const bool has_waited = now().time - last_progress_.time >= compute_failover_time(options_);
   return must_progress() && has_polled && has_waited ? Ending::stalled : Ending::timed_out;

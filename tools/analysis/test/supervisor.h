@@ -41,11 +41,11 @@ class Supervisor {
   // Restarts, resumes or reconnects the nodes with injected faults. Returns whether any recovered.
   bool recover_nodes();
   // The number of commands that a controller had sent when the goal last began to hold.
-  std::uint64_t goal_command() const { return last_change_.command; }
+  std::uint64_t goal_command() const { return stable_since_.command; }
   // The slot of the last SETSLOT or MIGRATE.
   std::optional<protocol::Slot> last_slot() const { return last_slot_; }
 
-  // The hooks of serve::ClusterServerOptions.
+  // The server calls these when a command arrives (false rejects it), and just before it executes.
   bool admit_command(std::size_t node, const protocol::Args& args);
   void prepare_command(const protocol::Args& args);
 
@@ -60,14 +60,14 @@ class Supervisor {
   }
   std::uint64_t next_command() const { return server_.command_count() + 1; }
   bool has_faults() const { return last_fault_command_ > 0; }
-  // Whether the program can count as stalled. Any other program may be idle indefinitely.
+  // A controller, or a program after a fault, may wait forever, so it is stopped as `stalled`.
   bool must_progress() const { return options_.controller || has_faults(); }
-  bool has_elapsed(Timestamp since, sim::Duration time) const;
+  bool had_time_to_act(Timestamp since, sim::Duration time) const;
   void wait(sim::Duration time, bool is_real);  // `is_real`: the wall clock measured the wait
   void record_progress();
   void record_faults(std::uint64_t command);
   void follow_controller();
-  bool keeps_goal() const;
+  bool has_mostly_kept_goal() const;
   bool should_shorten() const;
   std::optional<Ending> find_ending() const;
   Ending classify_timeout(sim::Duration cpu_time) const;
@@ -79,15 +79,17 @@ class Supervisor {
   CommandLog& log_;
   RunChecks& checks_;
   TestRun& run_;
-  const ToolCommand* current_ = nullptr;      // the last admitted command
-  std::optional<Ending> ending_;              // set once this class has stopped the program
-  std::set<std::uint64_t> recent_requests_;   // hashes of CLUSTER, MIGRATE and RESTORE commands
-  std::uint64_t progress_ = 0;                // counts unseen requests, faults and recoveries
+  const ToolCommand* current_ = nullptr;  // the last admitted command
+  std::optional<Ending> ending_;          // set once this class has stopped the program
+  // Progress postpones the timeouts. It is a fault, a recovery, or a CLUSTER, MIGRATE or RESTORE
+  // command that was not sent recently. A program that only polls CLUSTER NODES makes none.
+  std::set<std::uint64_t> recent_requests_;  // hashes
+  std::uint64_t progress_ = 0;
   std::uint64_t last_fault_command_ = 0;      // the command number of the last planned fault, or 0
   std::vector<sim::Fault> recoveries_;        // for the injected faults, until recover_nodes()
   std::optional<std::string> goal_topology_;  // set while a controller's goal holds
   Timestamp last_progress_, last_fault_;
-  Timestamp last_change_;    // the last fault, recovery, topology change or failed goal check
+  Timestamp stable_since_;   // since when the goal has held without a fault or a change
   sim::Duration real_wait_;  // the wall-clock time that the program waited since its last progress
   sim::Duration skipped_time_;  // time that model nodes did not simulate, as no timer was pending
   sim::Instant next_goal_check_;

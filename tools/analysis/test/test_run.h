@@ -49,7 +49,7 @@ struct ToolCommand {
 
 // A violation with its position in the run.
 struct TestViolation : properties::Violation {
-  // `none` is for requirements that no single command violates, such as the goal.
+  // When it began. `none` is for requirements that no single command violates, such as the goal.
   enum class Origin : std::uint8_t { none, initial_state, command, after_exit };
 
   Origin origin = Origin::none;
@@ -64,7 +64,6 @@ struct TestViolation : properties::Violation {
   }
 };
 
-// The result of one run.
 struct TestOutcome {
   std::vector<TestViolation> violations;  // at most one per property
   std::vector<std::string> causes;        // see causes.h
@@ -117,7 +116,8 @@ inline constexpr std::uint64_t kShortenedTail = 100;
 struct TestRun {
   RunRequest request;
   std::vector<ToolCommand> commands = {};  // discarded once a generated run has been analysed
-  // The number of commands in the first invocation; for a controller, until it reached the goal.
+  // Faults are injected only at this many leading commands: those before the program is started a
+  // second time (--rerun), or before it has reached its goal (--controller).
   std::size_t first_command_count = 0;
   std::vector<TestViolation> resolved = {};     // violations that ended while the program ran
   std::vector<std::string> final_masters = {};  // each node's master at the end, or ""

@@ -60,8 +60,7 @@ Invocation TestRunner::invoke() {
   return invocation;
 }
 
-// Checks that the fault-free run used the cluster and succeeded.
-void TestRunner::check_success(const Invocation& invocation) {
+void TestRunner::check_fault_free_exit(const Invocation& invocation) {
   if (!is_conclusive(invocation)) return;
   if (server().command_count() == 0) {
     run_.outcome.add(
@@ -73,7 +72,7 @@ void TestRunner::check_success(const Invocation& invocation) {
 }
 
 // Describes the work that the program skipped, if any. Call it before the nodes recover.
-std::optional<std::string> TestRunner::find_incomplete_work(const TestRun& baseline) {
+std::optional<std::string> TestRunner::find_skipped_work(const TestRun& baseline) {
   if (auto failure = find_failed_change(log_->commands(), baseline)) return failure;
   auto opening = find_extra_opening(log_->commands(), baseline);
   if (opening && checks_->find_open_slot()) return opening;
@@ -84,18 +83,18 @@ std::optional<std::string> TestRunner::find_incomplete_work(const TestRun& basel
   return omission;
 }
 
-// Checks a program that exited with status 0. `reason` is the work that it skipped. If it skipped
-// none, a fault may have undone its finished task, so an unmet goal is rated as an interruption.
-void TestRunner::check_reported_success(const std::optional<std::string>& reason) {
-  if (!reason && !options_.goal) return;
+// Reports a program that exited with status 0 although its task is unfinished. If it has `skipped`
+// no work, the fault may have undone a finished task, so the violation is only a mild one.
+void TestRunner::check_reported_success(const std::optional<std::string>& skipped) {
+  if (!skipped && !options_.goal) return;  // nothing says what else it should have done
   std::optional<TestViolation> unmet = checks_->find_unmet_goal();
-  if (!unmet && reason) unmet = checks_->find_open_slot();
+  if (!unmet && skipped) unmet = checks_->find_open_slot();
   if (!unmet) return;
   TestViolation violation{static_cast<const properties::Violation&>(*unmet)};
   violation.report_as(properties::kGoal);
   violation.follows_success = true;
-  violation.skipped_work = reason.value_or("");
-  violation.rate(properties::classify({.is_unfinished = true, .was_interrupted = !reason}));
+  violation.skipped_work = skipped.value_or("");
+  violation.rate(properties::classify({.is_unfinished = true, .was_interrupted = !skipped}));
   run_.outcome.add(violation);
 }
 
@@ -104,20 +103,20 @@ void TestRunner::run_tool(const TestRun* baseline) {
   Invocation invocation = invoke();
   run_.first_command_count = server().command_count();
   checks_->settle();
-  if (run_.request.faults.empty()) {
-    check_success(invocation);
-    checks_->check_end_state(is_conclusive(invocation));
+  if (baseline == nullptr) {  // without faults, the first invocation must complete the task
+    check_fault_free_exit(invocation);
+    checks_->check_end_state(/*must_be_complete=*/is_conclusive(invocation));
     if (!options_.rerun || run_.outcome.compute_status(options_.fail_on) != Status::passed) return;
   }
   if (options_.rerun) {
     if (supervisor_->recover_nodes()) checks_->settle();
-    checks_->check_owners();
+    checks_->check_owners();  // now, because the second invocation may hide a lost slot
     invocation = invoke();
     supervisor_->recover_nodes();
     checks_->settle();
   } else {
-    checks_->check_failovers();
-    const auto skipped = has_succeeded(invocation) ? find_incomplete_work(*baseline) : std::nullopt;
+    checks_->check_failovers();  // now, while the crashed master is still down
+    const auto skipped = has_succeeded(invocation) ? find_skipped_work(*baseline) : std::nullopt;
     if (supervisor_->recover_nodes()) checks_->settle();
     if (has_succeeded(invocation)) check_reported_success(skipped);
   }
@@ -127,7 +126,7 @@ void TestRunner::run_tool(const TestRun* baseline) {
     stall.rate(properties::classify({.is_unfinished = true, .was_interrupted = !options_.rerun}));
     run_.outcome.add(stall);
   }
-  checks_->check_end_state(options_.rerun && is_conclusive(invocation));
+  checks_->check_end_state(/*must_be_complete=*/options_.rerun && is_conclusive(invocation));
 }
 
 // Runs a program that need not exit (see supervisor.h), and restarts it if it exits after a fault.
@@ -139,7 +138,7 @@ void TestRunner::run_controller() {
     const std::size_t count = std::max<std::size_t>(supervisor_->goal_command(), 2);
     run_.first_command_count = std::min(run_.first_command_count, count);
   }
-  if (run_.request.faults.empty()) check_success(invocation);
+  if (run_.request.faults.empty()) check_fault_free_exit(invocation);
   for (unsigned i = 0; i < kMaxControllerRestarts && !run_.request.faults.empty(); ++i) {
     if (invocation.ending != Ending::exited && invocation.ending != Ending::killed) break;
     checks_->settle();
@@ -154,7 +153,7 @@ void TestRunner::run_controller() {
   }
   supervisor_->recover_nodes();
   checks_->settle();
-  checks_->check_end_state(is_conclusive(invocation));
+  checks_->check_end_state(/*must_be_complete=*/is_conclusive(invocation));
 }
 
 void TestRunner::check_faults_fired() {

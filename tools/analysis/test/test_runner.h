@@ -29,9 +29,9 @@ class TestRunner {
   Invocation invoke();
   void run_tool(const TestRun* baseline);
   void run_controller();
-  void check_success(const Invocation& invocation);
-  std::optional<std::string> find_incomplete_work(const TestRun& baseline);
-  void check_reported_success(const std::optional<std::string>& reason);
+  void check_fault_free_exit(const Invocation& invocation);
+  std::optional<std::string> find_skipped_work(const TestRun& baseline);
+  void check_reported_success(const std::optional<std::string>& skipped);
   void check_faults_fired();
 
   const ToolTestOptions& options_;

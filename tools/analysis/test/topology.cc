@@ -100,7 +100,7 @@ bool are_all_running(const ClusterSnapshot& snapshot) {
   });
 }
 
-bool is_stored(const std::string& key, const ClusterSnapshot& snapshot) {
+bool is_stored_on_master(const std::string& key, const ClusterSnapshot& snapshot) {
   return std::ranges::any_of(snapshot.nodes, [&](const NodeSnapshot& node) {
     const auto keys = node.keys.find(protocol::key_slot(key));
     return node.view && node.view->myself().master && keys != node.keys.end() &&

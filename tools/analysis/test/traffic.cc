@@ -156,7 +156,8 @@ void Traffic::check_writable() {
 
 std::optional<std::string> Traffic::find_missing_key(const ClusterSnapshot& snapshot) const {
   for (const auto& [key, history] : values_.registers) {
-    if (!is_stored(key, snapshot) && !history.possible_values().contains(std::nullopt)) return key;
+    if (!is_stored_on_master(key, snapshot) && !history.possible_values().contains(std::nullopt))
+      return key;
   }
   return std::nullopt;
 }

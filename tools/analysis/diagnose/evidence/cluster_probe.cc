@@ -80,7 +80,7 @@ class ClusterProbe {
     }
     if (options_.scope == ProbeScope::topology_and_data) {
       check_announced_addresses();
-      compare_replicas();
+      watch_lagging_replicas();
       read_key_names();
     }
     if (!out_.versions.empty()) out_.dialect = find_nearest_dialect(*out_.versions.begin());
@@ -129,7 +129,8 @@ class ClusterProbe {
   void query_round(std::vector<NodeProbe>& round) const {
     transport_.run_tasks(round.size(), [&](std::size_t i) {
       std::string& failure = round[i].facts.failure;
-      if (!round[i].id.empty() && budget_.exhausted()) failure = "interrupted";
+      const bool is_seed = round[i].id.empty();  // without a seed, there would be nothing to report
+      if (!is_seed && budget_.exhausted()) failure = "interrupted";
       if (!failure.empty()) return;
       const std::string error = catch_query_error([&] { query_node(round[i]); });
       if (failure.empty()) failure = omit_address(error, round[i].address);
@@ -188,8 +189,8 @@ class ClusterProbe {
     out_.views.push_back(*std::move(probe.view));
   }
 
-  // If the node of `own` has slots, returns the address to which other nodes redirect its clients,
-  // provided that the probe has reached the node at a different address.
+  // Returns the address to which other nodes redirect the clients of this node, if the probe used
+  // another one, such as a seed at 127.0.0.1. No client is redirected to a node without slots.
   std::optional<Address> find_untried_address(const View& own) const {
     const protocol::NodeLine& self = *own.self();
     if (self.slots.empty() || flagged_.contains(self.id)) return std::nullopt;
@@ -203,7 +204,8 @@ class ClusterProbe {
   }
 
   // Tries the address that the node announces to clients. A wrong one causes no failure flag, since
-  // the cluster bus has its own port. Returns why nothing replies there, or "".
+  // the cluster bus has its own port. If another server replies, sets NodeFacts::failure. If none
+  // does, clients may still have a route that the probe lacks, so this only returns the error.
   std::string try_announced_address(const View& view) {
     const std::optional<Address> address = find_untried_address(view);
     NodeFacts& facts = out_.nodes.at(view.self()->id);
@@ -232,7 +234,7 @@ class ClusterProbe {
 
   // A replica that is behind its master is watched until it makes progress. After a full sync, the
   // stream can start a second late.
-  void compare_replicas() {
+  void watch_lagging_replicas() {
     constexpr int kAttempts = 16;  // 3 s in total
     constexpr sim::Duration kInterval = sim::milliseconds(200);
     const auto is_stalled = [](const auto& each) { return each.second.stalled; };
@@ -240,22 +242,21 @@ class ClusterProbe {
       if (attempt > 0) transport_.wait(kInterval);
       transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
         if (attempt == 0 || out_.nodes.at(out_.views[i].self()->id).stalled)
-          compare_replica(out_.views[i]);
+          reread_replica(out_.views[i]);
       });
       if (std::ranges::none_of(out_.nodes, is_stalled)) return;
     }
   }
 
-  // A replica may seem to lack keys only because clients wrote between the first readings of the
-  // master and the replica. Reading both again in quick succession leaves less time for writes.
-  void compare_replica(const View& replica) {
+  // Rereads a replica and its master if they seem out of sync, and sets NodeFacts::stalled. Clients
+  // may have written between the first readings; two in quick succession leave less time for that.
+  void reread_replica(const View& replica) {
     const auto master = std::ranges::find(out_.views, replica.self()->master_id,
                                           [](const View& view) { return view.self()->id; });
     if (master == out_.views.end() || master->self()->replica) return;
     NodeFacts& facts = out_.nodes.at(replica.self()->id);
     const ReplicationState before = facts.replication;
     const ReplicationState& expected = out_.nodes.at(master->self()->id).replication;
-    // Read both nodes again only if the first reading suggests that the replica is out of sync.
     const bool behind = before.offset && before.offset < expected.offset;
     const bool may_lack_keys = before.offset != expected.offset && before.keys < expected.keys;
     if (facts.master_link_down || !facts.failure.empty()) return;

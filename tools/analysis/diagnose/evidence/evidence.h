@@ -49,10 +49,9 @@ struct MemoryUse {
   bool refuses_writes() const { return limit > 0 && no_eviction && used > exempt + limit; }
 };
 
-// A position in a replication stream, from one INFO reply. Offsets are comparable only if `id` is
-// equal. A string is "not safe to print" if it is the server's raw text, without escaping.
+// A position in a replication stream. Offsets are comparable only if `id` is equal.
 struct ReplicationState {
-  std::string id = {};                       // master_replid; not safe to print
+  std::string id = {};                       // master_replid; raw server text
   std::optional<std::uint64_t> offset = {};  // bytes
   std::optional<std::uint64_t> keys = {};    // in all databases
 };
@@ -74,7 +73,7 @@ struct Statistics {
 struct NodeFacts {
   std::string failure = {};        // the first query that failed, and why
   std::string version = {};        // "redis-7.0.15"
-  std::string run_id = {};         // changes with each restart; not safe to print
+  std::string run_id = {};         // changes with each restart; raw server text
   std::string other_product = {};  // "Dragonfly", if INFO shows neither Redis nor Valkey
   bool cluster_down = false;
   bool loading = false;
@@ -89,7 +88,7 @@ struct NodeFacts {
   bool master_link_down = false;
   bool stalled = false;  // its link is up, but it applies nothing of what its master has written
   ReplicationState replication = {};
-  std::optional<ReplicationState> master_replication = {};  // read just before `replication`
+  std::optional<ReplicationState> master_replication = {};  // its master's, if read again with it
   std::size_t active_replicas = 0;  // online, and with an acknowledgement in the last 2 s
   // The number of replicas that count for min-replicas-to-write, and the value of that setting.
   // Both are unset if the setting is off; `required_replicas` is also unset if CONFIG is denied.
@@ -115,7 +114,7 @@ struct MigrationJob {
   std::string state = {}, error = {};
 };
 
-// Its strings are safe to print, except key names, those in `jobs`, and those marked otherwise.
+// Its strings are escaped, except key names, those in `jobs`, and those marked as raw server text.
 struct Evidence {
   bool live = false;                            // read from the nodes, not from files
   std::vector<View> views = {};                 // at most one per node

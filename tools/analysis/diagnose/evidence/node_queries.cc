@@ -1,5 +1,6 @@
-// Counting keys per slot exactly is hard while clients write, and on servers that hide keys,
-// that is, report 0 keys for a slot that they neither own nor import. See query_key_counts().
+// Some servers hide keys: COUNTKEYSINSLOT replies 0 for a slot that they neither own nor import. If
+// INFO keyspace has 10 keys and the slots add up to 8, either 2 are hidden or a client wrote in
+// between. The counting functions rule out the latter, by a transaction or by two equal passes.
 #include "tools/analysis/diagnose/evidence/node_queries.h"
 
 #include <algorithm>
@@ -30,7 +31,6 @@ void append_scalars(const Reply& reply, std::vector<std::string>& values) {
   for (const Reply& item : reply.items) append_scalars(item, values);
 }
 
-// ERRORS: throws ConnectionError unless the reply has this type.
 void require_type(const Reply& reply, Reply::Type type, const std::string& command) {
   if (reply.type == type) return;
   if (reply.is_error()) throw QueryRefused(command + ": " + reply.text);
@@ -155,8 +155,7 @@ std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t dat
   return hides_keys ? scanned.run_with_scan(session, scan) : std::nullopt;
 }
 
-// Redis 8.6.2 and 8.8.0 hide keys (`hides_keys`), which then show only in the INFO total.
-// While clients write, that total matches the counts only if both are read in one transaction.
+// Tries without a transaction first, because one with 16,384 commands blocks the server's clients.
 KeyCounts count_all_slots(Session& session, std::uint32_t database, bool hides_keys) {
   const CountQuery& all_slots = get_all_slots_query();
   KeyCounts counts = all_slots.run(session, database);

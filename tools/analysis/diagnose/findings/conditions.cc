@@ -179,7 +179,7 @@ class NodeCheck {
     } else if (facts.cluster_down && master.unserved == 0) {
       add_temporary(Condition::accepts_writes, master,
                     "reports cluster_state:fail, although it lists an owner for every slot");
-    } else if (facts.reports_replica) {
+    } else if (facts.reports_replica) {  // its role changed between two queries
       add_temporary(Condition::converged, master, "is a master, but a replica according to INFO");
     }
   }

@@ -115,7 +115,8 @@ class SlotClassifier {
 };
 
 // If a migration from `source` is open at both ends, removes it and the target's keys from
-// `status`, and returns the target. Otherwise returns "".
+// `status`, and returns the target. Otherwise returns "". The target may name another source, as
+// after a failover: a node serves ASKING for a slot that it imports, no matter from whom.
 std::string remove_open_migration(SlotStatus& status, const std::string& source) {
   const std::string target = status.migrating.contains(source) ? status.migrating[source] : "";
   if (!status.importing.contains(target)) return "";

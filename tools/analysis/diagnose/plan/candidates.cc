@@ -25,7 +25,8 @@ oper::Step make_count_step(const std::string& node, protocol::Slot slot) {
   return oper::make_command_step(node, {"CLUSTER", "COUNTKEYSINSLOT", oper::slot_arg(slot)});
 }
 
-// Appends actions, each after checks of the state that the earlier actions must have produced.
+// Builds a plan that leaves the slot on `owner`. It tracks each action's effect in `expected_`,
+// and puts checks of that state before the next one, so a plan stops if the cluster deviates.
 class PlanBuilder {
  public:
   PlanBuilder(const SlotContext& context, const MigrateOptions& options, std::string owner)
@@ -54,9 +55,7 @@ class PlanBuilder {
     if (bump) bump_epoch();
     for (const auto& [viewer, listed] : context_.status.views) {
       if (listed == owner_) continue;
-      set_slot(viewer, "NODE", owner_);
-      expected_.views[viewer] = owner_;
-      if (!expected_.holders.contains(viewer)) expected_.migrating.erase(viewer);
+      set_owner(viewer);
     }
     return finish("correct the masters that do not list " + owner_ + " as the owner", Goal::agreed);
   }
@@ -131,7 +130,7 @@ class PlanBuilder {
   }
 
   // The recipient is checked last, which keeps the time until its command short.
-  void act(oper::Step step) {
+  void append_after_checks(oper::Step step) {
     for (const std::string& node : involved_) {
       if (node != step.to.value) check_node(node);
     }
@@ -140,7 +139,7 @@ class PlanBuilder {
   }
 
   void set_slot(const std::string& node, const char* action, const std::string& peer = {}) {
-    act(expect_reply(oper::make_setslot_step(node, context_.slot, action, peer)));
+    append_after_checks(expect_reply(oper::make_setslot_step(node, context_.slot, action, peer)));
   }
 
   void close(const std::string& node) {
@@ -164,7 +163,7 @@ class PlanBuilder {
     step.move->timeout_ms = options_.timeout_ms;
     step.move->duplicates = duplicates;
     step.each_database = context_.evidence.supports_databases();
-    act(std::move(step));
+    append_after_checks(std::move(step));
     expected_.holders.erase(from);
     expected_.holders.insert(owner_);
   }
@@ -187,16 +186,20 @@ class PlanBuilder {
   }
 
   void bump_epoch() {
-    act(oper::make_command_step(owner_, {"CLUSTER", "BUMPEPOCH"}));
+    append_after_checks(oper::make_command_step(owner_, {"CLUSTER", "BUMPEPOCH"}));
     epoch_changed_ = true;
   }
 
+  void set_owner(const std::string& node) {  // SETSLOT NODE ends MIGRATING only if no keys remain
+    set_slot(node, "NODE", owner_);
+    expected_.views[node] = owner_;
+    if (!expected_.holders.contains(node)) expected_.migrating.erase(node);
+  }
+
   void take_slot() {
-    set_slot(owner_, "NODE", owner_);
+    set_owner(owner_);
     if (expected_.importing.erase(owner_) > 0) epoch_changed_ = true;  // SETSLOT may bump it
-    if (!expected_.holders.contains(owner_)) expected_.migrating.erase(owner_);
     expected_.claimants = {owner_};
-    expected_.views[owner_] = owner_;
     check_view(owner_);
   }
 
@@ -234,31 +237,30 @@ class PlanBuilder {
   oper::Plan plan_;
 };
 
-// Chooses the owner of an unowned slot. In order of preference:
-// 1. A migrating node with keys. Its copy of a duplicate key is the one that clients have used.
-// 2. Another node with keys; first one that is still listed as the owner, for the same reason.
-// 3. An importing node, then a node that some view lists as the owner.
-// 4. The master with the highest config epoch, which needs no new epoch.
+// Chooses the owner of an unowned slot, or returns "". A node with keys is best, and among those
+// the likely former owner, because clients have used its copy of a duplicate key.
 std::string choose_owner(const SlotContext& context) {
   const SlotStatus& status = context.status;
   for (const std::string& node : status.holders) {
     if (status.migrating.contains(node)) return node;
   }
-  std::vector<std::string> choices;
+  std::vector<std::string> holders;  // first those from which a node imports the slot
   for (const auto& [node, source] : status.importing) {
-    if (status.holders.contains(source)) choices.push_back(source);
+    if (status.holders.contains(source)) holders.push_back(source);
   }
-  choices.insert(choices.end(), status.holders.begin(), status.holders.end());
-  for (const std::string& node : choices) {
-    if (refers_to(status.views, node)) return node;
+  holders.insert(holders.end(), status.holders.begin(), status.holders.end());
+  for (const std::string& node : holders) {
+    if (refers_to(status.views, node)) return node;  // some master still lists it as the owner
   }
-  for (const auto& [node, source] : status.importing) choices.push_back(node);
-  for (const auto& [viewer, listed] : status.views) choices.push_back(listed);
-  for (const std::string& voter : context.list_voters()) choices.push_back(voter);
-  for (const std::string& node : choices) {
+  if (!holders.empty()) return holders.front();
+  for (const auto& [node, source] : status.importing) {
     if (context.topology.is_running_master(node)) return node;
   }
-  return "";
+  for (const auto& [viewer, listed] : status.views) {
+    if (context.topology.is_running_master(listed)) return listed;
+  }
+  const std::vector<std::string> voters = context.list_voters();
+  return voters.empty() ? "" : voters.front();  // it has the highest epoch, so it needs no new one
 }
 
 std::vector<Candidate> generate_assignments(const SlotContext& context,
@@ -286,9 +288,8 @@ std::vector<Candidate> generate_closures(const SlotContext& context,
     return PlanBuilder(context, options, target).migrate_from(source);
   };
   const std::string peer = find_or_empty(status.migrating, source);
-  if (peer != source && (status.importing.contains(peer) || status.holders.contains(peer))) {
-    return {migrate_to(peer)};
-  }
+  const bool has_peer_started = status.importing.contains(peer) || status.holders.contains(peer);
+  if (peer != source && has_peer_started) return {migrate_to(peer)};
   const auto keep = [&] { return PlanBuilder(context, options, source).keep_at_owner(); };
   for (const std::string& node : context.list_involved()) {
     if (node == source || !status.holders.contains(node)) continue;

@@ -79,17 +79,7 @@ class FindingPlanner {
   }
 
  private:
-  void withhold(std::string reason) { repair_.no_plan_reason = std::move(reason); }
-
-  void conclude(Candidate candidate, PlanVerification verification) {
-    states_ += verification.states();
-    if (verification.fault_free.passed()) {
-      repair_.chosen = std::move(candidate);
-    } else {
-      withhold(explain_rejection(verification.fault_free));
-    }
-    repair_.verification = std::move(verification);
-  }
+  void give_no_plan(std::string reason) { repair_.no_plan_reason = std::move(reason); }
 
   // Plans the search for hidden keys: keys in slots that the node neither owns nor imports. Their
   // slots are unknown, so the plan is model-checked on a healthy slot of another master.
@@ -97,7 +87,7 @@ class FindingPlanner {
     const auto dialect = protocol::find_dialect(context_.evidence.dialect);
     if (!dialect->has(protocol::Rule::unowned_keys_hidden)) {
       repair_.waits = true;
-      return withhold("this server version should not hide keys");
+      return give_no_plan("this server version should not hide keys");
     }
     const Member& node = topology_.at(*finding_.nodes.begin());
     SlotSet healthy = ~node.slots;
@@ -107,10 +97,9 @@ class FindingPlanner {
       if (slots.empty()) continue;
       context_.slot = slots.front();
       context_.status = {.claimants = {owner}, .holders = {owner, node.name}};
-      const Candidate candidate = make_locate_repair(node, owner, context_.slot);
-      return conclude(candidate, verify_repair(context_, candidate));
+      return choose({make_locate_repair(node, owner, context_.slot)});
     }
-    withhold("no other master has a healthy slot");
+    give_no_plan("no other master has a healthy slot");
   }
 
   // Stale views that gossip will correct need no plan.
@@ -121,18 +110,18 @@ class FindingPlanner {
     VerificationResult result = verify_self_healing(context_);
     states_ += result.states;
     if (!result.passed()) return;
-    withhold("gossip will correct the views within a node timeout");
+    give_no_plan("gossip will correct the views within a node timeout");
     finding_.self_healing = repair_.waits = true;
     repair_.verification = {std::move(result)};
   }
 
   void plan_slot() {
     if (diagnosis_.has_finding(FindingKind::hidden_keys))
-      return withhold("the hidden keys must be found first, because they may be in the slot");
+      return give_no_plan("the hidden keys must be found first, because they may be in the slot");
     const std::vector<Candidate> candidates = generate_slot_repairs(context_, options_.migrate);
-    if (candidates.empty()) return withhold("no master can take the slot");
+    if (candidates.empty()) return give_no_plan("no master can take the slot");
     if (std::string reason = describe_dependency(candidates.front()); !reason.empty())
-      return withhold(std::move(reason));
+      return give_no_plan(std::move(reason));
     choose(candidates);
   }
 
@@ -162,18 +151,20 @@ class FindingPlanner {
   void choose(const std::vector<Candidate>& candidates) {
     const Candidate* best = &candidates.front();
     PlanVerification result = verify_repair(context_, *best);
+    states_ += result.states();
     for (const Candidate& other : std::span(candidates).subspan(1)) {
       if (result.fault_free.passed() && result.risk() == 0) break;
       if (!describe_dependency(other).empty()) continue;
       PlanVerification alternative = verify_repair(context_, other);
-      const bool is_better = !result.fault_free.passed() || alternative.risk() < result.risk();
-      if (alternative.fault_free.passed() && is_better) {
-        best = &other;
-        std::swap(result, alternative);
-      }
       states_ += alternative.states();
+      if (!alternative.fault_free.passed()) continue;
+      if (result.fault_free.passed() && result.risk() <= alternative.risk()) continue;
+      best = &other;
+      result = std::move(alternative);
     }
-    conclude(*best, std::move(result));
+    repair_.verification = result;
+    if (!result.fault_free.passed()) return give_no_plan(explain_rejection(result.fault_free));
+    repair_.chosen = *best;
   }
 
   const Diagnosis& diagnosis_;

@@ -111,13 +111,13 @@ class PreconditionCheck {
   }
 
   // Whether the slots were moving to `failed`, and no successor is known to have their keys. If the
-  // server does not report shards, only the slots themselves identify the successor.
+  // server does not report shards, a successor is a guess, which its keys or claim must confirm.
   bool may_have_only_copies(const Member& failed, const SlotStatus& status) const {
     const bool was_released_to_it =
         status.claimants.empty() && refers_to(status.views, failed.name);
     const bool was_target = refers_to(status.migrating, failed.name) || was_released_to_it;
     const auto has_inherited = [&](const std::string& successor) {
-      if (status.migrating.contains(successor)) return false;
+      if (status.migrating.contains(successor)) return false;  // it is the source, not the target
       return topology_.at(successor).facts.shard || status.holders.contains(successor) ||
              status.claimants.contains(successor);
     };

@@ -155,12 +155,12 @@ class SlotScenarioBuilder {
     entries.push_back({slot_range(), peer});
   }
 
-  // A node whose view was not read is assumed to have the correct one.
+  // Adds how the member's view differs from the truth: stale epochs, its owner, an open slot.
   void add_view(const Member& member, scenario::Scenario& out) const {
     scenario::ViewSpec view;
     view.node.value = member.name;
-    const scenario::ViewSpec converged = view;  // a view lists only its deviations
-    std::string seen_owner = member.replied ? "" : owner_;
+    const scenario::ViewSpec converged = view;              // a view lists only its deviations
+    std::string seen_owner = member.replied ? "" : owner_;  // an unread view is taken as correct
     for (const std::string& name : nodes_) {
       const Member& peer = topology_.at(name);
       const auto seen = peer.seen_by.find(member.name);

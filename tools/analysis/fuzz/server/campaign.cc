@@ -63,7 +63,7 @@ struct StepError {
   auto members() { return std::tie(index, text); }
 };
 
-struct RunSummary {
+struct RunSummary {  // the parts of a RunOutcome that the campaign needs, in a serializable form
   std::uint64_t seed = 0;
   sim::Duration duration;
   std::vector<FailingRun> failures;
@@ -115,13 +115,12 @@ class Campaign {
     if (options_.runs > 0) search();
     while (shrink_unexplained_failures()) merge_shrunk_runs();
     collect_findings();
-    if (result_.findings.empty()) report_failing_steps();
-    if (result_.runs > 0) result_.coverage_gap = find_coverage_gap();
     if (!result_.findings.empty()) {
       result_.status = Status::failed;
-      result_.coverage_gap.clear();
-    } else if (result_.runs > 0 && result_.coverage_gap.empty() && !is_interrupted()) {
-      result_.status = Status::passed;
+    } else if (result_.runs > 0) {
+      report_failing_steps();
+      result_.coverage_gap = find_coverage_gap();
+      if (result_.coverage_gap.empty() && !is_interrupted()) result_.status = Status::passed;
     }
     return std::move(result_);
   }
@@ -140,6 +139,7 @@ class Campaign {
   std::uint64_t last_seed() const {
     return options_.seed + std::min(options_.runs - 1, UINT64_MAX - options_.seed);
   }
+  bool is_from_file() const { return options_.scenario.has_value(); }  // or else generated
   bool is_interrupted() const { return result_.stopped_by == sim::StopCause::interrupt; }
   scenario::Scenario make_scenario(std::uint64_t seed) const {
     return options_.scenario ? *options_.scenario : generate_scenario(seed, options_.binaries);
@@ -154,7 +154,7 @@ class Campaign {
   // Returns why the runs have tested too little to pass, or "".
   std::string find_coverage_gap() const {
     if (has_unknown_origin_) return "a failure is too rare to tell whether it is new";
-    const bool is_generated = !options_.scenario;
+    const bool is_generated = !is_from_file();
     const std::string ignored = is_generated ? "" : describe_unhonoured(*options_.scenario);
     if (!ignored.empty()) return ignored;
     for (const auto& goal : list_coverage_goals(make_scenario(options_.seed), is_generated)) {
@@ -214,8 +214,8 @@ class Campaign {
   Signature make_signature(const RunViolation& violation, const RunOutcome& outcome) const {
     const std::string defect = format_defect(violation);
     Signature signature{violation.property, violation.severity, defect, {}};
-    if (violation.severity < options_.fail_on) return signature;
-    signature.detail = describe_failure(violation, options_.scenario.has_value());
+    if (violation.severity < options_.fail_on) return signature;  // it is only counted
+    signature.detail = describe_failure(violation, is_from_file());
     if (!defect.empty() || !violation.cause.signature.empty()) return signature;
     std::set<std::string> kinds;
     for (const auto& [kind, count] : outcome.operations) {
@@ -281,21 +281,19 @@ class Campaign {
     options_.budget.check();
     std::uint64_t seed = std::max(options_.seed, group * kSeedsPerGroup);
     Runner runner(make_scenario(seed), options_.binaries, group, options_.budget.interrupt);
-    OriginTest origins{options_.binaries, options_.old_binaries, options_.budget,
-                       options_.scenario.has_value()};
+    OriginTest origins{options_.binaries, options_.old_binaries, options_.budget, is_from_file()};
     for (; seed / kSeedsPerGroup == group && seed <= last_seed(); ++seed) {
       options_.budget.check();
       RunSummary run = run_seed(runner, seed);
-      bool has_new_failure = false;
       for (FailingRun& failure : run.failures) {
-        if (!options_.old_binaries.empty() && is_reportable(failure)) {
+        if (!options_.old_binaries.empty() && failure.signature.severity >= options_.fail_on) {
           failure.origin = origins.find_origin(make_scenario(seed), make_request(seed),
                                                failure.violation, failure.signature);
         }
-        if (is_reportable(failure)) has_new_failure = true;  // depends on the origin
       }
       runs.push_back(std::move(run));
-      if (options_.scenario && has_new_failure) return;
+      const auto is_new = std::bind_front(&Campaign::is_reportable, this);
+      if (is_from_file() && std::ranges::any_of(runs.back().failures, is_new)) return;
     }
   }
 
@@ -328,7 +326,7 @@ class Campaign {
       result_.tolerated_outcomes.try_emplace(signature, failure.violation);
       properties::Violation& example = result_.tolerated_outcomes.at(signature);
       if (failure.violation.is_documented_loss() && !example.is_documented_loss())
-        example = failure.violation;
+        example = failure.violation;  // lost data matters most to the user
     }
   }
 
@@ -348,7 +346,7 @@ class Campaign {
       for (const auto& task : batch) {
         for (const RunSummary& run : task.value) add_run(run);
         check_completion(task);
-        if (options_.scenario && !failures_.empty()) return;
+        if (is_from_file() && !failures_.empty()) return;
       }
       done += size;
     }
@@ -372,9 +370,9 @@ class Campaign {
       const RunOutcome outcome = runner.run(candidate, request);
       for (const RunViolation& violation : outcome.violations) {
         const Signature reduced = make_signature(violation, outcome);
-        if (!reduced.covers(failure.signature)) continue;
+        if (!reduced.explains(failure.signature)) continue;
         const bool is_old = old_runner && has_violation(old_runner->run(candidate, request),
-                                                        violation, options_.scenario.has_value());
+                                                        violation, is_from_file());
         if (is_old) continue;
         signature = reduced;
         // Abandon later candidates that run much longer than this one needed to fail.
@@ -384,7 +382,7 @@ class Campaign {
       return false;
     };
     const std::uint64_t runs = is_server_failure ? kServerFailureShrinkRuns : kViolationShrinkRuns;
-    const ReductionOptions limits{.keeps_script = options_.scenario && !is_server_failure,
+    const ReductionOptions limits{.keeps_script = is_from_file() && !is_server_failure,
                                   .max_runs = runs,
                                   .count_work = [&] { return runner.count_work(); },
                                   .max_work = runs * kWorkPerShrinkRun};
@@ -404,8 +402,9 @@ class Campaign {
   // so that an interrupt keeps the result so far.
   void shrink(const FailingRun& first, ShrunkRun& best) const {
     best = {first, make_identity_reduction(make_scenario(first.seed), first.seed), first.signature};
-    const bool has_only_script = options_.scenario && options_.scenario->faults.empty();
-    if (is_interrupted() || (has_only_script && !first.violation.is_server_failure())) return;
+    // The script of a file is kept (see ReductionOptions), unless a server has crashed or hung.
+    const bool keeps_script = is_from_file() && !first.violation.is_server_failure();
+    if (is_interrupted() || (keeps_script && options_.scenario->faults.empty())) return;
     for (const FailingRun& example : failures_.at(first.signature).examples) {
       ShrunkRun shrunk = shrink_run(example);
       const std::size_t size = shrunk.reduction.operations.size();
@@ -443,7 +442,7 @@ class Campaign {
   // Returns the index of the first shrunk run that explains the failure.
   std::optional<std::size_t> find_explanation(const Signature& signature) const {
     for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
-      if (shrunk_runs_[i].signature.covers(signature)) return i;
+      if (shrunk_runs_[i].signature.explains(signature)) return i;
     }
     return std::nullopt;
   }

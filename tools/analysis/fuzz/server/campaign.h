@@ -65,7 +65,7 @@ struct CampaignResult {
   std::vector<Finding> findings;               // crashes and hangs, then undocumented causes
   std::map<Signature, Occurrences> known;      // failures that the old binaries also have
   std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
-  std::map<Signature, properties::Violation> tolerated_outcomes;  // the first loss or run
+  std::map<Signature, properties::Violation> tolerated_outcomes;  // an example of each
   // A sentence on the replay of the model's counterexample (counterexample.h), or "". Untrusted.
   std::string counterexample;
   std::uint64_t runs = 0;

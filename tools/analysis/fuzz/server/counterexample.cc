@@ -35,6 +35,7 @@ bool can_replay(const scenario::Scenario& scenario) {
   }
 }
 
+// Extends `run` until the model is quiescent, so that a binary has time to recover, and replays it.
 CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::Run& run,
                                          const cluster::ServerBinaries& binaries,
                                          const std::atomic<bool>* interrupt) {
@@ -88,7 +89,7 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
   constexpr auto kViolated = scenario::Expectation::violated;
   if (!std::ranges::count(scenario.expects, kViolated, &scenario::ExpectSpec::expectation))
     return {};
-  if (!can_replay(scenario)) {
+  if (!can_replay(scenario)) {  // that matters only if this binary is expected to fail
     for (const scenario::CheckSpec& check : scenario.checks) {
       if (find_expectation(scenario, check, binaries.at("").dialect) != kViolated) continue;
       return {Status::inconclusive, "nothing, because the model cannot run this scenario"};
@@ -120,8 +121,8 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
     if (property.verdict != sim::Verdict::violated || severity < options.fail_on) continue;
     CounterexampleTest replayed = replay_counterexample(find_run_target(target, checked, i),
                                                         *property.run, binaries, interrupt);
-    const bool is_outweighed = replayed.status == Status::passed && test.status != Status::passed;
-    if (!is_outweighed) test = std::move(replayed);
+    if (replayed.status == Status::passed && test.status == Status::inconclusive) continue;
+    test = std::move(replayed);
     if (test.status != Status::failed) continue;
     test.finding.signature = {property.name, severity, "counterexample of the model", {}};
     test.finding.scenario = scenario;
@@ -160,9 +161,8 @@ CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_
   if (test.status == Status::failed) remaining.runs = 0;  // skip the random runs
   CampaignResult result = fuzz_servers(remaining, context);
   if (!is_replay_first && result.status == Status::passed) test = test_new_binary(options, context);
-  if (test.status != Status::inconclusive || result.findings.empty()) {
-    result.counterexample = test.text;
-  }
+  if (test.status == Status::inconclusive && !result.findings.empty()) return result;  // decided
+  result.counterexample = test.text;
   if (test.status == Status::failed) {
     result.findings.push_back(std::move(test.finding));
     result.status = Status::failed;

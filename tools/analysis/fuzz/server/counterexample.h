@@ -6,10 +6,10 @@
 
 namespace slotlab::fuzz::server {
 
-// Like fuzz_servers(). If the model can run `options.scenario` and the scenario
-// expects a violation, this also searches the model with the measured rules of the binary. It
-// continues each counterexample until the cluster is quiescent, and replays all of that. A failure
-// in one part skips the other; `is_replay_first` selects their order.
+// Runs two tests, in the order that `is_replay_first` selects, and stops at the first that fails:
+// - the random runs of fuzz_servers();
+// - if `options.scenario` expects a violation, a search for it in the model, and a directed replay
+//   of the counterexample. This fails if the binary follows it and does not recover.
 CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_replay_first,
                                         const AnalysisContext& context = {});
 

@@ -21,11 +21,11 @@ DirectWrites::Digests DirectWrites::read_digests(const std::string& node,
                                                  const protocol::Args& args) const {
   if (!scenario::may_write_keys(args[0])) return {};
   const std::string command = to_upper(args[0]);
-  const bool hides_keys =  // the command may write keys that are not among its arguments
+  const bool may_write_any_key =
       command == "EXEC" || command.starts_with("EVAL") || command.starts_with("FCALL");
   std::vector<std::string> keys;
   for (const std::string& key : known_keys_) {
-    if (hides_keys || std::count(args.begin() + 1, args.end(), key) > 0) keys.push_back(key);
+    if (may_write_any_key || std::count(args.begin() + 1, args.end(), key) > 0) keys.push_back(key);
   }
   const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node, keys);
   Digests digests;
@@ -63,14 +63,15 @@ void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_p
     if (client_keys_.contains(key)) continue;
     if (needs_proof && !has_value(exchange.node, key, value)) continue;
     changed.erase(key);
-    if (!exchange.reply && !values_.registers.contains(key)) continue;  // the key is not checked
-    // An acknowledged write resets the key's history, including writes that got no reply.
-    if (exchange.reply) values_.registers[key] = client::Register();
-    cluster::record_write(values_.registers[key], value, exchange.reply);
-    if (!exchange.reply) continue;
-    known_keys_.insert(key);
-    unknown_values_.erase(key);
-    written_.push_back(key);
+    if (exchange.reply) {  // only the new value is valid from now on
+      values_.registers[key] = client::Register();
+      known_keys_.insert(key);
+      unknown_values_.erase(key);
+      written_.push_back(key);
+    }
+    // Without a reply, a key that is being checked may have its old or its new value.
+    if (values_.registers.contains(key))
+      cluster::record_write(values_.registers[key], value, exchange.reply);
   }
 }
 

@@ -13,10 +13,12 @@
 
 namespace slotlab::fuzz::server {
 
-// Tracks what each key must contain at the end. SET and MSET without options determine the value of
-// a key in database 0. After another command has changed a known key, its value is unknown, so it
-// must merely exist, or may be absent if it has a TTL. Deleting an initial key or giving it a TTL
-// counts as a loss. A known key is an initial or written one that no client of the scenario uses.
+// Tracks what each known key must contain at the end. A key is known if it is an initial one or was
+// written by a plain SET or MSET in database 0, and no client of the scenario uses it.
+//   SET k v      k must have the value v.
+//   APPEND k x   k must exist. Other commands are not interpreted, so its value is unknown.
+//   DEL k        k must be absent. For an initial key, this is a loss instead.
+//   EXPIRE k 9   k is no longer checked. For an initial key, this too is a loss.
 class DirectWrites {
  public:
   using Digests = std::map<std::string, std::string>;  // of values, by key; "" if absent
@@ -25,7 +27,7 @@ class DirectWrites {
   DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& scenario,
                cluster::Values& values);
 
-  // Reads the known keys that the command may change. Call before it is sent.
+  // Call before a command is sent. The digests later show which keys it has changed.
   Digests read_digests(const std::string& node, const protocol::Args& args) const;
   // Returns the keys that the command has written. `before` is the result of read_digests().
   std::vector<std::string> record_reply(const cluster::Exchange& exchange, std::uint32_t connection,

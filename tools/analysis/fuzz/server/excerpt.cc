@@ -7,19 +7,22 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-// Returns the lines of the nodes that the condition names, or for which its test of a slot holds.
+// Whether the line of `node` in `view`, a reply to CLUSTER NODES, shows why the condition failed.
+// For "owner 7 A", that is the line of the actual owner. Only the `myself` line has open slots.
+bool is_relevant_node(const std::string& node, const std::string& view, oper::Condition condition) {
+  using Test = oper::Condition::Test;
+  if (!condition.tests_slot()) return std::ranges::count(condition.nodes, node) > 0;
+  if (condition.test != Test::owner) condition.test = Test::myself;
+  condition.nodes = {node};
+  return oper::matches({oper::StepResult::Status::ok, view}, condition);
+}
+
 std::string select_view_lines(const std::string& text, const oper::Condition& condition) {
   std::string lines;
   for (const std::string_view line : split(text, '\n')) {
     const std::string name(line.substr(0, line.find(' ')));
-    oper::Condition test = condition;
-    test.nodes = {name};
-    // The tests after `owner` concern open slots, which appear only in the `myself` line.
-    if (condition.test > oper::Condition::Test::owner) test.test = oper::Condition::Test::myself;
-    const bool is_relevant = condition.tests_slot()
-                                 ? oper::matches({oper::StepResult::Status::ok, text}, test)
-                                 : std::ranges::count(condition.nodes, name) > 0;
-    if (is_relevant && !name.empty()) lines += (lines.empty() ? "" : "; ") + std::string(line);
+    if (name.empty() || !is_relevant_node(name, text, condition)) continue;
+    lines += (lines.empty() ? "" : "; ") + std::string(line);
   }
   return lines;
 }

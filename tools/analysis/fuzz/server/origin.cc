@@ -5,10 +5,10 @@
 
 namespace slotlab::fuzz::server {
 
-bool has_violation(const RunOutcome& outcome, const RunViolation& violation, bool includes_others) {
+bool has_violation(const RunOutcome& outcome, const RunViolation& violation, bool is_from_file) {
   for (const RunViolation& each : outcome.violations) {
     if (!each.is_like(violation)) continue;
-    if (!includes_others) return true;
+    if (!is_from_file) return true;
     const auto is_listed = [&](const std::string& check) {
       return std::ranges::count(each.other_checks, check) > 0;
     };

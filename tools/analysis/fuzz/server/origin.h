@@ -10,20 +10,20 @@
 namespace slotlab::fuzz::server {
 
 enum class Origin : std::uint8_t {
-  new_binary,
-  old_binary,  // it fails in the same way
+  new_binary,  // only the patched binary has the failure
+  old_binary,  // both have it
   unknown,     // the failure is too rare to tell
 };
 
-// Whether the run has this violation. With `includes_others`, it must also violate the other checks
-// that accompany it and damage the same keys, so that an old loss does not hide a new one.
-bool has_violation(const RunOutcome& outcome, const RunViolation& violation, bool includes_others);
+// Whether the run has this violation. For a scenario from a file, it must also have all its
+// `other_checks` and `damaged_keys`: an old binary that loses k1 does not excuse the loss of k2.
+bool has_violation(const RunOutcome& outcome, const RunViolation& violation, bool is_from_file);
 
 struct OriginTest {
   const cluster::ServerBinaries& new_binaries;
   const cluster::ServerBinaries& old_binaries;
   const sim::Budget& budget;
-  bool is_from_file = false;  // all calls have the same scenario
+  bool is_from_file = false;  // the scenario is not generated, and so is the same in all calls
   // If `is_from_file`, caches the failures found on the old binary, each with its damaged keys.
   std::set<std::pair<Signature, std::vector<std::string>>> old_failures = {};
 

@@ -1,6 +1,4 @@
-// Connects a run on server binaries to cluster::Monitor, which judges the nodes. This class adds
-// what the monitor cannot see: the actors (operators and clients) and the workloads. The sample_*
-// functions run between steps, and check_end_state() reports the worst violation at the end.
+// The sample_*() functions run between steps; check_end_state() reports the worst violation.
 // To rate a violation is to set its severity and its documented excuse, if any. A register is the
 // history of a key, from which its valid values follow. A check counts as covered once it has
 // reached a verdict, and a pass requires that each check is covered in some run.
@@ -55,10 +53,11 @@ const client::Clients& get_clients(const properties::ActorRoles& roles, const Ac
 
 // At equal severity, a loss or a tool's false success says more than the state that it leaves.
 std::pair<sim::Severity, bool> rank_violation(const Violation& violation) {
-  const bool is_state = violation.row() == properties::kNoOpenSlots ||
-                        violation.row() == properties::kReplicasHaveMaster ||
-                        violation.row() == properties::kSlotsMoved;
-  return {violation.severity, !is_state || violation.kind == Violation::Kind::left_open_by_tool};
+  const bool is_leftover_state = violation.row() == properties::kNoOpenSlots ||
+                                 violation.row() == properties::kReplicasHaveMaster ||
+                                 violation.row() == properties::kSlotsMoved;
+  return {violation.severity,
+          !is_leftover_state || violation.kind == Violation::Kind::left_open_by_tool};
 }
 
 }  // namespace
@@ -85,14 +84,15 @@ cluster::SlotRanges PropertyChecks::list_assigned_slots(const ClusterSnapshot& m
   }
   const protocol::SlotRanges owned = subtract_ranges(protocol::kEverySlot, never_owned);
   const auto is_ok = [](const NodeSnapshot& node) { return node.view && node.view->state_ok; };
-  const bool needs_all = context_.scenario.servers.require_full_coverage && !owned.empty() &&
-                         std::ranges::none_of(members.nodes, is_ok);
-  return needs_all ? protocol::kEverySlot : owned;
+  const bool is_cluster_down = context_.scenario.servers.require_full_coverage && !owned.empty() &&
+                               std::ranges::none_of(members.nodes, is_ok);
+  return is_cluster_down ? protocol::kEverySlot : owned;
 }
 
-// Returns the scenario's slots, except the anchor (never migrated) slots of permanently down nodes.
+// Returns the slots that must have an owner. A master's anchor is a slot that only serves to give
+// it a vote, so it is exempt once that master is permanently down.
 cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) const {
-  if (roles_.slots.count() == 0) return list_assigned_slots(members);
+  if (roles_.slots.count() == 0) return list_assigned_slots(members);  // the scenario names none
   std::set<sim::ActorId> lost;
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !context_.is_node(node.name)) continue;
@@ -113,6 +113,7 @@ properties::LossFacts PropertyChecks::describe_task(const std::string& property)
   const bool has_aborted = holds(properties::kOperatorAborted);
   if (property != properties::kSlotsMoved)
     return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
+  // A slot that has not moved is no damage, so even a refused command or any fault excuses it.
   const bool has_stopped = has_aborted || holds(properties::kCommandRefused);
   return {.is_unfinished = true, .was_interrupted = has_stopped || context_.last_fault};
 }
@@ -311,7 +312,8 @@ void PropertyChecks::report_worst(const cluster::FinalJudgement& result) {
       worst.other_checks.push_back(other.property);
   }
   for (const auto& entry : monitor_.values().registers) {
-    if (cluster::has_copy(entry.first, result.members) == false) damaged_keys.insert(entry.first);
+    const bool may_exist = cluster::has_copy(entry.first, result.members).value_or(true);
+    if (!may_exist) damaged_keys.insert(entry.first);
   }
   worst.damaged_keys.assign(damaged_keys.begin(), damaged_keys.end());
   context_.report(std::move(worst));

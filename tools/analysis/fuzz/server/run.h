@@ -22,8 +22,8 @@ namespace slotlab::fuzz::server {
 // Consecutive seeds form a group, whose runs branch from one snapshot of the started servers. The
 // group of a seed is seed / kSeedsPerGroup.
 inline constexpr std::uint64_t kSeedsPerGroup = 32;
-// Within a group, seeds that differ by a multiple of this have the same latency profile and start
-// time, and differ in the individual latencies.
+// A profile is the range of a run's latencies, and its start time. Seeds 1, 9, 17 and 25 share one,
+// and draw different latencies from it. Shrinking uses them to retry a race in similar conditions.
 inline constexpr std::uint64_t kProfilesPerGroup = 8;
 
 // Pauses a run once it has recorded an event, so that a debugger can attach to the servers.
@@ -39,7 +39,7 @@ struct RunRequest {
   bool samples_every_run = false;
   bool records = false;                       // fill RunOutcome::events and logs
   std::optional<sim::Duration> horizon = {};  // abandon the run after this time
-  // Wait only briefly for a violation to disappear. A violation then needs a normal run as proof.
+  // Speeds up shrinking: wait only briefly for a recovery, which may overrate a violation.
   bool is_provisional = false;
   std::optional<Breakpoint> breakpoint = {};  // REQUIRES: `records`
 };

@@ -1,5 +1,5 @@
-// The commands and faults of a run pass through here, so that the monitor (which judges), the
-// timeline (which explains) and the recorded events all see them in the same order.
+// Applies each command and fault to the servers, and tells the monitor (which judges), the timeline
+// (which explains) and the trace about it, all in the same order.
 #include "tools/analysis/fuzz/server/run_context.h"
 
 #include <fmt/format.h>
@@ -164,7 +164,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
   loop.call(node, args, connection, kCommandTimeout, on_result);
 }
 
-// In another cluster, it only matters whether a write has left keys; see note_merged_keys().
+// On a foreign node, it only matters whether a write has left keys; see note_merged_keys().
 void RunContext::observe_foreign_write(const std::string& node, std::int64_t keys_before,
                                        bool has_reply) {
   const std::int64_t keys_after = count_keys(node);

@@ -1,4 +1,5 @@
-// The state that the participants of one run share. Private to this directory.
+// The state of one run on server binaries. Its script, operators, clients and random faults all act
+// on the servers through this class, so that the monitor, the timeline and the trace miss nothing.
 #pragma once
 
 #include <functional>
@@ -55,8 +56,8 @@ class RunContext {
 
   // Updates the timeline, and records its new changes.
   void observe();
-  // Marks no-lost-writes as unchecked if a node stored keys before it joined this cluster, because
-  // writes to other clusters are not tracked.
+  // A foreign node is one outside the tested cluster. Writes to it are not tracked, so
+  // this marks no-lost-writes as unchecked if one has joined with such keys.
   void note_merged_keys();
   // Adds the causes of the violations. REQUIRES: the run has ended.
   void explain_violations();
@@ -80,7 +81,8 @@ class RunContext {
   std::function<void()> on_step;   // an operator's or client's command, or a script step, ended
   std::function<void()> on_fault;  // reachability may have changed
 
-  // A slot that was open when a tool exited with status 0.
+  // A slot that was open when a tool (`redis-cli --cluster`) exited with status 0. The tool is
+  // blamed if it stays open, unless `setslot_times` or `last_fault` shows another possible cause.
   struct LeftOpenSlot {
     std::string node;
     protocol::Slot slot = 0;
@@ -88,7 +90,7 @@ class RunContext {
     std::string last_output = {};
   };
   std::vector<LeftOpenSlot> left_open;     // a later SETSLOT removes the entries of its slot
-  protocol::SlotRanges interrupted_slots;  // see cluster::Participants
+  protocol::SlotRanges interrupted_slots;  // may stay open, as their migration was cut short
   std::map<protocol::Slot, sim::Instant> setslot_times;  // when call() last sent a SETSLOT
   std::optional<sim::Instant> last_fault;                // the time of the last fault or recovery
 

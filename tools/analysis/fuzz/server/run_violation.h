@@ -18,7 +18,7 @@ namespace slotlab::fuzz::server {
 struct Cause {
   std::string text = {};       // one or two sentences about this run
   std::string signature = {};  // the same for all runs with this mechanism, on any build
-  std::string entry = {};      // its entry in the documentation; empty if it has none
+  std::string entry = {};      // "docs/findings.md, finding 2"; empty if it is undocumented
   auto members() { return std::tie(text, signature, entry); }
 };
 
@@ -30,7 +30,7 @@ struct RunViolation : properties::Violation {
   bool is_server_failure() const {
     return property == properties::kNoServerCrash || property == properties::kNoServerHang;
   }
-  bool is_like(const properties::Violation& other) const {
+  bool is_like(const properties::Violation& other) const {  // ignores which keys and slots it hits
     return property == other.property && severity == other.severity &&
            format_defect(*this) == format_defect(other);
   }

@@ -1,9 +1,6 @@
-// Runs the steps of a scenario's script on server binaries. A step becomes a Task, which an
-// execute() overload starts and callbacks of the event loop continue. For example, the step {to:
-// [A, B], send: PING} has one part per node, and ends when finish_part() has closed both.
-// An Operation is a failover or an atomic migration, which continues after its step has ended. A
-// tool is `redis-cli --cluster`. A goal, such as the success of step 3, is something that at least
-// one run must achieve for a pass; `outcome.covered` lists those that this run has achieved.
+// Sequences the steps of a script, and executes those that send commands or run tools. A goal, such
+// as the success of step 3, is something that at least one run must achieve for a pass;
+// `outcome.covered` lists those that this run has achieved.
 #include "tools/analysis/fuzz/server/script_runner.h"
 
 #include <fmt/format.h>
@@ -49,7 +46,6 @@ bool contains_any(const std::string& text, const std::vector<std::string>& parts
   return std::ranges::any_of(parts, [&](const auto& part) { return text.find(part) != text.npos; });
 }
 
-// Returns true if a server or a tool has rejected a command as malformed.
 bool is_syntax_error(const std::string& error) {
   return contains_any(to_lower(error),
                       {"unknown command", "unknown subcommand", "unknown --cluster", "syntax error",
@@ -160,15 +156,13 @@ std::string ScriptRunner::expand_placeholders(std::string text) const {
   return text;
 }
 
-// Returns the forms in which a server may print `text`, or none if it names an unknown old ID.
 std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) const {
   const std::string literal = expand_placeholders(text);
   if (literal.find(".old.id>") != std::string::npos) return {};  // <A.old.id> has no value
   constexpr std::size_t kMaxPatterns = 256;                      // further names stand only for IDs
   const protocol::Directory& nodes = context_.binding.nodes;
   std::vector<std::string> patterns = {""};
-  // A token is a word, "NODE.old" or one other character. Each of its forms extends every pattern:
-  // "to B" becomes "to <ID of B>", "to 127.0.0.1:7001" and "to 127.0.0.1 7001".
+  // A token is a word, "NODE.old" or one other character. Each of its forms extends every pattern.
   for (std::string rest = literal; !rest.empty();) {
     std::string token(rest.begin(), std::ranges::find_if_not(rest, is_name_character));
     const bool is_old_name = rest.starts_with(token + ".old") && context_.is_node(token);
@@ -179,7 +173,8 @@ std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) co
     const bool is_name = node != protocol::kNoNode;
     if (is_old_name && !is_name) return {};
     std::vector<std::string> forms = {is_name ? nodes[node].id : token};
-    if (is_name && token != literal && patterns.size() < kMaxPatterns) {
+    const bool is_whole_text = token == literal;  // `contains B` asks for the node, not its address
+    if (is_name && !is_whole_text && patterns.size() < kMaxPatterns) {
       forms.push_back(fmt::format("{}:{}", nodes[node].ip, nodes[node].port));
       forms.push_back(fmt::format("{} {}", nodes[node].ip, nodes[node].port));
     }
@@ -204,14 +199,14 @@ void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const s
     if (arg.find(".old.id>") != std::string::npos) return skip(task, kNoOldId);
   }
   const auto on_result = [this, &task, &send, node, args](const auto& reply) {
-    if (reply && !reply->is_error()) add_operation(task, node, args);
+    if (reply && !reply->is_error()) note_accepted_command(task, node, args);
     on_reply(task, send, node, reply);
   };
   context_.call(task.name, node, args, task.connection, on_result);
 }
 
-void ScriptRunner::add_operation(const Task& task, const std::string& node,
-                                 const protocol::Args& args) {
+void ScriptRunner::note_accepted_command(const Task& task, const std::string& node,
+                                         const protocol::Args& args) {
   const std::string command = to_upper(join_with_spaces(args));
   if (command.starts_with("CLUSTER FAILOVER")) operations_.push_back({&task, node});
   if (args.size() < 4) return;
@@ -226,14 +221,13 @@ void ScriptRunner::add_operation(const Task& task, const std::string& node,
 }
 
 void ScriptRunner::note_call(Task& task, const protocol::Args& command) {
-  add_operation(task, /*node=*/"", command);
+  note_accepted_command(task, /*node=*/"", command);
   if (!is_call_of(command, "CLUSTER MEET", 2)) return;
   for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
     if (node.address() == command[2] + ":" + command[3]) task.nodes.push_back(node.name);
   }
 }
 
-// Returns the errors (or "") of the slot's atomic migrations in `state`; nullopt if there are none.
 std::optional<std::string> ScriptRunner::find_migration(protocol::Slot slot,
                                                         const char* state) const {
   const auto has_state = [&](const protocol::Reply& reply) {
@@ -441,8 +435,8 @@ std::vector<RunContext::LeftOpenSlot> ScriptRunner::list_open_slots() const {
 
 // Notes the slots that a successful tool should have closed but left open. `fix` must also close
 // slots that were open before it ran, so it is exempt if a fault may have made a node unreachable.
-void ScriptRunner::note_open_slots(const Task& task, const std::string& subcommand,
-                                   const std::string& output) {
+void ScriptRunner::note_left_open_slots(const Task& task, const std::string& subcommand,
+                                        const std::string& output) {
   const bool had_fault = !context_.active_faults().empty() || context_.last_fault >= task.start;
   if (!moves_slots(subcommand) || !task.is_undisturbed) return;
   if (subcommand == "fix" && had_fault) return;
@@ -493,6 +487,7 @@ void ScriptRunner::record_tool_effects(const Task& task, const cluster::ToolStat
   const bool is_refused = has_given_up && !contains_any(status.output, {"FORGET"});
   if (subcommand == "del-node" && !is_refused) context_.monitor.record_removal(task.removed_node);
   if (status.exit_status != 0) {
+    // A migration that reports its failure may leave the slots open that it has opened itself.
     if (subcommand != "reshard" && subcommand != "rebalance") return;
     for (const RunContext::LeftOpenSlot& open : list_open_slots()) {
       if (!task.already_open.contains(open.slot))
@@ -502,7 +497,7 @@ void ScriptRunner::record_tool_effects(const Task& task, const cluster::ToolStat
   }
   const bool joins = subcommand == "create" || subcommand == "add-node" || subcommand == "call";
   if (joins) context_.monitor.record_link(task.nodes);
-  note_open_slots(task, subcommand, status.output);
+  note_left_open_slots(task, subcommand, status.output);
 }
 
 void ScriptRunner::execute(Task& task, const scenario::WorkloadAction& spec) {

@@ -22,20 +22,21 @@ class ScriptRunner {
   // Advances time until the atomic migrations and manual failovers of the steps have ended. If one
   // still runs after 70 s, the script does not count as completed.
   void await_operations();
-  // Counts each step that has started one as completed if it has taken effect, or else as failed.
+  // Call at the end. A step whose migration or failover never took effect then counts as failed.
   void note_operations();
 
  private:
-  // One execution of a step.
+  // A running step. An execute() overload starts it, and callbacks continue it. For example, the
+  // step {to: [A, B], send: PING} has two parts, and ends at the second call of finish_part().
   struct Task {
     std::size_t index = 0;
     std::string name;  // "step 3"
     std::uint32_t connection = 0;
     sim::Instant start;
-    std::size_t open_parts = 1;  // one per node that is addressed; the step ends at 0
+    std::size_t open_parts = 1;
     std::string error = {};
     std::unique_ptr<ActorGroup> procedure = {};  // the operator of a `migrate` step
-    // The remaining members are for a step that runs `redis-cli --cluster`.
+    // The remaining members are for a step that runs a tool: `redis-cli --cluster`.
     std::vector<std::string> nodes = {};         // the nodes that its arguments name
     std::set<protocol::Slot> already_open = {};  // the tool need not close these slots
     bool is_undisturbed = true;                  // no other tool moved slots at the same time
@@ -82,10 +83,10 @@ class ScriptRunner {
   void send_to(Task& task, const scenario::SendAction& send, const std::string& node);
   void on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
                 const std::optional<protocol::Reply>& reply);
-  void add_operation(const Task& task, const std::string& node, const protocol::Args& args);
+  void note_accepted_command(const Task& task, const std::string& node, const protocol::Args& args);
   bool has_taken_effect(const Operation& operation) const;
   bool is_pending(const Operation& operation) const;
-  // If the newest migration of `slot` is in `state` on some node, returns the errors that it lists.
+  // Nullopt unless a node lists the slot's newest migration in `state`; else its errors, or "".
   std::optional<std::string> find_migration(protocol::Slot slot, const char* state) const;
   void note_error(const Task& task, const std::string& error);
   // Notes the MEET or the migration that `--cluster call` sends to every node.
@@ -94,21 +95,21 @@ class ScriptRunner {
   void record_tool_effects(const Task& task, const cluster::ToolStatus& status);
   void note_concurrent_tools(Task& task);
   std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the masters
-  void note_open_slots(const Task& task, const std::string& subcommand, const std::string& output);
+  void note_left_open_slots(const Task& task, const std::string& subcommand,
+                            const std::string& output);
   std::string expand_placeholders(std::string text) const;
-  // Returns the texts that satisfy `contains TEXT` in a server's output: TEXT itself, and TEXT with
-  // each node name replaced by the node's ID or address, since reports show names in their place.
-  // A TEXT that is only a name does not match the address. Returns no texts if TEXT refers to the
-  // previous ID ("A.old") of a node whose ID has never changed.
+  // A script names nodes, but a server prints IDs or addresses. For "to B", this returns "to B",
+  // "to <ID>", "to IP:PORT" and "to IP PORT". Returns nothing for "B.old" if B has no previous ID.
   std::vector<std::string> list_patterns(const std::string& text) const;
 
   RunContext& context_;
   const std::vector<scenario::ScriptStep>& steps_;
   std::uint32_t connection_;  // shared by the steps in the foreground
   std::list<Task> tasks_;
-  // By step number and node, the log offset at the step's start, or after the line that it found.
+  // Where a `log` step with `since: N` starts to search, by N and node: the length of the log at
+  // the start of step N or, if that step found a line itself, the end of that line.
   std::map<std::size_t, std::map<std::string, std::size_t>> log_positions_;
-  oper::ReportedEpochs epochs_;
+  oper::ReportedEpochs epochs_;  // from earlier replies, for assertions about epochs
   std::vector<Operation> operations_;
   std::size_t active_steps_ = 0;
   bool has_stopped_ = false;

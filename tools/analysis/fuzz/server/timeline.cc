@@ -1,9 +1,6 @@
 // After each event, update() reads the new log lines and the nodes.conf (the view) of each server
 // that has run. The view shows what has changed, and the log shows why. For example, "Failover
 // election won" sets Node::promotion, which compare_views() uses once the view shows a master.
-// The functions from join_clusters() on detect accidental merges. Nodes have the same `cluster`
-// number once they were asked to meet, and the same `component` number once they have met. A
-// meeting is such a request in progress: a CLUSTER MEET, or a run of `redis-cli --cluster`.
 #include "tools/analysis/fuzz/server/timeline.h"
 
 #include <algorithm>
@@ -274,7 +271,7 @@ void Timeline::compare_views(Node& node) {
   Server& server = get_server(node);
   const protocol::NodeLine &old = before->myself(), &myself = view->myself();
   if (old.id != myself.id) {
-    if (view->nodes.size() == 1) node.cluster = server.component = next_group_++;
+    if (view->nodes.size() == 1) node.cluster = server.component = next_group_++;  // it is alone
     server.has_new_id = true;
     return record_new_id(node, before, cluster::name_old_identity(node.name));
   }
@@ -283,7 +280,7 @@ void Timeline::compare_views(Node& node) {
     server.failover = Change::Reason::election;
     if (node.promotion != Change::Reason::takeover) server.has_candidacy = false;
   }
-  if (old.master && !myself.master_id.empty()) server.has_candidacy = false;
+  if (old.master && !myself.master_id.empty()) server.has_candidacy = false;  // demoted
   add_merges(node, before);
   record_differences(node, before);
 }
@@ -329,12 +326,12 @@ void Timeline::update_address(Node& node) {
 void Timeline::end_meeting(const std::string& request, bool is_refused) {
   const auto meeting = meetings_.find(request);
   if (meeting == meetings_.end()) return;
-  for (const std::string& name : meeting->second) {
-    if (is_refused) break;
-    join_clusters(*find_node(name), *find_node(meeting->second.front()));
+  const std::vector<std::string> names = std::move(meetings_.extract(meeting).mapped());
+  if (is_refused) return;
+  for (const std::string& name : names) {
+    join_clusters(*find_node(name), *find_node(names.front()));
     last_meeting_ = cluster_.now();
   }
-  meetings_.erase(meeting);
 }
 
 // Pending meetings count too, because a handshake can end before MEET's reply reaches the operator.

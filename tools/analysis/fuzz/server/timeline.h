@@ -56,8 +56,8 @@ class Timeline : public cause::History {
     sim::Instant update_time = {};
     std::size_t log_offset = 0;
     std::string config = {}, address = {};  // its nodes.conf and address when last read
-    // Equal for nodes that have actually learned of each other, directly or through others. In
-    // contrast, Node::cluster is already equal once a MEET between them has been accepted.
+    // Nodes have the same Node::cluster once they were asked to meet, and the same `component` once
+    // they have met. If two nodes meet while their `cluster` differs, the merge is accidental.
     unsigned component = 0;
     Change::Reason failover = Change::Reason::election;  // the kind of failover that it has begun
     bool has_candidacy = false;    // it has begun an election since its last start or role change
@@ -78,8 +78,8 @@ class Timeline : public cause::History {
   void compare_views(Node& node);
   void record_moved_keys(Node& source, const protocol::Args& migrate);
 
-  // These distinguish a requested merge of two clusters from an accidental one. A meeting is a
-  // request to merge: a MEET that has no reply yet, or a running tool, which may send one.
+  // A meeting is a request to merge clusters that is in progress: an unanswered CLUSTER MEET,
+  // or a running `redis-cli --cluster` (a tool), which may send one.
   void join_clusters(const Node& a, const Node& b);
   void update_address(Node& node);
   void end_meeting(const std::string& request, bool is_refused);

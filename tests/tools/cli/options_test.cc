@@ -1,5 +1,6 @@
-// Tests for option validators and shell quoting.
+// Tests for option validators, shell quoting and edge cases of reports.
 #include "tools/cli/commands/options.h"
+#include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/shell_quote.h"
 
 #include <gtest/gtest.h>
@@ -53,6 +54,16 @@ TEST(ShellQuote, QuotesOnlyWhenNecessary) {
   EXPECT_EQ(shell_quote("a b"), "'a b'");
   EXPECT_EQ(shell_quote("it's"), "'it'\\''s'");
   EXPECT_EQ(shell_quote(""), "''");
+}
+
+TEST(ExplanationText, StatesNoConditionWithoutACase) {
+  ExplanationReport report;
+  report.property = 0;
+  report.explanation = sim::Explanation();
+  report.explanation->cases_complete = false;
+  const std::string text = format_explanation(load_target("demo/wrong-order", {}, {}), report);
+  EXPECT_NE(text.find("Incomplete:"), text.npos) << text;
+  EXPECT_EQ(text.find("Condition:"), text.npos) << text;
 }
 
 }  // namespace options_test

@@ -214,6 +214,7 @@ bool is_concise_case(const sim::FaultCase& fault_case) {
 // concise condition is known.
 std::string format_exact_condition(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
+  if (explanation.cases.empty()) return "";  // The analysis reached a limit before the first case.
   if (!std::ranges::all_of(explanation.cases, is_concise_case)) return "";
   // `exact` is unset if runs with other faults were not tested. Only a sole case is then trusted.
   const bool holds_with_any_faults = explanation.exact.value_or(explanation.cases.size() == 1);
@@ -221,7 +222,6 @@ std::string format_exact_condition(const ExplanationReport& report) {
   if (explanation.violation_kind == sim::ViolationKind::permanent) text += "permanently ";
   std::vector<std::string> cases;
   for (const auto& each : explanation.cases) cases.push_back(format_fault_case(report, each));
-  if (cases.empty()) return text + "violated exactly when";
   return text + fmt::format("violated exactly when\n{}", fmt::join(cases, "\nor "));
 }
 

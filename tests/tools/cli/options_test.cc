@@ -1,5 +1,6 @@
 // Tests for option validators, shell quoting and edge cases of reports.
 #include "tools/cli/commands/options.h"
+#include "tools/cli/report/ci_formats.h"
 #include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/shell_quote.h"
 
@@ -64,6 +65,14 @@ TEST(ExplanationText, StatesNoConditionWithoutACase) {
   const std::string text = format_explanation(load_target("demo/wrong-order", {}, {}), report);
   EXPECT_NE(text.find("Incomplete:"), text.npos) << text;
   EXPECT_EQ(text.find("Condition:"), text.npos) << text;
+}
+
+TEST(SarifReport, LocatesACaseByTheUriOfItsFile) {
+  const TestReportCase failure{
+      .file = "a b/#1%.yaml", .run = ", seed 2", .status = ExitStatus::failure};
+  Json location = make_sarif_report({failure})["runs"][0]["results"][0]["locations"][0];
+  EXPECT_EQ(location["physicalLocation"]["artifactLocation"]["uri"].get<std::string>(),
+            "a%20b/%231%25.yaml");
 }
 
 }  // namespace options_test

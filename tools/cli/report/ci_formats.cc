@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "sim/export/escape.h"
 
@@ -16,8 +17,19 @@ const char* sarif_rule_id(ExitStatus status) {
 }
 
 std::string format_test_case_name(const TestReportCase& test_case) {
-  return test_case.dialect.empty() ? test_case.file
-                                   : fmt::format("{} ({})", test_case.file, test_case.dialect);
+  const std::string name = test_case.file + test_case.run;
+  return test_case.dialect.empty() ? name : fmt::format("{} ({})", name, test_case.dialect);
+}
+
+// Percent-encodes a path, as in "my%20file.yaml". SOURCE: RFC 3986, section 2.
+std::string encode_uri(const std::string& path) {
+  std::string uri;
+  for (const char c : path) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_plain = std::isalnum(byte) || std::string_view("/-._~").find(c) != uri.npos;
+    uri += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
+  }
+  return uri;
 }
 
 // Returns the element within <testcase>, or "" for a success without a note.
@@ -47,9 +59,9 @@ std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
       cases.size(), count(ExitStatus::failure),
       count(ExitStatus::bad_input) + count(ExitStatus::inconclusive));
   for (const TestReportCase& test_case : cases) {
-    text +=
-        fmt::format("    <testcase classname=\"{}\" name=\"{}\"", sim::escape_xml(test_case.file),
-                    sim::escape_xml(format_test_case_name(test_case)));
+    text += fmt::format("    <testcase classname=\"{}\" name=\"{}\"",
+                        sim::escape_xml(test_case.file + test_case.run),
+                        sim::escape_xml(format_test_case_name(test_case)));
     const std::string child = format_junit_child(test_case);
     text += child.empty() ? "/>\n" : ">\n      " + child + "\n    </testcase>\n";
   }
@@ -68,7 +80,7 @@ Json make_sarif_report(const std::vector<TestReportCase>& cases) {
   for (const TestReportCase& test_case : cases) {
     if (test_case.status == ExitStatus::success) continue;
     Json location;
-    location["physicalLocation"] = {{"artifactLocation", {{"uri", test_case.file}}},
+    location["physicalLocation"] = {{"artifactLocation", {{"uri", encode_uri(test_case.file)}}},
                                     {"region", {{"startLine", std::max(test_case.line, 1u)}}}};
     Json& result = results.emplace_back();
     result["ruleId"] = sarif_rule_id(test_case.status);

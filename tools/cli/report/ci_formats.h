@@ -1,4 +1,4 @@
-// JUnit XML and SARIF reports of `slotlab check` and `slotlab test`, for CI systems.
+// JUnit XML and SARIF reports, for CI systems.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@ namespace slotlab::cli {
 
 struct TestReportCase {
   std::string file = {};
+  std::string run = {};  // Follows `file` in the name if the file has several cases: ", seed 2".
   std::string dialect = {};
   ExitStatus status = ExitStatus::success;
   std::string summary = {};  // One-line description of the failure, if any.

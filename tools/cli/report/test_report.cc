@@ -460,7 +460,8 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
                                             const CampaignResult& result) {
   std::vector<TestReportCase> cases;
   const auto add = [&](const std::string& name, ExitStatus status, const std::string& text) {
-    cases.push_back({.file = options.scenario.file + ", " + name,
+    cases.push_back({.file = options.scenario.file,
+                     .run = ", " + name,
                      .dialect = options.dialect.value_or(""),
                      .status = status,
                      .summary = text.substr(0, text.find('\n')),

@@ -24,8 +24,7 @@ class ActorHost {
                              std::function<void()> take) = 0;
   virtual void send_command(sim::ActorId actor, sim::ActorId node, const protocol::Command& command,
                             ReplyHandler on_reply) = 0;
-  // Decides whether a step that depends on reaching `node` (see sim::Guard) is enabled. A host that
-  // cannot know returns true, and lets the command fail.
+  // An actor may wait for this before a step. If in doubt, return true and let the command fail.
   virtual bool is_reachable(sim::ActorId actor, sim::ActorId node) const = 0;
 };
 
@@ -50,7 +49,7 @@ class ActorDriver {
 
   ActorHost& host_;
   std::map<sim::ActorId, sim::Process*> actors_;
-  // The timer number of each scheduled step. take_step() ignores a timer with any other number.
+  // The host cannot cancel a timer, so each has a number, and only the one stored here is valid.
   std::map<StepKey, std::uint64_t> scheduled_;
   std::uint64_t timer_count_ = 0;  // the last timer number that was issued
   std::size_t outstanding_ = 0;    // commands to nodes that await a reply

@@ -1,4 +1,5 @@
-// The bookkeeping behind Cluster::send_async() and Cluster::poll(), shared by the backends.
+// Stores the result of each Cluster::send_async() for Cluster::poll(). A caller may poll a result
+// repeatedly, so it is freed only when poll() has returned it and its connection is used again.
 #pragma once
 
 #include <map>
@@ -14,14 +15,13 @@ using ConnectionKey = std::pair<std::string, std::uint32_t>;  // node and connec
 
 class CallTable {
  public:
-  // Adds a pending call, and forgets the results on this connection that poll() has returned.
   CallId add(const ConnectionKey& connection);
   // These complete pending calls, if any. A call fails if it gets nullopt, as in fail_node().
   void complete_oldest(const ConnectionKey& connection, protocol::Reply reply);
   void complete_all(const ConnectionKey& connection, const std::optional<protocol::Reply>& reply);
   void fail_node(const std::string& node);
 
-  // REQUIRES: add() has not forgotten the call.
+  // REQUIRES: the result has not been freed.
   CallResult poll(CallId call);
 
  private:
@@ -29,7 +29,7 @@ class CallTable {
     ConnectionKey connection;
     CallResult result = {};
   };
-  // The calls of one connection, so that completing or forgetting them needs no scan of `calls_`.
+  // The calls of one connection, so that completing or freeing them needs no scan of `calls_`.
   struct ConnectionIndex {
     std::set<CallId> pending;
     std::set<CallId> returned;  // poll() has returned their complete results

@@ -162,14 +162,10 @@ class Cluster {
   // cluster.
   virtual bool advance(sim::Duration time, const std::function<bool()>& until = {}) = 0;
 
-  // Advances time until the cluster is stable, which means that:
-  // - no running node's view has changed for kStablePeriod,
-  // - running nodes consider each other healthy,
-  // - each unavailable node is PFAIL in all views or FAIL in all views, and
-  // - replicas are in sync.
-  // A cluster that never meets the last three is stable after kFallbackStablePeriod without a
-  // change. Returns false if `limit` elapses first. These periods do not scale with the node
-  // timeout; to judge a run, use await_quiescence().
+  // Advances time until no running node's view has changed for kStablePeriod. While failure
+  // detection, a handshake or a replica's sync is unfinished, kFallbackStablePeriod is required
+  // instead. Returns false if `limit` elapses first. A failover may still follow, as the periods
+  // ignore the node timeout; to judge a run, use await_quiescence() in monitor/quiescence.h.
   virtual bool wait_until_stable(sim::Duration limit) = 0;
 
   // Returns the name of the node that now has the address "IP:PORT", or "" if there is none.

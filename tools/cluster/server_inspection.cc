@@ -14,9 +14,9 @@ namespace {
 using protocol::find_info_field;
 
 // ERRORS: throws InputError if the reply is missing or an error.
-protocol::Reply query_checked(const ServerQuery& query, const std::string& node,
+protocol::Reply query_checked(Cluster& cluster, const std::string& node,
                               const protocol::Args& args) {
-  std::optional<protocol::Reply> reply = query(node, args);
+  std::optional<protocol::Reply> reply = cluster.query(node, args);
   if (!reply) throw InputError(join_with_spaces(args) + ": no reply");
   if (reply->is_error()) throw InputError(join_with_spaces(args) + ": " + reply->text);
   return std::move(*reply);
@@ -37,9 +37,9 @@ properties::LocalView parse_local_view(const std::string& text, const std::strin
   return {.nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)};
 }
 
-properties::LocalView query_local_view(const ServerQuery& query, const std::string& node) {
-  const std::string nodes = query_checked(query, node, {"CLUSTER", "NODES"}).text;
-  const std::string info = query_checked(query, node, {"CLUSTER", "INFO"}).text;
+properties::LocalView query_local_view(Cluster& cluster, const std::string& node) {
+  const std::string nodes = query_checked(cluster, node, {"CLUSTER", "NODES"}).text;
+  const std::string info = query_checked(cluster, node, {"CLUSTER", "INFO"}).text;
   properties::LocalView view = parse_local_view(nodes, "CLUSTER NODES");
   view.current_epoch = parse_info_number(info, "cluster_current_epoch");
   view.config_epoch = parse_info_number(info, "cluster_my_epoch");
@@ -47,37 +47,32 @@ properties::LocalView query_local_view(const ServerQuery& query, const std::stri
   return view;
 }
 
-std::vector<std::string> query_keys(const ServerQuery& query, const std::string& node,
+std::vector<std::string> query_keys(Cluster& cluster, const std::string& node,
                                     protocol::Slot slot) {
   const std::string number = std::to_string(slot);
-  const auto count = query_checked(query, node, {"CLUSTER", "COUNTKEYSINSLOT", number}).number;
+  const auto count = query_checked(cluster, node, {"CLUSTER", "COUNTKEYSINSLOT", number}).number;
   if (count == 0) return {};
   const protocol::Reply reply =
-      query_checked(query, node, {"CLUSTER", "GETKEYSINSLOT", number, std::to_string(count)});
+      query_checked(cluster, node, {"CLUSTER", "GETKEYSINSLOT", number, std::to_string(count)});
   std::vector<std::string> keys;
   for (const protocol::Reply& key : reply.items) keys.push_back(key.text);
   std::ranges::sort(keys);
   return keys;
 }
 
-bool has_address(const protocol::NodeLine& line, const Endpoint& endpoint) {
-  return line.port == endpoint.port && line.ip == endpoint.ip;
-}
-
 // Whether the node is a replica that has caught up with its master. Returns nullopt if unknown.
-std::optional<bool> query_in_sync(const ServerInspector& servers, const std::string& node,
+std::optional<bool> query_in_sync(Cluster& cluster, const std::string& node,
                                   const properties::LocalView& view) {
   if (!view.myself().replica) return false;
   const protocol::NodeLine* const line = view.find_node(view.myself().master_id);
   if (line == nullptr) return std::nullopt;
-  const auto master = std::ranges::find_if(
-      servers.endpoints, [&](const Endpoint& each) { return has_address(*line, each); });
-  if (master == servers.endpoints.end()) return std::nullopt;
+  const std::string master = cluster.find_name(fmt::format("{}:{}", line->ip, line->port));
+  if (master.empty()) return std::nullopt;
   try {
     // Read the master's offset first, so that a synchronized replica is never behind.
     const protocol::Args info = {"INFO", "replication"};
-    const std::string source = query_checked(servers.query, master->name, info).text;
-    const std::string replica = query_checked(servers.query, node, info).text;
+    const std::string source = query_checked(cluster, master, info).text;
+    const std::string replica = query_checked(cluster, node, info).text;
     return find_info_field(source, "role") == "master" &&
            find_info_field(replica, "master_link_status") == "up" &&
            find_info_field(replica, "master_sync_in_progress") == "0" &&
@@ -86,14 +81,6 @@ std::optional<bool> query_in_sync(const ServerInspector& servers, const std::str
   } catch (const InputError&) {
     return std::nullopt;
   }
-}
-
-bool is_unavailable(const Cluster& cluster, const properties::ClusterSnapshot& state,
-                    const protocol::NodeLine& line) {
-  for (std::size_t i = 0; i < state.nodes.size(); ++i) {
-    if (has_address(line, cluster.endpoints()[i])) return state.nodes[i].status != sim::Status::up;
-  }
-  return false;
 }
 
 // Returns true if no failure detection, handshake or synchronization is visibly in progress.
@@ -105,7 +92,7 @@ bool is_settled(const Cluster& cluster, const properties::ClusterSnapshot& state
     for (const protocol::NodeLine& line : observer.view->nodes) {
       if (line.myself) continue;
       const bool failing = line.fail || line.pfail;
-      if (is_unavailable(cluster, state, line)) {
+      if (is_unavailable_peer(cluster, line)) {
         fail_flags.try_emplace(line.id, line.fail);
         if (!failing || fail_flags.at(line.id) != line.fail) return false;
       } else if (failing || !line.connected || line.handshake || line.no_addr) {
@@ -129,7 +116,7 @@ std::optional<std::string> encode_views(const Cluster& cluster,
     for (const protocol::NodeLine& line : observer.view->nodes) {
       // A link to an unavailable node counts as connected, since each reconnection flips it.
       out += fmt::format("\n{} {} {} {}{}{}{}{}{}{}", line.id, line.epoch, line.master_id,
-                         line.connected || is_unavailable(cluster, state, line), line.master,
+                         line.connected || is_unavailable_peer(cluster, line), line.master,
                          line.replica, line.pfail, line.fail, line.handshake, line.no_addr);
       for (const auto& range : line.slots) out += fmt::format(" {}-{}", range.first, range.last);
       for (const auto& open : line.migrating) out += fmt::format(" {}>{}", open.slot, open.id);
@@ -141,21 +128,30 @@ std::optional<std::string> encode_views(const Cluster& cluster,
 
 }  // namespace
 
-properties::NodeSnapshot ServerInspector::snapshot_node(
-    const std::string& node, sim::Status status,
-    const std::vector<protocol::Slot>& key_slots) const {
+bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line) {
+  return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
+    return node.port == line.port && node.ip == line.ip &&
+           cluster.status(node.name) != sim::Status::up;
+  });
+}
+
+properties::NodeSnapshot snapshot_server(Cluster& cluster, const std::string& node,
+                                         const std::string& nodes_conf,
+                                         const std::vector<protocol::Slot>& key_slots) {
+  const sim::Status status = cluster.status(node);
   properties::NodeSnapshot result{.name = node, .status = status};
   try {
     if (status == sim::Status::paused) {
       result.error = "the server is paused";
     } else if (status == sim::Status::down) {
       result.in_sync = false;
-      result.view = parse_local_view(read_nodes_conf(node), "nodes.conf");
+      result.view = parse_local_view(nodes_conf, "nodes.conf");
       result.view->config_epoch = result.view->compute_config_epoch();
     } else {
-      for (const protocol::Slot slot : key_slots) result.keys[slot] = query_keys(query, node, slot);
-      result.view = query_local_view(query, node);
-      result.in_sync = query_in_sync(*this, node, *result.view);
+      for (const protocol::Slot slot : key_slots)
+        result.keys[slot] = query_keys(cluster, node, slot);
+      result.view = query_local_view(cluster, node);
+      result.in_sync = query_in_sync(cluster, node, *result.view);
     }
   } catch (const InputError& error) {
     result.error = error.what();

@@ -1,8 +1,6 @@
 // Snapshots and stability of real servers, obtained through their commands.
 #pragma once
 
-#include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,19 +8,13 @@
 
 namespace slotlab::cluster {
 
-// Executes a command on a node. Returns nullopt if there is no reply.
-using ServerQuery =
-    std::function<std::optional<protocol::Reply>(const std::string& node, const protocol::Args&)>;
+// Implements Cluster::snapshot_node(). The view of a node that is down is read from `nodes_conf`.
+properties::NodeSnapshot snapshot_server(Cluster& cluster, const std::string& node,
+                                         const std::string& nodes_conf,
+                                         const std::vector<protocol::Slot>& key_slots);
 
-struct ServerInspector {
-  const std::vector<Endpoint>& endpoints;
-  ServerQuery query;
-  std::function<std::string(const std::string& node)> read_nodes_conf;  // may throw InputError
-
-  // Implements Cluster::snapshot_node().
-  properties::NodeSnapshot snapshot_node(const std::string& node, sim::Status status,
-                                         const std::vector<protocol::Slot>& key_slots) const;
-};
+// Whether the node at the address in this line of CLUSTER NODES is down or paused.
+bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line);
 
 // Implements Cluster::wait_until_stable() by taking a snapshot after every `interval`.
 bool poll_until_stable(Cluster& cluster, sim::Duration limit, sim::Duration interval);

@@ -113,37 +113,48 @@ std::string format_replays(const ServerReport& server, bool is_verbose) {
           server.json["product"].get<std::string>(), server.json["version"].get<std::string>()));
 }
 
-// Checks one target and prints the result. `trace` is the run for --explain, or null.
+// Adds what would avoid the violation, and how the procedure differs from the documented one.
+void add_advice(const CheckTarget& target, const SearchOptions& search, CheckResult& result,
+                AnswerParts& answer) {
+  const auto reported = find_reported_property(result);
+  if (reported && result.violations[*reported]) {
+    answer.fixes = find_fixes(target, result, *reported, search);
+  }
+  answer.comparison = compare_with_documented(target, result, search);
+  // A comparison that was cut short may have missed a difference, so the check has not passed.
+  if (answer.comparison.cancelled_by && result.status == Status::passed) {
+    result.status = Status::inconclusive;
+    result.search.stopped_by = answer.comparison.cancelled_by;
+  }
+}
+
+// Runs the search, and those further analyses whose results the chosen output shows.
+CheckResult search_and_analyze(const CheckOptions& options, CheckTarget& target,
+                               const sim::Trace* trace, AnswerParts& answer) {
+  const std::optional<std::size_t> selected = select_checked_property(options, target, trace);
+  const Interrupt interrupt;  // In this scope, SIGINT only sets the flag that stops the search.
+  ProgressLine progress(!options.quiet);
+  AnalysisContext context = progress.make_context();
+  if (!options.quiet) {
+    context.on_violation = [&](const auto& property) { progress.print_violation(property); };
+  }
+  CheckResult result = check_target(target, options.search, context);
+  result.selected_property = selected;
+  const bool prints_answer = !options.quiet && !options.json;
+  if (prints_answer || options.json) explain_violations(target, options.search.budget, result);
+  if (prints_answer) add_advice(target, options.search, result, answer);
+  if (options.explain) {
+    answer.explanation =
+        explain_result(target, result, make_explain_options(options, trace), context);
+  }
+  return result;
+}
+
+// `trace` is the run for --explain, or null.
 ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
                             const sim::Trace* trace) {
-  const std::optional<std::size_t> selected = select_checked_property(options, target, trace);
-  CheckResult result;
   AnswerParts answer{.trace = options.trace.value_or(""), .verbose = options.verbose};
-  {
-    const Interrupt interrupt;  // In this scope, SIGINT only sets the flag that stops the search.
-    ProgressLine progress(!options.quiet);
-    AnalysisContext context = progress.make_context();
-    if (!options.quiet) {
-      context.on_violation = [&](const auto& property) { progress.print_violation(property); };
-    }
-    result = check_target(target, options.search, context);
-    result.selected_property = selected;
-    if (!options.quiet || options.json) explain_violations(target, options.search.budget, result);
-    const auto reported = find_reported_property(result);
-    if (!options.quiet && !options.json && reported && result.violations[*reported]) {
-      answer.fixes = find_fixes(target, result, *reported, options.search);
-    }
-    if (!options.quiet && !options.json)
-      answer.comparison = compare_with_documented(target, result, options.search);
-    if (answer.comparison.cancelled_by && result.status == Status::passed) {
-      result.status = Status::inconclusive;
-      result.search.stopped_by = answer.comparison.cancelled_by;
-    }
-    if (options.explain) {
-      answer.explanation =
-          explain_result(target, result, make_explain_options(options, trace), context);
-    }
-  }
+  const CheckResult result = search_and_analyze(options, target, trace, answer);
   if (options.property && !options.explain && !find_reported_property(result)) {
     write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
   }
@@ -182,8 +193,6 @@ ExitStatus explain_trace_and_report(const CheckOptions& options) {
   return check_and_report(options, std::move(target), &trace);
 }
 
-// Selects the mode for a single input: replay a trace on a server, explain a trace, or check a
-// scenario.
 ExitStatus check_one(const CheckOptions& options) {
   if (options.trace) require_writable("--trace", *options.trace);
   std::optional<std::string> path;
@@ -384,8 +393,7 @@ void declare(CLI::App& command, CheckOptions& options) {
                                         "Also compare all violating runs with all safe runs");
   add_property(command, "--property", options.property,
                "Property whose trace to print, explain and save (default: a violated property)");
-  command.add_option("--junit", options.junit, "Write the results to FILE as JUnit XML")
-      ->type_name("FILE");
+  add_junit(command, options.junit);
   command.add_option("--sarif", options.sarif, "Write the failures to FILE as SARIF")
       ->type_name("FILE");
   add_search_kind(command, options.search);

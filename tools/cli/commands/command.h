@@ -46,7 +46,6 @@ class Program {
   ExitStatus status_ = ExitStatus::success;
 };
 
-// Each function is defined in its command's file.
 void add_check(Program& program);
 void add_compare(Program& program);
 void add_diagnose(Program& program);

@@ -147,16 +147,15 @@ std::string format_occurrences(const fuzz::Finding& finding) {
                      fmt::join(listed, ", "));
 }
 
-// Saves the finding, and returns the report of `check` with the command that repeats the search.
-ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding) {
+// Returns the report of `check`, with the command that repeats the search.
+ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding,
+                                    const std::string& trace_path) {
   Report check = summarize_check(finding.target, finding.result);
   ReportedFinding reported = check.findings.front();
   reported.seed = finding.seed;
   reported.commands.reproduce = format_fuzz_command(options, finding.seed);
   reported.details = check.details["properties"][*finding.result.selected_property];
-  AnswerParts parts;
-  parts.trace = save_fuzz_finding(options, finding);
-  parts.suggests_trace = options.file.has_value();
+  const AnswerParts parts{.trace = trace_path, .suggests_trace = options.file.has_value()};
   reported.text = format_answer(finding.target, finding.result, parts);
   reported.text += "Repeat:   " + reported.commands.reproduce + "\n";
   if (!options.file) {
@@ -237,8 +236,9 @@ Report run_model_fuzz(const FuzzOptions& options) {
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
   std::vector<std::string> checks;  // the JUnit cases
   for (const fuzz::Finding& finding : result.findings) {
-    const ReportedFinding& reported =
-        report.findings.emplace_back(report_fuzz_finding(options, finding));
+    const std::string trace_path = save_fuzz_finding(options, finding);
+    const ReportedFinding reported = report_fuzz_finding(options, finding, trace_path);
+    report.findings.push_back(reported);
     report.text += reported.text + "\n";
     if (std::ranges::count(checks, reported.property) == 0) checks.push_back(reported.property);
   }
@@ -259,9 +259,7 @@ Report run_model_fuzz(const FuzzOptions& options) {
 
 fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) {
   fuzz::server::CampaignOptions campaign;
-  if (options.file) {
-    campaign.scenario = scenario::load_file(*options.file);
-  }
+  if (options.file) campaign.scenario = scenario::load_file(*options.file);
   campaign.binaries = load_servers(options.servers);
   if (options.against) {
     campaign.old_binaries = campaign.binaries;
@@ -320,8 +318,9 @@ fuzz::server::CampaignResult run_server_campaign(const FuzzOptions& options,
   const AnalysisContext context = progress.make_context();
   const bool wants_particular_runs = options.seed || options.stop_at;
   if (!options.file || wants_particular_runs) return fuzz::server::fuzz_servers(campaign, context);
-  return fuzz::server::fuzz_with_counterexample(campaign, /*is_replay_first=*/!options.runs,
-                                                context);
+  // A failure in the first part skips the second, so runs that the user has asked for come first.
+  const bool is_replay_first = !options.runs;
+  return fuzz::server::fuzz_with_counterexample(campaign, is_replay_first, context);
 }
 
 Report run_server_fuzz(const FuzzOptions& options) {
@@ -373,9 +372,7 @@ void declare_server_options(CLI::App& command, FuzzOptions& options) {
   CLI::Option* const server =
       add_server(command, options.servers, "Run this server binary instead of the model")
           ->group("Server binaries");
-  for (const char* flag : {"--property", "--dialect", "--trace", "--events", "--count"}) {
-    server->excludes(flag);
-  }
+  server->excludes("--property", "--dialect", "--trace", "--events", "--count");
   command
       .add_option("--against", options.against,
                   "Report only the violations that this older binary does not have")
@@ -396,9 +393,8 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
   add_trace(command, options.trace);
   add_json(command, options.report.json);
   add_junit(command, options.report.junit);
-  for (const char* const flag : {"--property", "--trace"}) {
-    command.get_option(flag)->needs("FILE");
-  }
+  command.get_option("--property")->needs("FILE");
+  command.get_option("--trace")->needs("FILE");
   declare_random_search_options(command, options);
   declare_generator_options(command, options);
   declare_server_options(command, options);

@@ -45,19 +45,15 @@ std::string format_repl_help() {
   return format_table(rows, 2);
 }
 
-// Keeps only the changes that a learner follows: those of slots, keys, roles, failure flags and a
-// node's facts about itself (`authoritative`), such as its config epoch.
-void keep_main_changes(TimelineEvent& event) {
-  const auto is_detail = [](const sim::Fact& fact) {
-    for (const char* prefix : {"owner of ", "migrating ", "importing ", "keys of ", "import of ",
-                               "export of ", "cluster state", "voted in", "progress"}) {
-      if (fact.subject.starts_with(prefix)) return false;
-    }
-    return !fact.authoritative && fact.subject != "role" && fact.subject != sim::kStatus &&
-           !fact.value.starts_with("fail");
-  };
-  std::erase_if(event.gained, is_detail);
-  std::erase_if(event.lost, is_detail);
+// Whether a learner can ignore this fact, such as a peer's epoch. The main facts concern slots,
+// keys, roles and failures, or are what a node knows about itself (`authoritative`).
+bool is_minor_fact(const sim::Fact& fact) {
+  if (fact.authoritative || fact.subject == "role" || fact.subject == sim::kStatus) return false;
+  for (const char* prefix : {"owner of ", "migrating ", "importing ", "keys of ", "import of ",
+                             "export of ", "cluster state", "voted in", "progress"}) {
+    if (fact.subject.starts_with(prefix)) return false;
+  }
+  return !fact.value.starts_with("fail");
 }
 
 std::string name_or_none(const properties::ActorRoles& roles, protocol::NodeId id) {
@@ -144,7 +140,10 @@ std::string format_session_event(const learn::Line& line, const learn::Driver& d
   const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
   if (!record.is_visible && !shows_all) return "";
   TimelineEvent event = make_timeline_event(driver.world().system(), record.event);
-  if (!shows_all) keep_main_changes(event);
+  if (!shows_all) {
+    std::erase_if(event.gained, is_minor_fact);
+    std::erase_if(event.lost, is_minor_fact);
+  }
   std::string text, indent = "  ";
   if (!std::holds_alternative<learn::RedisCommand>(line.request)) {
     const double seconds = static_cast<double>(driver.now().us) / 1e6;
@@ -245,9 +244,11 @@ std::string Repl::run_session_line(const std::string& text) {
     events += format_session_event(line, driver, record);
   };
   for (const auto& answer : session_.execute(line, {sim::TraceLevel::local_views, on_event})) {
-    // A line can also let the replies to earlier commands arrive.
-    if (answer.line != line.text) events += fmt::format("{}\n{}\n", answer.line, answer.reply);
-    if (answer.line == line.text) replies += answer.reply + "\n";
+    if (answer.line == line.text) {
+      replies += answer.reply + "\n";
+    } else {  // The line has let the reply to an earlier command arrive.
+      events += fmt::format("{}\n{}\n", answer.line, answer.reply);
+    }
   }
   if (is_command && replies.empty())
     replies = "(no reply yet; 'next' or 'settle' lets time pass)\n";

@@ -10,7 +10,7 @@ namespace slotlab::cli {
 
 class Repl {
  public:
-  // The lines of `future` count as undone, so that `goto` and `redo` execute them.
+  // Starts in the initial state. `future` has the commands of a saved run, for `goto` and `redo`.
   Repl(learn::Setup setup, std::vector<std::string> future);
 
   std::string format_banner();

@@ -67,6 +67,16 @@ std::vector<std::string> list_unserved(const scenario::Scenario& scenario, bool 
   return scenario::list_unhonoured(scenario, honoured, faults);
 }
 
+// Rejects nodes that need binaries, such as those with server options. `served` has no clients or
+// faults left; serve() only warns that it ignores those.
+void require_model_support(const scenario::Scenario& served, const std::string& file) {
+  const auto ignored = list_unserved(served, /*has_binaries=*/false);
+  if (ignored.empty()) return;
+  throw InputError(
+      file, {},
+      "model nodes cannot apply " + ignored.front() + "; remove it, or use --server PATH");
+}
+
 serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args,
                                                         const scenario::Scenario& scenario) {
   serve::ClusterServerOptions options{.scenario = serve::prepare_for_serving(scenario),
@@ -75,17 +85,13 @@ serve::ClusterServerOptions make_cluster_server_options(const ServeOptions& args
                                       .manual_clock = args.manual_clock,
                                       .wall_clock = os::unix_time_ms,
                                       .binaries = load_servers(args.servers)};
-  if (!options.binaries.empty()) {
+  if (options.binaries.empty()) {
+    options.dialect = args.dialect.value_or(options.scenario.dialects.front().value);
+    require_model_support(options.scenario, args.file);
+  } else {
     options.dialect = options.binaries.at("").dialect;  // The default binary has the empty name.
-    return options;
   }
-  // With model nodes, an unsupported scenario feature is an error. With binaries, it is a warning.
-  options.dialect = args.dialect.value_or(options.scenario.dialects.front().value);
-  const auto ignored = list_unserved(options.scenario, /*has_binaries=*/false);
-  if (ignored.empty()) return options;
-  throw InputError(
-      args.file, {},
-      "model nodes cannot apply " + ignored.front() + "; remove it, or use --server PATH");
+  return options;
 }
 
 ExitStatus serve(const ServeOptions& args) {

@@ -43,7 +43,6 @@ struct ShowOptions {
   bool open = false;
 };
 
-// Writes to the --out file if one was given, otherwise to standard output.
 void write_result(const std::optional<std::string>& out, std::string_view text) {
   if (!out) return write_out(text);
   write_file("--out", *out, text);
@@ -108,8 +107,7 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
   return json;
 }
 
-// Warns, and returns `inconclusive`, if the model ignores a part of the scenario. The verdict of a
-// search already reflects this, but a simulation or a saved run may have no verdict.
+// Warns, and returns `inconclusive`, if the model ignores a part of the scenario.
 ExitStatus report_unhonoured(const CheckTarget& target) {
   const std::string unhonoured = describe_unhonoured(target);
   if (unhonoured.empty()) return ExitStatus::success;
@@ -147,7 +145,7 @@ ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& 
   if (options.trace) sim::write_trace(run.trace, *options.trace);
   const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
                                                                       : report_unhonoured(target);
-  if (options.format != "text") {
+  if (options.format != "text") {  // An export succeeds even if its run has a violation.
     write_result(options.out, options.format == "html"
                                   ? render_page(target, run)
                                   : sim::to_mermaid(target.system, run.trace, target.title));

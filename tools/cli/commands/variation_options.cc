@@ -52,15 +52,12 @@ void add_scenario_options(CLI::App& command, Variation& variation,
 }
 
 void add_goal(CLI::App& command, std::optional<std::string>& goal) {
-  CLI::Option* const option =
-      command
-          .add_option("--goal", goal,
-                      "Instead of checking the properties, find a run that reaches a state, such "
-                      "as 'A.owner(7) = B and B.state = down'")
-          ->type_name("GOAL");
-  for (const char* flag : {"--explain", "--property", "--out"}) {
-    option->excludes(flag);
-  }
+  command
+      .add_option("--goal", goal,
+                  "Instead of checking the properties, find a run that reaches a state, such "
+                  "as 'A.owner(7) = B and B.state = down'")
+      ->type_name("GOAL")
+      ->excludes("--explain", "--property", "--out");
 }
 
 void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,

@@ -13,12 +13,12 @@ namespace slotlab::cli {
 // Returns `text` in the colour of the answer.
 std::string colour_answer(const BriefAnswer& brief, std::string_view text);
 
-// Adds the violation of `brief` to the findings, and its reason for being inconclusive to
-// `unchecked`. Returns the object `question` with the keys answer, status, outcome and delays.
+// Records one answer in `report`: a violation as a finding, or an inconclusive one as unchecked.
+// `question` says what was checked, such as {"dialect": "redis-8"}. Returns it with the answer.
 Json add_brief_answer(const BriefAnswer& brief, Json question, Report& report);
 
-// Sets the status from the worst answer and from `report.unchecked`, and the text to a banner such
-// as "FAIL  In 3 of 14 cases: `subject`." REQUIRES: `answers` is not empty.
+// Sets the status and the first line from the worst answer. With the noun "order" and the subject
+// "of the steps", it is "FAIL  In 3 of 14 orders of the steps." REQUIRES: `answers` is not empty.
 void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
                       const std::string& subject, Report& report);
 

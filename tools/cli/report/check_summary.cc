@@ -62,33 +62,36 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
 
 double round_to_microseconds(double seconds) { return std::round(seconds * 1e6) / 1e6; }
 
-// Adds a finding if the property is violated or unexpected, and lists it as unchecked if undecided.
-void add_property_result(const CheckTarget& target, const CheckResult& result, std::size_t index,
-                         Report& report) {
+// Adds a finding if the property is violated, or if it holds although a violation is expected.
+void add_property_finding(const CheckTarget& target, const CheckResult& result, std::size_t index,
+                          Report& report) {
   const sim::PropertyResult& property = result.search.properties[index];
   // An unreached `sometimes` property is a violation for a scenario, but not a textbook model.
   const bool is_violated = property.verdict == sim::Verdict::violated &&
                            (target.must_reach || property.modality != sim::Modality::sometimes);
-  // `is_expected` and result.unexpected[index] are both false if the property is undecided.
-  const bool is_expected = meets_expectation(target, result, index);
-  if (is_violated || result.unexpected[index]) {
-    const std::optional<ViolationSummary>& violation = result.violations[index];
-    report.findings.push_back(
-        {.property = property.name,
-         .severity = property.severity,
-         .outcome = violation ? violation->outcome : describe_verdict(target, result, index),
-         .cause = violation ? violation->cause : "",
-         .details = {{"expected", is_expected}}});
-  }
-  const bool is_undecided = property.verdict == sim::Verdict::inconclusive ||
-                            (result.status == Status::inconclusive && !is_expected);
+  if (!is_violated && !result.unexpected[index]) return;
+  const std::optional<ViolationSummary>& violation = result.violations[index];
+  report.findings.push_back(
+      {.property = property.name,
+       .severity = property.severity,
+       .outcome = violation ? violation->outcome : describe_verdict(target, result, index),
+       .cause = violation ? violation->cause : "",
+       .details = {{"expected", meets_expectation(target, result, index)}}});
+}
+
+// Lists the property as unchecked if it has no verdict, or if the search ended before it could
+// confirm the expected one, such as a violation that needs more delays.
+void add_if_undecided(const CheckTarget& target, const CheckResult& result, std::size_t index,
+                      Report& report) {
+  const sim::PropertyResult& property = result.search.properties[index];
+  const bool is_unconfirmed =
+      result.status == Status::inconclusive && !meets_expectation(target, result, index);
+  if (property.verdict != sim::Verdict::inconclusive && !is_unconfirmed) return;
   // summarize_check() has already listed a reason that applies to the whole search.
-  const bool is_listed = !result.unchecked().empty() && property.explanation == result.unchecked();
-  if (is_undecided && !is_listed) {
-    report.unchecked.push_back(fmt::format("{} is {}: {}", property.name,
-                                           verdict_name(property.verdict),
-                                           describe_verdict(target, result, index)));
-  }
+  if (!result.unchecked().empty() && property.explanation == result.unchecked()) return;
+  report.unchecked.push_back(fmt::format("{} is {}: {}", property.name,
+                                         verdict_name(property.verdict),
+                                         describe_verdict(target, result, index)));
 }
 
 }  // namespace
@@ -106,7 +109,8 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   json["as_expected"] = value_or_null(result.as_expected);
   json["properties"] = Json::array();
   for (std::size_t i = 0; i < search.properties.size(); ++i) {
-    add_property_result(target, result, i, report);
+    add_property_finding(target, result, i, report);
+    add_if_undecided(target, result, i, report);
     json["properties"].push_back(property_result_to_json(target, result, i));
   }
   json["tolerated"] = tolerated_to_json(result.tolerated);

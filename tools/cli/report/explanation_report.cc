@@ -81,8 +81,8 @@ std::size_t find_fork_index(const sim::Explanation& explanation) {
   return explanation.point_of_no_return - 1;  // Events are numbered from 1.
 }
 
-// Names an event of the safe run, from the fork on, that changes an actor's view. Prefers the first
-// such event at `receiver`, where the violating run continues, and else takes the first anywhere.
+// Returns ", for example if X", where X is the first event after the fork in the safe run that
+// changes a view. An event at the receiver of the fatal event is preferred: it shows the race.
 std::string format_safe_alternative(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (!explanation.safe_run) return "";
@@ -202,21 +202,21 @@ ViolationKindText describe_violation_kind(sim::ViolationKind kind) {
   return {"fair-cycle", " (can persist forever)"};
 }
 
-// Whether the case is exact (its orderings suffice for the violation) and short enough to print.
-bool is_concise_case(const sim::FaultCase& fault_case) {
+bool is_exact_and_concise(const sim::FaultCase& fault_case) {
   if (!fault_case.exact) return false;
   if (fault_case.faults.empty() && fault_case.orderings.empty()) return false;
+  // The orderings of a fault do not count, since they share its clause: "B crashes after step 4".
   const auto is_separate = [&](const auto& each) { return !involves_fault(fault_case, each); };
   return std::ranges::count_if(fault_case.orderings, is_separate) <= kMaxOrderings;
 }
 
-// Formats the necessary and sufficient condition for the violation. Returns an empty string if no
-// concise condition is known.
+// Formats the necessary and sufficient condition for the violation, or "" if none is concise.
 std::string format_exact_condition(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
   if (explanation.cases.empty()) return "";  // The analysis reached a limit before the first case.
-  if (!std::ranges::all_of(explanation.cases, is_concise_case)) return "";
-  // `exact` is unset if runs with other faults were not tested. Only a sole case is then trusted.
+  if (!std::ranges::all_of(explanation.cases, is_exact_and_concise)) return "";
+  // Each case was tested with its own faults only. `explanation.exact` says whether the cases also
+  // predict the runs with other faults. If that was not tested, it is assumed for a single case.
   const bool holds_with_any_faults = explanation.exact.value_or(explanation.cases.size() == 1);
   std::string text = holds_with_any_faults ? "" : "without other faults, ";
   if (explanation.violation_kind == sim::ViolationKind::permanent) text += "permanently ";
@@ -264,10 +264,9 @@ std::string format_explanation(const CheckTarget& target, const ExplanationRepor
 }
 
 Json explanation_to_json(const CheckTarget& target, const ExplanationReport& report) {
-  const bool inconclusive = !report.inconclusive_reason.empty();
   Json json;
-  const char* const missing_status = inconclusive ? "inconclusive" : "no-counterexample";
-  json["status"] = report.explanation ? "explained" : missing_status;
+  json["status"] = report.inconclusive_reason.empty() ? "no-counterexample" : "inconclusive";
+  if (report.explanation) json["status"] = "explained";
   json["property"] = report.property ? Json(target.space->property_name(*report.property)) : Json();
   json["inconclusive_reason"] = text_or_null(report.inconclusive_reason);
   if (!report.explanation) return json;

@@ -35,7 +35,7 @@ struct ActionText {
   }
 };
 
-// Whether the plan covers several slots, so that its commands show <slot> instead of a number.
+// Whether the commands show <slot> instead of a number, because they apply to several slots.
 bool repeats_for_slots(const PlanReport& report) {
   return !report.repair.is_per_slot() || report.finding.slots.size() > 1;
 }
@@ -106,10 +106,11 @@ std::string describe_search(const VerificationResult& result) {
   const auto& delays = result.scenario.max_delays;  // deviations from the default schedule
   std::string scope = "all interleavings";
   if (delays) scope = (*delays == 0 ? "" : "up to ") + format_count(*delays, "delay");
-  const auto transient_count =
-      std::ranges::count(result.violations, sim::Severity::transient, &PlanViolation::severity);
+  const auto is_transient = [](const auto& each) {
+    return each.severity == sim::Severity::transient;
+  };
   const bool only_transient =
-      transient_count > 0 && transient_count == std::ssize(result.violations);
+      !result.violations.empty() && std::ranges::all_of(result.violations, is_transient);
   const char* meaning = only_transient ? ", but only transiently" : "";
   if (result.verdict == sim::Verdict::bounded) meaning = ", no violation found";
   return fmt::format("{}{} ({}, {})", verdict_name(result.verdict), meaning, scope,
@@ -167,7 +168,8 @@ std::vector<std::string> list_risks(const PlanReport& report) {
   if (std::string risk = describe_crash_risk(*repair.verification->with_crash); !risk.empty())
     risks.push_back(std::move(risk));
   const repair::SlotStatus& status = report.finding.status;
-  // A key is orphaned if it is on a node (a holder) that does not claim its slot.
+  // A key is orphaned if its node (a holder) does not claim the slot. If no ASK leads clients to
+  // that node, their DEL has missed this copy, which the plan now moves to the owner.
   const bool has_orphans = !std::ranges::includes(status.claimants, status.holders);
   if (repair.kind == repair::RepairKind::close_slot && !status.is_reachable() && has_orphans)
     risks.emplace_back("keys that clients have deleted reappear if an orphaned copy exists");

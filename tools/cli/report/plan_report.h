@@ -8,7 +8,6 @@
 
 namespace slotlab::cli {
 
-// The inputs of the functions below.
 struct PlanReport {
   const repair::Evidence& evidence;
   const repair::Topology& topology;

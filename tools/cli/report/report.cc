@@ -45,8 +45,7 @@ void add_check_cases(Report& report, const std::vector<std::string>& checks,
     if (report.status == Status::inconclusive) test_case.status = ExitStatus::inconclusive;
     if (report.status != Status::failed) continue;
     for (const ReportedFinding& finding : report.findings) {
-      const bool is_printed = !finding.text.empty();  // An unprinted finding fails no case.
-      if (finding.property != check || !is_printed) continue;
+      if (finding.property != check) continue;
       if (test_case.text.empty()) test_case.summary = finding.outcome;
       test_case.status = ExitStatus::failure;
       test_case.text += finding.text;

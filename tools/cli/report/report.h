@@ -61,8 +61,9 @@ Json tolerated_to_json(const std::vector<Violation>& violations) {
   return json;
 }
 
-// Returns the first lines of the report on a sample of runs, which is never a PASS. `damage`
-// describes the failure, or else a documented loss, or is empty. Each of `clauses` gets a line.
+// Returns the first lines of `fuzz` and `test`, which try only some runs and so never say PASS:
+//   FAIL  Slot 7 has no owner.    <- `damage`: the failure, or else a documented loss, or ""
+//         Tested 20 runs.         <- one line for each of `clauses`
 std::string format_sample_banner(Status status, const std::string& damage,
                                  const std::vector<std::string>& clauses);
 // Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.

@@ -1,4 +1,5 @@
-// NodeReplies has three replies, for a node that stores all of the keys, only the first, or none.
+// The reply of a migrating node depends on which of the keys it still stores, which is unknown. So
+// NodeReplies has one for each case: `all`, only the `first`, or `none`. Empty means "served".
 #include "tools/cli/report/route_report.h"
 
 #include <fmt/format.h>

@@ -48,14 +48,12 @@ std::string format_server_events(const sim::Trace& trace, std::size_t max_count)
   return text;
 }
 
-// Formats what leads to the violation. If the scenario consists only of a script, its steps are
-// printed, because they are shorter than the run. Otherwise the last events of the run are.
+// Formats what leads to the violation: a script, which is shorter, or else the end of the run.
 std::string format_trigger(const fuzz::server::Finding& finding) {
   const scenario::Scenario& scenario = finding.scenario;
-  if (!scenario.operators.empty() || !scenario.faults.empty() ||
-      !scenario.clients.sessions.empty()) {
-    return format_server_events(finding.trace, kMaxReportedServerEvents);
-  }
+  const bool has_only_script =
+      scenario.operators.empty() && scenario.faults.empty() && scenario.clients.sessions.empty();
+  if (!has_only_script) return format_server_events(finding.trace, kMaxReportedServerEvents);
   std::string text;
   std::size_t number = 0;
   for (scenario::ScriptStep step : scenario::script_steps(scenario)) {
@@ -109,10 +107,7 @@ std::string describe_campaign_damage(const fuzz::server::CampaignResult& result)
 }
 
 std::string format_campaign_statistics(const fuzz::server::CampaignResult& result) {
-  std::string text;
-  if (!result.counterexample.empty()) {
-    text += wrap_text("Replayed:   ", printable(result.counterexample));
-  }
+  std::string text = format_labelled_paragraph("Replayed:", printable(result.counterexample));
   if (result.runs == 0 && !result.findings.empty()) return text;  // only a replay has run
   for (const auto& [signature, occurrences] : result.known) {
     const std::string detail = format_server_signature(signature);

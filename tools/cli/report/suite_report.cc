@@ -36,6 +36,7 @@ std::string describe_unexpected_result(const CheckTarget& target, const CheckRes
     return fmt::format("'{}' {}; expected {}", properties[i].name, actual,
                        describe_expectation(target, i));
   }
+  // No verdict contradicts the scenario, so the case is inconclusive. Name the reason.
   for (std::size_t i = 0; i < properties.size(); ++i) {
     if (meets_expectation(target, result, i)) continue;
     return fmt::format("'{}' is {}: {}", properties[i].name, verdict_name(properties[i].verdict),
@@ -151,6 +152,7 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
                                                 : format_answer(target, check, parts);
   if (passed) return report;
   report.summary = describe_unexpected_result(target, check);
+  // The printed violation explains the failure only if the scenario does not expect it.
   const bool reported_fails = reported && (!target.has_expectations || check.unexpected[*reported]);
   if (reported_fails) summarize_failing_property(check, *reported, report);
   return report;

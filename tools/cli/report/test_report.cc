@@ -11,7 +11,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <iterator>
 #include <map>
 #include <set>
 
@@ -77,9 +76,16 @@ std::vector<RunGroup> group_runs(const std::vector<TestRun>& runs) {
   return out;
 }
 
+RunGroup list_all_runs(const CampaignResult& result) {
+  RunGroup all;
+  for (const TestRun& run : result.baselines) all.push_back(&run);
+  for (const TestRun& run : result.runs) all.push_back(&run);
+  return all;
+}
+
 std::size_t count_runs(const CampaignResult& result, bool (*test)(const TestOutcome&)) {
-  return static_cast<std::size_t>(std::ranges::count_if(result.baselines, test, &TestRun::outcome) +
-                                  std::ranges::count_if(result.runs, test, &TestRun::outcome));
+  const RunGroup all = list_all_runs(result);
+  return static_cast<std::size_t>(std::ranges::count_if(all, test, &TestRun::outcome));
 }
 
 std::string format_test_violation(const test::TestViolation& violation) {
@@ -140,7 +146,9 @@ std::string format_causes(const RunGroup& group) {
   return text;
 }
 
-// Formats one row: the runs whose last fault is at the same command, apart from slots and keys.
+// Formats the runs whose last fault is at the same command, apart from its slots and keys:
+//   12  CLUSTER SETSLOT 7 NODE B (and 3 similar)
+//         A crashes, B crashes
 std::string format_fault_row(const RunGroup& row) {
   std::vector<std::string> faults;
   std::set<std::uint64_t> commands;
@@ -223,7 +231,7 @@ const TestRun& select_baseline(const ToolTestOptions& options, const CampaignRes
   });
 }
 
-// Returns the run whose commands the JSON lists: the one that the user requested, or a baseline.
+// Returns the run whose commands the JSON lists: that of --inject (`requested`), or a baseline.
 const TestRun& select_listed_run(const ToolTestOptions& options, const CampaignResult& result) {
   const bool is_requested = !options.requested.empty() && !result.runs.empty();
   return is_requested ? result.runs.front() : select_baseline(options, result);
@@ -387,11 +395,9 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
 std::string describe_test_damage(const CampaignResult& result, const Report& report) {
   if (!report.findings.empty())
     return std::ranges::max_element(report.findings, {}, &ReportedFinding::severity)->outcome;
-  for (const auto* runs : {&result.baselines, &result.runs}) {
-    for (const TestRun& run : *runs) {
-      for (const test::TestViolation& each : run.outcome.violations) {
-        if (each.is_documented_loss()) return properties::format_outcome(each);
-      }
+  for (const TestRun* run : list_all_runs(result)) {
+    for (const test::TestViolation& each : run->outcome.violations) {
+      if (each.is_documented_loss()) return properties::format_outcome(each);
     }
   }
   return "";
@@ -399,7 +405,7 @@ std::string describe_test_damage(const CampaignResult& result, const Report& rep
 
 // `report` must have its findings and what was not checked.
 std::string format_test_banner(const CampaignResult& result, const Report& report) {
-  std::vector<std::string> clauses;
+  std::vector<std::string> clauses;  // The first says why the result is incomplete, if it is.
   if (result.status == Status::inconclusive && !report.unchecked.empty())
     clauses = {report.unchecked.front()};
   if (result.status == Status::failed && result.missing > 0)
@@ -467,20 +473,18 @@ std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
                      .summary = text.substr(0, text.find('\n')),
                      .text = text});
   };
-  const auto add_run = [&](const TestRun& run) {
-    const ExitStatus status = to_exit_status(run.outcome.compute_status(options.fail_on));
-    if (status == ExitStatus::success && !run.outcome.inapplicable.empty()) return;
-    std::string name = fmt::format("seed {}", run.request.seed);
-    for (const test::TestFault& fault : run.request.faults) {
+  for (const TestRun* run : list_all_runs(result)) {
+    const ExitStatus status = to_exit_status(run->outcome.compute_status(options.fail_on));
+    if (status == ExitStatus::success && !run->outcome.inapplicable.empty()) continue;
+    std::string name = fmt::format("seed {}", run->request.seed);
+    for (const test::TestFault& fault : run->request.faults) {
       name += fmt::format(", command {}: {}", fault.command(), fault.text);
     }
     add(name, status,
-        strip_colours(format_outcome(options, run.outcome)) + format_causes({&run}) +
-            format_program_output(options, run) + format_replay_command(options, run));
-    if (status == ExitStatus::failure) cases.back().severity = run.outcome.severity();
-  };
-  std::ranges::for_each(result.baselines, add_run);
-  std::ranges::for_each(result.runs, add_run);
+        strip_colours(format_outcome(options, run->outcome)) + format_causes({run}) +
+            format_program_output(options, *run) + format_replay_command(options, *run));
+    if (status == ExitStatus::failure) cases.back().severity = run->outcome.severity();
+  }
   if (const std::string reason = describe_missing_runs(result); !reason.empty()) {
     add("remaining runs", ExitStatus::inconclusive, reason);
   }
@@ -522,9 +526,8 @@ Report make_test_report(const ToolTestOptions& options, const CampaignResult& re
                 .cases = make_test_cases(options, result)};
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     report.unchecked = {reason};
-  for (const TestRun& run : result.baselines) add_test_run(options, run, report);
-  for (const TestRun& run : result.runs) add_test_run(options, run, report);
-  std::ranges::copy(list_unchecked(options, result), std::back_inserter(report.unchecked));
+  for (const TestRun* run : list_all_runs(result)) add_test_run(options, *run, report);
+  for (const std::string& item : list_unchecked(options, result)) report.unchecked.push_back(item);
   report.text = format_test_banner(result, report) + format_campaign(options, result);
   return report;
 }

@@ -7,8 +7,7 @@
 
 namespace slotlab::cli {
 
-// There is one finding per failing property and severity. There is one case per run, except passing
-// runs with an inapplicable fault, and one for an interrupt.
+// Has a finding for each failing property and severity, and a JUnit case for each applicable run.
 Report make_test_report(const test::ToolTestOptions& options, const test::CampaignResult& result);
 
 }  // namespace slotlab::cli

@@ -13,12 +13,6 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr std::size_t kIndent = 12;
-
-std::string format_labelled_list(const std::string& label, const std::vector<std::string>& parts) {
-  return wrap_list(fmt::format("{:<{}}", label, kIndent), parts);
-}
-
 // Estimates the unexplored states, which is possible only once the BFS levels shrink.
 std::string format_remaining_states(const sim::ExploreResult& result) {
   if (!result.estimated_states_left)
@@ -36,13 +30,14 @@ std::string format_search_counts(const CheckResult& result) {
   if (search.stopped_by == sim::StopCause::decided) {
     parts.push_back("stopped because the answer is known");
   } else if (search.stopped_by && search.stopped_by != sim::StopCause::delays) {
+    // The delay bound is left out, because the answer already states it.
     parts.push_back(fmt::format("INCOMPLETE ({})", format_stop_cause(*search.stopped_by)));
     if (search.frontier_size > 0) {
       parts.push_back(format_count(search.frontier_size, "state") + " in the frontier");
       parts.push_back(format_remaining_states(search));
     }
   }
-  return format_labelled_list("Explored:", parts);
+  return wrap_list("Explored:   ", parts);
 }
 
 std::string format_search_bounds(const sim::ExploreResult& result) {
@@ -51,19 +46,17 @@ std::string format_search_bounds(const sim::ExploreResult& result) {
   for (const sim::Bound& bound : result.bounds) {
     parts.push_back(bound.name + (bound.hit ? "*" : ""));
   }
-  std::string text = format_labelled_list("Bounds:", parts);
+  std::string text = wrap_list("Bounds:     ", parts);
   if (std::ranges::none_of(result.bounds, &sim::Bound::hit)) return text;
-  return text +
-         format_labelled_list("", {"(* bound reached: behaviour beyond it was not explored)"});
+  return text + "            (* bound reached: behaviour beyond it was not explored)\n";
 }
 
 std::string format_search_cost(const sim::ExploreResult& result) {
   const double rate =
       result.seconds > 0 ? static_cast<double>(result.transitions) / result.seconds : 0;
-  return fmt::format("{:<{}}{}, {} transitions/s, peak memory {}\n", "Resources:", kIndent,
-                     format_seconds(result.seconds),
-                     format_number(static_cast<std::uint64_t>(rate)),
-                     format_bytes(result.peak_memory_bytes));
+  return fmt::format(
+      "Resources:  {}, {} transitions/s, peak memory {}\n", format_seconds(result.seconds),
+      format_number(static_cast<std::uint64_t>(rate)), format_bytes(result.peak_memory_bytes));
 }
 
 std::string format_target_settings(const CheckTarget& target) {
@@ -72,7 +65,7 @@ std::string format_target_settings(const CheckTarget& target) {
     if (name == "version") continue;  // Printed with the assumptions.
     parts.push_back(value.empty() ? name : name + " " + value);
   }
-  return parts.empty() ? "" : format_labelled_list("Settings:", parts);
+  return parts.empty() ? "" : wrap_list("Settings:   ", parts);
 }
 
 }  // namespace

@@ -1,3 +1,5 @@
+// The model stores its state by SlotClass: the index of a range of slots that behave alike. A probe
+// is a GET on a copy of a node, with which the page shows where a client would be redirected.
 #include "tools/cli/web/cluster_json.h"
 
 #include <algorithm>
@@ -86,7 +88,6 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
   return json;
 }
 
-// Returns a node's reply to GET. The command goes to a copy, so the session does not change.
 std::string send_probe(const learn::Driver& driver, sim::ActorId id, const std::string& key,
                        bool is_asking) {
   const learn::Model& model = driver.model();
@@ -96,7 +97,7 @@ std::string send_probe(const learn::Driver& driver, sim::ActorId id, const std::
   protocol::Command command;
   command.connection = kProbeConnection;
   command.args = {"ASKING"};
-  sim::Effects ignored(false), effects(false);
+  sim::Effects ignored(/*record_notes=*/false), effects(/*record_notes=*/false);
   if (is_asking) copy.receive(model.consoles.front(), 0, command, ignored);
   command.args = {"GET", key};
   copy.receive(model.consoles.front(), 0, command, effects);

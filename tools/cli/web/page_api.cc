@@ -124,7 +124,8 @@ Json make_page_error(const std::string& text, Position position = {}) {
 
 }  // namespace
 
-// A session and, in a level, the learner's progress.
+// A session (see page_api.h) and, in a level, the learner's progress, which a Referee updates after
+// each line. A level first executes its `setup` lines, to reach the state in which the task begins.
 class PageApi::Attempt {
  public:
   explicit Attempt(const Json& request)
@@ -186,11 +187,12 @@ class PageApi::Attempt {
     for (const sim::Action action : world.enabled_actions()) {
       const sim::ActionKind kind = action.kind();
       const bool is_fault = kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery;
+      // For a step, a() is the ID of its actor. Operators and clients come after the nodes.
+      const bool is_command =
+          kind == sim::ActionKind::step && action.a() >= driver.model().roles->nodes.size();
       if (is_fault && !session_.setup().allows_all_faults) {
         json["faults"].push_back(sim::format_event_id(world.identify(action)));
-      } else if (kind == sim::ActionKind::step &&
-                 action.a() >= driver.model().roles->nodes.size()) {
-        // a() is the actor. The nodes have the lowest ids, so it is an operator or a client.
+      } else if (is_command) {
         const sim::EventLabel label = world.describe(action);
         json["commands"].push_back(
             Json::array({learn::format_event(label), "take " + sim::format_event_id(label.id)}));
@@ -270,7 +272,6 @@ class PageApi::Attempt {
 PageApi::PageApi() = default;
 PageApi::~PageApi() = default;
 
-// Returns the session that a request describes. Replays its lines unless it is the cached one.
 PageApi::Attempt& PageApi::restore(const Json& request) {
   if (attempt_ && attempt_->matches(request)) return *attempt_;
   attempt_ = std::make_unique<Attempt>(request);

@@ -111,8 +111,10 @@ class SimulatedCluster final : public Cluster {
   std::vector<bool> is_replica_;  // of each node, as last reported
   properties::ActorRolesPtr roles_;
   sim::ActorId external_client_ = sim::kNoActor;
+  // What the external client has received. take_events() removes it; poll() must leave it there,
+  // and so only counts the events that it has copied to `calls_`.
   std::shared_ptr<std::vector<ClientEvent>> events_;
-  std::size_t collected_events_ = 0;  // how many of `events_` have been applied to `calls_`
+  std::size_t collected_events_ = 0;
   CallTable calls_;
   // A reopened connection gets a new number, so that it cannot receive a late reply.
   std::map<ConnectionKey, std::uint32_t> reopened_;

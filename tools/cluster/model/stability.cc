@@ -27,7 +27,7 @@ ViewSignature make_signature(const Node& node) {
 }
 
 // Returns true if no failure detection, handshake or synchronization is visibly in progress.
-bool is_quiescent(const sim::World& world, const NodeActors& nodes) {
+bool are_nodes_settled(const sim::World& world, const NodeActors& nodes) {
   std::map<sim::ActorId, bool> fail_flags;  // by unavailable node; all views must agree on FAIL
   for (const sim::ActorId actor : nodes) {
     if (!is_live(world, actor)) continue;
@@ -78,7 +78,7 @@ bool wait_until_stable(const sim::World& world, sim::TimedDriver& driver, const 
   sim::Instant last_event = driver.now(), last_change = driver.now();
   const auto is_stable_at = [&](sim::Instant now) {
     if (now - last_change >= kFallbackStablePeriod) return true;
-    return now - last_change >= kStablePeriod && is_quiescent(world, nodes);
+    return now - last_change >= kStablePeriod && are_nodes_settled(world, nodes);
   };
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = {}};
   record.observer = [&](const sim::World&, const sim::RunStep& step) {

@@ -1,11 +1,7 @@
-// Tracks what each node stores, to decide whether a fault excuses a lost write. For example, A
-// acknowledges SET k x and crashes, and A1 replaces it without "x". The loss of "x" is then
-// excused, unless a healthy owner is later seen to have it.
-//   content  a key's value, one of its elements, its existence (kKeyExists) or absence (nullopt)
-//   risk     a content that a crash or a failover may have destroyed on a node, the holder
-//   stale    a master that has been replaced, but still claims its slots
-// The on_* and record_* functions add risks. observe() queries a node, and marks the risks whose
-// content has survived. The rate_* functions accept an unmarked risk as the excuse for a loss.
+// history.h introduces contents, risks and stale masters. A risk passes through three steps:
+//   1. on_fault(), record_failover() or record_write() adds it. Its `holder` had the content.
+//   2. observe() queries a node, and dismisses the risk if the content has survived there.
+//   3. rate_loss() accepts the risk as an excuse, unless it was dismissed (`was_served_later`).
 #include "tools/cluster/monitor/history.h"
 
 #include <algorithm>
@@ -143,30 +139,28 @@ void History::observe(const std::string& name, const std::vector<std::string>& k
         if (!before.holds(key, element)) add_risk(key, element, record.replacement->facts);
       }
     }
-    mark_survivors(name, key);
+    dismiss_risks(name, key);
   }
 }
 
-// Marks each risk of `key` whose content is still on node `name`, so that it excuses no later loss.
-// The node must be a healthy owner. If a crash caused the risk, it may instead be the crashed node
-// or its successor, provided that it is a master and is not stale.
-void History::mark_survivors(const std::string& name, const std::string& key) {
+// Dismisses the risks of `key` whose content has survived on the node `name`.
+void History::dismiss_risks(const std::string& name, const std::string& key) {
   if (!risks_.contains(key)) return;
   const NodeRecord& record = nodes_.at(name);
   for (auto& [content, facts] : risks_.at(key)) {
     if (!record.holds(key, content)) continue;
+    if (is_healthy_owner(name, key)) facts.was_served_later = true;
+    // Unsaved data has also survived a crash if the restarted holder or its successor has it as a
+    // master, even without owning the slot, as during an import. An absent key proves nothing.
+    if (!facts.was_volatile || !content || !record.is_master || record.is_stale()) continue;
     const std::optional<Replacement>& replacement = nodes_.at(facts.holder).replacement;
-    const bool is_holder_or_successor =
-        facts.holder == name || (replacement && replacement->facts.successor == name);
-    const bool is_current_master = record.is_master && !record.is_stale();
-    const bool has_survived =
-        facts.was_volatile && content && is_holder_or_successor && is_current_master;
-    if (has_survived || is_healthy_owner(name, key)) facts.was_served_later = true;
+    const bool is_successor = replacement && replacement->facts.successor == name;
+    if (name == facts.holder || is_successor) facts.was_served_later = true;
   }
 }
 
-// Whether the node owns the key and is not stale. If it is partitioned, no other up-to-date master
-// may serve the key.
+// Whether the node owns the key and can be expected to keep it. A partitioned owner cannot if a
+// rival also serves the key, since the rival may win the slot when the partition heals.
 bool History::is_healthy_owner(const std::string& name, const std::string& key) const {
   const NodeRecord& record = nodes_.at(name);
   const auto is_rival = [&](const auto& entry) {
@@ -176,7 +170,7 @@ bool History::is_healthy_owner(const std::string& name, const std::string& key) 
   return !cluster_.is_partitioned(name) || std::ranges::none_of(nodes_, is_rival);
 }
 
-// Rereads each key with an unmarked risk on the owners that last held the content of that risk.
+// Dismisses the risks that have passed, so that they cannot excuse the next command or fault.
 void History::observe_keys_at_risk() {
   for (const auto& [name, record] : nodes_) {
     std::vector<std::string> keys;
@@ -224,7 +218,7 @@ void History::add_unsaved_risks(const std::string& name) {
 
 void History::record_deletion(const std::string& node) {
   NodeRecord& record = nodes_.at(node);
-  record.has_saved = false;
+  record.saved_at_shutdown = false;
   record.saved_keys.clear();
   add_unsaved_risks(node);
 }
@@ -244,7 +238,7 @@ void History::on_fault(const sim::Fault& fault) {
   observe_persistence(fault.actor);
   const NodeRecord& record = nodes_.at(fault.actor);
   const bool keeps_aof = record.has_aof && (record.syncs_aof || !fault.power_loss);
-  const bool is_durable = record.has_saved || keeps_aof;
+  const bool is_durable = record.saved_at_shutdown || keeps_aof;
   if (fault.kind == sim::FaultKind::crash && !is_durable) add_unsaved_risks(fault.actor);
 }
 
@@ -283,7 +277,7 @@ void History::record_failover(const std::string& name, const std::string& succes
 void History::on_promotion(const std::string& name) {
   NodeRecord& promoted = nodes_.at(name);
   promoted.replacement.reset();
-  promoted.view.reset();
+  promoted.view.reset();  // stays empty if the node does not reply
   observe_all();
   if (!promoted.view) return;
   for (const auto& [other, record] : nodes_) {
@@ -291,7 +285,7 @@ void History::on_promotion(const std::string& name) {
     const auto taken = intersect_ranges(record.view->myself().slots, promoted.view->myself().slots);
     if (!taken.empty()) record_failover(other, name, taken.front().first);
   }
-  for (const std::string& key : keys_) mark_survivors(name, key);
+  for (const std::string& key : keys_) dismiss_risks(name, key);
   promoted.is_forcing_failover = false;
 }
 
@@ -316,11 +310,12 @@ void History::on_event(const NodeEvent& event) {
   using Kind = NodeEvent::Kind;
   if (!nodes_.contains(event.node)) return;
   if (event.kind == Kind::start) {
-    nodes_.at(event.node).is_forcing_failover = nodes_.at(event.node).has_saved = false;
+    nodes_.at(event.node).is_forcing_failover = false;
+    nodes_.at(event.node).saved_at_shutdown = false;
     observe(event.node, keys_);
   } else if (event.kind == Kind::last_save) {
-    nodes_.at(event.node).has_saved = true;
-    for (const std::string& key : keys_) mark_survivors(event.node, key);
+    nodes_.at(event.node).saved_at_shutdown = true;
+    for (const std::string& key : keys_) dismiss_risks(event.node, key);
   } else if (event.kind == Kind::promotion) {
     on_promotion(event.node);
   } else if (event.kind == Kind::follow) {
@@ -389,6 +384,7 @@ properties::Rating History::rate_loss(const std::string& key, const KeyContent& 
     const properties::Rating rating = properties::classify(risks_.at(key).at(content));
     if (!rating.excuse.empty()) return rating;
   }
+  // The only other excuse is that the content is on a master that never returns.
   const auto is_gone = [&](const std::string& name) {
     return is_final && cluster_.status(name) >= sim::Status::down;  // or permanently_down
   };
@@ -417,10 +413,15 @@ properties::Rating History::rate_wrong_read(const std::string& key,
     const auto rating = rate_loss(key, is_missing ? KeyContent(kKeyExists) : content, is_final);
     if (!rating.excuse.empty()) return rating;
   }
-  if (!read_commands_.contains(key)) return {};
-  // If another node owns the key and has an expected value, the read was stale and nothing is lost.
+  return read_commands_.contains(key) ? rate_stale_read(key, expected) : properties::Rating{};
+}
+
+// If another node owns the key and has an expected value, nothing is lost. The last read is then
+// excused if it went to a replaced master or to a replica of that owner.
+properties::Rating History::rate_stale_read(const std::string& key,
+                                            const std::set<KeyContent>& expected) {
   for (const auto& entry : nodes_) observe(entry.first, {key});
-  const std::string& name = read->second.node;
+  const std::string& name = last_reads_.at(key).node;
   const NodeRecord& server = nodes_.at(name);
   for (const auto& entry : nodes_) {
     const NodeRecord& other = entry.second;

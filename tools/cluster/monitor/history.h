@@ -1,6 +1,7 @@
-// Records what happens to the roles and the data of a running cluster, so that a loss can be traced
-// to the failover or crash that caused it. It reads the stored keys at those moments, and after
-// each acknowledged write.
+// Decides whether a lost write is documented behaviour or a bug. For example, A acknowledges
+// SET k x and crashes, and its replica A1 is promoted without "x". History reads the nodes' keys at
+// each of these moments, and records a risk: this failover may have destroyed "x". If "x" is
+// missing in the end, the risk is its excuse, unless the owner was seen to have "x" in between.
 #pragma once
 
 #include <map>
@@ -16,8 +17,8 @@
 
 namespace slotlab::cluster {
 
-// Something that a key should contain: a string value, an element of a workload, kKeyExists, or
-// nullopt if the key should not exist.
+// What can be lost of a key: its value or one element of it ("x"), its existence with any value
+// (kKeyExists), or its absence after a DEL (nullopt).
 using KeyContent = std::optional<std::string>;
 inline constexpr const char* kKeyExists = "";
 
@@ -60,7 +61,8 @@ class History final : private ClusterListener {
 
  private:
   using Elements = std::set<std::string>;  // the KeyContents of one key, including kKeyExists
-  // The failover that replaced a master. That master is stale as long as it still claims `slot`.
+  // The failover that replaced a master. Until the master learns of it and gives up `slot`, it is
+  // stale: it still accepts writes, which will be lost.
   struct Replacement {
     properties::LossFacts facts;
     protocol::Slot slot = 0;  // a slot that both the old master and its successor claimed
@@ -71,15 +73,19 @@ class History final : private ClusterListener {
   struct NodeRecord {
     std::optional<properties::LocalView> view = {};
     std::map<std::string, Elements> keys = {};
-    std::map<std::string, Elements> saved_keys = {};  // `keys` at the last SAVE
-    std::set<std::string> unreadable = {};            // keys whose entry in `keys` may be outdated
-    bool is_master = true, has_aof = true, syncs_aof = true;  // syncs_aof: appendfsync always
-    bool has_saved = false;  // it has saved its keys during a shutdown
-    bool had_fault = false, is_forcing_failover = false;
+    std::set<std::string> unreadable = {};  // keys whose entry in `keys` may be outdated
+    bool is_master = true;
+    bool had_fault = false;
+    bool is_forcing_failover = false;             // it got CLUSTER FAILOVER FORCE or TAKEOVER
     std::optional<Replacement> replacement = {};  // set from its replacement until it is promoted
+    // What survives a crash:
+    bool has_aof = true, syncs_aof = true;  // appendonly yes, appendfsync always
+    bool saved_at_shutdown = false;
+    std::map<std::string, Elements> saved_keys = {};  // `keys` at the last SAVE
 
     bool is_stale() const { return replacement && !replacement->has_yielded; }
-    // Whether the node was replaced, and is either still stale or does not serve `key`.
+    // Whether a write of `key` here is lost to a failover. It is not if the node has learned of the
+    // failover and serves the key nevertheless: it has then kept or regained that slot.
     bool is_replaced_for(const std::string& key) const {
       return replacement && (is_stale() || !serves(key));
     }
@@ -93,12 +99,13 @@ class History final : private ClusterListener {
   void on_event(const NodeEvent& event) override;
   void on_promotion(const std::string& name);
   void on_demotion(const std::string& name);
+  properties::Rating rate_stale_read(const std::string& key, const std::set<KeyContent>& expected);
   void record_failover(const std::string& name, const std::string& successor, protocol::Slot slot);
 
   // To observe a node is to query it and update its NodeRecord. `name` is that of a node.
   void observe(const std::string& name, const std::vector<std::string>& keys);
   void observe_keys_at_risk();
-  void mark_survivors(const std::string& name, const std::string& key);
+  void dismiss_risks(const std::string& name, const std::string& key);
   bool is_healthy_owner(const std::string& name, const std::string& key) const;
   void observe_persistence(const std::string& name);
   void update_key(const std::string& name, const std::string& key, const StoredKey* stored);
@@ -113,7 +120,7 @@ class History final : private ClusterListener {
   std::map<std::string, protocol::Args> read_commands_;  // by key, the command that reads it
   std::map<std::string, Elements> elements_;             // by the digest of a value
   std::map<std::string, Exchange> last_reads_;           // by key, the last GET or MGET
-  // By key, the risks: each content that a failover or a crash may have destroyed, and how.
+  // By key, each content that a failover or a crash may have destroyed, and how.
   std::map<std::string, std::map<KeyContent, properties::LossFacts>> risks_;
   std::vector<Failover> failovers_;
   std::optional<properties::Violation> undone_failover_;  // the first that an old master undid

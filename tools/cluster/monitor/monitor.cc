@@ -131,8 +131,8 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, propertie
       values_(scenario, history_) {
   for (const properties::PropertyInfo& row : properties::registry()) {
     const std::string name(row.name);
-    const bool is_default =
-        (row.defaults & backend) != 0 && row.has_predicate() && !row.needs_all_owners;
+    if (!row.has_predicate() || row.needs_all_owners) continue;  // a built-in check covers it
+    const bool is_default = (row.defaults & backend) != 0;
     if (is_default && !is_checked(name))
       checks_.push_back({.property = {name}, .then = {}, .modality = row.modality});
   }
@@ -230,8 +230,8 @@ ClusterSnapshot Monitor::take_final_members() {
   return select_members(std::move(snapshot));
 }
 
-// If no original member is running, a script may have formed new clusters. The checked cluster is
-// then that of the slot owner that knows the most nodes. Updates `unjoined_` or `removed_`.
+// A script may build clusters from empty nodes, or remove all members and build one from them. The
+// cluster to check is then that of the slot owner that knows the most nodes.
 void Monitor::select_formed_cluster() {
   const auto is_original_member = [&](const scenario::NodeSpec& node) {
     return node.joined && !removed_.contains(node.name.value) &&
@@ -359,8 +359,8 @@ void Monitor::sample_premises() {
   }
 }
 
-// Returns the slots whose loss the permanent crash of `owner` explains. That is none once a
-// recovery has reassigned some of them, after FORGET or with ADDSLOTS.
+// Returns the slots whose loss the permanent crash of `owner` excuses. An operator who has begun
+// to reassign them, after FORGET or with ADDSLOTS, must reassign all, so none is excused then.
 SlotRanges Monitor::list_lost_slots(const NodeSnapshot& owner,
                                     const ClusterSnapshot& members) const {
   const protocol::NodeLine& line = owner.view->myself();
@@ -376,8 +376,8 @@ SlotRanges Monitor::list_lost_slots(const NodeSnapshot& owner,
 // without their slots. Otherwise an unfinished task or a partition may excuse it.
 properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
   const std::string& property = violation.row();
-  if (property == properties::kNoKeyLoss || !violation.excuse.empty())
-    return {violation.severity, violation.excuse};
+  const bool is_rated = property == properties::kNoKeyLoss || !violation.excuse.empty();
+  if (is_rated) return {violation.severity, violation.excuse};
   if (const auto rating = participants_->rate(property)) return *rating;
   const bool needs_owners =
       property == kSlotHasOwner || property == kViewsAgree || property == kStateOk;
@@ -399,7 +399,7 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
       // One slot without an owner can take the whole cluster down.
       if (is_violated(evaluate_slots(kSlotHasOwner, members, owned))) return rating;
     } else if (is_satisfied(evaluate_slots(property, members, unexcused))) {
-      return excuses.begin()->second;
+      return excuses.begin()->second;  // that of the lowest slot
     }
   }
   return rate_by_task(property, members, unexcused);
@@ -412,6 +412,7 @@ properties::Rating Monitor::rate_by_task(const std::string& property,
   const auto is_cut_off = [&](const NodeSnapshot& node) {
     return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
   };
+  // A partition explains differing views, but not a slot that no node claims.
   task.is_partitioned = property != kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
   // Open slots mean that the task is unfinished. They also explain differing views, because a node
   // ignores gossip about a slot that it is importing.
@@ -442,8 +443,8 @@ Judgement Monitor::judge(const scenario::CheckSpec& check, const ClusterSnapshot
   return result;
 }
 
-// Replaces an excused violation with a more severe one of a basic property outside `checks_`, which
-// it would otherwise hide. Scripts and initial views may do such damage on purpose, and are exempt.
+// An excused violation, such as an open slot, must not hide a worse one that `checks_` omits, such
+// as a lost write. Scripts and initial views may do such damage on purpose, and are exempt.
 void Monitor::prefer_unchecked_damage(Violation& violation, const ClusterSnapshot& members) {
   if (violation.excuse.empty() || scenario_.script || !scenario_.views.empty()) return;
   for (const char* name : {properties::kNoLostWrites, kSlotHasOwner, kViewsAgree}) {
@@ -532,6 +533,16 @@ void Monitor::check_replicas(const ClusterSnapshot& members, Judgement& result) 
   }
 }
 
+// A key that has gained a TTL counts as lost, since it will expire.
+void Monitor::check_expiries(const ClusterSnapshot& members, Judgement& result) {
+  for (const std::string& key : values_.ttl_suspects) {
+    const auto ttl = participants_->prepare_reads().read_even_if_down({"PTTL", key});
+    if (!ttl)
+      add_unchecked(result, properties::kNoKeyLoss, explain_failed_read(key, members, is_final()));
+    add(result, Values::check_ttl(key, ttl));
+  }
+}
+
 void Monitor::check_failovers(Judgement& result) {
   add(result, history_.undone_failover());
   for (const Endpoint& node : cluster_.endpoints()) {
@@ -603,13 +614,7 @@ FinalJudgement Monitor::finish() {
     }
     result.unchecked.merge(found.unchecked);
   }
-  for (const std::string& key : values_.ttl_suspects) {
-    if (!is_checked(properties::kNoKeyLoss)) break;
-    const auto ttl = participants_->prepare_reads().read_even_if_down({"PTTL", key});
-    if (!ttl)
-      add_unchecked(result, properties::kNoKeyLoss, explain_failed_read(key, members, is_final()));
-    add(result, Values::check_ttl(key, ttl));
-  }
+  if (is_checked(properties::kNoKeyLoss)) check_expiries(members, result);
   participants_->add_own_checks(members, result);
   for (const Violation& violation : built_in.violations) add(result, violation);
   result.unchecked.merge(built_in.unchecked);

@@ -49,7 +49,7 @@ class Participants {
 };
 
 struct FinalJudgement : Judgement {
-  // Servers' wrong topology replies and wrong failure flags, reported apart from `violations`.
+  // Wrong CLUSTER SLOTS replies or failure flags. Kept apart, so that no violation hides them.
   std::vector<Violation> defects = {};
   properties::ClusterSnapshot members = {};  // the state that was checked
   std::set<std::string> foreign_nodes = {};  // not checked: non-members that own slots
@@ -64,7 +64,7 @@ class Monitor {
           std::vector<scenario::CheckSpec> named);
   // Call before anything is evaluated. The argument must outlive all evaluations.
   void set_participants(Participants& participants) { participants_ = &participants; }
-  // Returns the named and the default checks, without the built-in ones (the check_* functions).
+  // Returns these properties. finish() also checks replicas, elections and topology replies.
   const std::vector<scenario::CheckSpec>& checks() const { return checks_; }
 
   // Call as soon as a client has received a reply. Returns a violation for a wrong redirection.
@@ -72,13 +72,12 @@ class Monitor {
   // Call before an operator's command is sent. Faults need not be recorded.
   void record_command(const std::string& node, const protocol::Args& args);
   void record_removal(const std::string& node);  // by --cluster del-node
-  // Call when a command or a tool has reported that it joined these nodes. They then belong to one
-  // cluster, even if they do not know each other in the end.
+  // Call when a command or a tool claims to have joined these nodes, so that they are all checked.
   void record_link(std::vector<std::string> nodes) { links_.push_back(std::move(nodes)); }
   // Call before the nodes.conf of a node that is down is deleted. Its present identity remains in
   // snapshots as a permanently down node.
   void record_new_identity(const std::string& node);
-  // Whether the log level of the node has at any time suppressed messages of level notice.
+  // Whether `loglevel` has ever hidden notices, from which elections and promotions are read.
   bool has_incomplete_log(const std::string& node);
   History& history() { return history_; }
   const History& history() const { return history_; }
@@ -128,6 +127,7 @@ class Monitor {
   void check_service(const properties::ClusterSnapshot& members, Judgement& result);
   void check_replica(const std::string& replica, const std::string& master, Judgement& result);
   void check_replicas(const properties::ClusterSnapshot& members, Judgement& result);
+  void check_expiries(const properties::ClusterSnapshot& members, Judgement& result);
   void check_failovers(Judgement& result);
   Judgement check_topology(const properties::ClusterSnapshot& members);
   bool is_skipped(const std::string& check) const;
@@ -142,11 +142,12 @@ class Monitor {
   History history_;
   Values values_;
   std::set<std::string> awaited_;  // the checks whose P has held, but whose Q has not since
-  std::set<std::string> unjoined_, removed_, incomplete_logs_;  // node names
-  std::vector<std::vector<std::string>> links_;                 // see record_link()
-  std::vector<properties::NodeSnapshot> old_identities_;
-  std::set<std::string> down_at_addslots_;  // the nodes that were down when ADDSLOTS was sent
-  bool has_forgotten_node_ = false;         // CLUSTER FORGET or del-node has been used
+  std::set<std::string> unjoined_, removed_;              // see select_members() in quiescence.h
+  std::set<std::string> incomplete_logs_;                 // see has_incomplete_log()
+  std::vector<std::vector<std::string>> links_;           // see record_link()
+  std::vector<properties::NodeSnapshot> old_identities_;  // see record_new_identity()
+  std::set<std::string> down_at_addslots_;  // their slots are being reassigned by hand
+  bool has_forgotten_node_ = false;         // it may return when the ban of CLUSTER FORGET expires
 };
 
 }  // namespace slotlab::cluster

@@ -6,6 +6,7 @@
 
 #include "sim/base/text.h"
 #include "tools/cluster/monitor/history.h"
+#include "tools/cluster/server_inspection.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -41,13 +42,6 @@ struct Observation {
     return !is_pending && std::ranges::adjacent_find(views, std::not_equal_to{}) == views.end();
   }
 };
-
-bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line) {
-  return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
-    return node.port == line.port && node.ip == line.ip &&
-           cluster.status(node.name) != sim::Status::up;
-  });
-}
 
 // Whether the view of a running node may still change without a further command or fault.
 bool expects_change(const Cluster& cluster, const properties::NodeSnapshot& node) {
@@ -99,24 +93,23 @@ sim::Duration compute_long_period(Cluster& cluster, const QuiescenceOptions& opt
   return options.has_forgotten_node ? period + kForgetTimeout : period;
 }
 
-// Whether `node` is unjoined or removed, and knows only nodes that are too. An unjoined node must
-// also be unknown to all members.
+// Whether `node` is unjoined or removed, and knows only such nodes.
 bool forms_other_cluster(const properties::NodeSnapshot& node,
                          const properties::ClusterSnapshot& snapshot,
                          const std::set<std::string>& unjoined,
                          const std::set<std::string>& removed) {
   if (!node.view || !(unjoined.contains(node.name) || removed.contains(node.name))) return false;
-  std::set<std::string> ids;
+  std::set<std::string> outside_ids;
   for (const properties::NodeSnapshot& peer : snapshot.nodes) {
     if (!peer.view) continue;
     if (unjoined.contains(peer.name) || removed.contains(peer.name)) {
-      ids.insert(peer.view->myself().id);
+      outside_ids.insert(peer.view->myself().id);
     } else if (!removed.contains(node.name) && peer.view->find_node(node.view->myself().id)) {
-      return false;
+      return false;  // A member knows the new node, so it has begun to join.
     }
   }
   return std::ranges::all_of(node.view->nodes, [&](const protocol::NodeLine& line) {
-    return line.handshake || ids.contains(line.id);
+    return line.handshake || outside_ids.contains(line.id);
   });
 }
 

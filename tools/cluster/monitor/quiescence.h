@@ -9,9 +9,10 @@
 
 namespace slotlab::cluster {
 
-// Returns the snapshot without the nodes that have left the cluster or have not joined it.
-// `unjoined` names the nodes that started outside it, and `removed` those that were taken out. A
-// node with slots is dropped only if it is in one of these sets and knows no node outside them.
+// Returns the snapshot without the nodes that are outside the cluster:
+// - a node without slots that the owners of slots do not know, or that does not know them;
+// - nodes that started outside (`unjoined`) or were taken out (`removed`), if they know only each
+//   other. They are a cluster of their own, and may have slots.
 properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
                                            const std::set<std::string>& unjoined = {},
                                            const std::set<std::string>& removed = {});
@@ -22,9 +23,9 @@ struct QuiescenceOptions {
   std::function<bool(sim::Duration)> advance = {};
   // Optional. While it returns false, agreeing views do not end the wait early.
   std::function<bool()> is_healthy = {};
-  bool is_provisional = false;      // shortens the long period; the result needs confirmation
-  bool was_disrupted = true;        // an election may start, so the short period is 2 s, not 1 s
-  bool has_forgotten_node = false;  // also wait for the 60 s ban of CLUSTER FORGET to expire
+  bool is_provisional = false;      // for a quick trial, the long period is 1 node timeout plus 2 s
+  bool was_disrupted = true;        // by a fault; an election may start, so the short period is 2 s
+  bool has_forgotten_node = false;  // adds the 60 s ban of CLUSTER FORGET to the long period
   std::set<std::string> unjoined = {}, removed = {};  // see select_members()
 };
 
@@ -34,10 +35,10 @@ enum class Quiescence : std::uint8_t {
   unknown,   // the wait was abandoned, or a server does not reply
 };
 
-// Advances time until no view has changed for a period. A short period suffices if the views agree,
-// every failure has been detected, no failover is pending and replicas are in sync. Otherwise the
-// long period applies: 4 node timeouts plus 12 s (if provisional, one plus 2 s), which covers an
-// election retry and a write pause. Gives up after three long periods plus 60 s.
+// Advances time until no view has changed for one of two periods:
+//   short  1 s, if the views agree, all failures are detected and all replicas are in sync;
+//   long   otherwise 4 node timeouts plus 12 s, which outlasts an election retry and a write pause.
+// Gives up after three long periods plus 60 s.
 Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options);
 
 }  // namespace slotlab::cluster

@@ -75,7 +75,7 @@ struct TopologyComparison {
   const properties::NodeSnapshot& node;
   const char* command;
   std::optional<Violation> violation = {};
-  std::optional<Violation> lost_shard = {};  // a fully failed shard is listed without slots
+  std::optional<Violation> lost_shard = {};  // an excused difference; see compare_shard()
 
   void expect_equal(const char* aspect, const std::string& id, const std::string& actual,
                     const std::string& expected) {
@@ -85,7 +85,7 @@ struct TopologyComparison {
                           .nodes = {node.name},
                           .values = {command, aspect, id, actual, expected}};
   }
-  const protocol::NodeLine* find_node(const std::string& id) {
+  const protocol::NodeLine* expect_node(const std::string& id) {
     const protocol::NodeLine* line = node.view->find_node(id);
     if (line == nullptr) expect_equal("unknown node", id, "an entry", "none");
     return line;
@@ -106,7 +106,7 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
   std::vector<std::string> members;
   bool have_all_failed = true;
   for (const Reply& member : find_field(shard, "nodes").items) {
-    const protocol::NodeLine* line = comparison.find_node(find_field(member, "id").text);
+    const protocol::NodeLine* line = comparison.expect_node(find_field(member, "id").text);
     if (line == nullptr) return;
     members.push_back(line->id);
     listed.insert(line->id);
@@ -201,10 +201,10 @@ std::optional<Violation> check_slots_reply(const properties::NodeSnapshot& node,
   for (const Reply& entry : reply.items) {
     if (entry.items.size() < 3) continue;
     const std::string master = get_id(entry.items[2]);
-    comparison.find_node(master);
+    comparison.expect_node(master);
     slots[master].emplace(entry.items[0].number, entry.items[1].number);
     for (std::size_t i = 3; i < entry.items.size(); ++i) {
-      const protocol::NodeLine* replica = comparison.find_node(get_id(entry.items[i]));
+      const protocol::NodeLine* replica = comparison.expect_node(get_id(entry.items[i]));
       if (replica == nullptr) continue;
       comparison.expect_equal("replicas", replica->id, "master " + master,
                               replica->master_id.empty() ? "none" : "master " + replica->master_id);

@@ -1,5 +1,5 @@
-// Checks the string keys of a running cluster. As in the model, each key has a client::Register,
-// which derives the values that the key may have from the history of its reads and writes.
+// Checks the string keys of a running cluster. A client::Register tracks the values that a key may
+// have: after SET k a succeeds and SET k b gets no reply, GET k may return "a" or "b".
 #pragma once
 
 #include <map>
@@ -22,7 +22,8 @@ struct Judgement {
 
 // The reason in Judgement::unchecked for a key that cannot be read because its slot is not served.
 inline constexpr const char* kUnservedKey = "no node serves a key";
-// Returns the reason for Judgement::unchecked. For `is_final`, see Values::check_read().
+// Returns kUnservedKey if the state of the slot explains the failure, or else another reason.
+// In this file, `members` is the checked cluster, and `is_final` means that down nodes stay down.
 const char* explain_failed_read(const std::string& key, const properties::ClusterSnapshot& members,
                                 bool is_final);
 
@@ -37,7 +38,7 @@ class Values {
 
   // Returns the slots of all keys in `registers`, ascending.
   std::vector<protocol::Slot> list_slots() const;
-  // Checks the reply to a successful GET. `is_final` means that nodes that are down never return.
+  // Checks the reply to a successful GET.
   std::optional<properties::Violation> check_read(const std::string& key,
                                                   const protocol::Reply& reply, bool is_final);
   // Checks a reply to PTTL for a key that should never expire.
@@ -47,7 +48,7 @@ class Values {
   Judgement read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,
                      bool is_final);
 
-  // By key. The value kKeyExists stands for any value of any type.
+  // Clients record their writes here, by key. The value kKeyExists stands for any value.
   std::map<std::string, client::Register> registers;
   // By key, the first non-linearizable result that a client of the scenario saw during the run.
   std::map<std::string, properties::Violation> wrong_reads;

@@ -160,12 +160,9 @@ std::optional<protocol::Reply> ProcessCluster::query(const std::string& node,
 
 properties::NodeSnapshot ProcessCluster::snapshot_node(
     const std::string& node, const std::vector<protocol::Slot>& key_slots) {
-  const auto read_nodes_conf = [&](const std::string& name) {
-    return simulation_.read_file(host(name), "nodes.conf").value_or("");
-  };
-  const ServerInspector inspector{endpoints(), std::bind_front(&ProcessCluster::query, this),
-                                  read_nodes_conf};
-  return inspector.snapshot_node(node, status(node), key_slots);
+  const bool is_down = status(node) == sim::Status::down;
+  const auto nodes_conf = is_down ? simulation_.read_file(host(node), "nodes.conf") : std::nullopt;
+  return snapshot_server(*this, node, nodes_conf.value_or(""), key_slots);
 }
 
 // SOURCE: Redis 8.8.0, debugCommand in src/debug.c: DIGEST-VALUE never redirects to another node.
@@ -212,10 +209,9 @@ void ProcessCluster::start_tool(const std::string& name, const std::vector<std::
     throw InputError(fmt::format("there is no {}-cli next to {}; build or install it there",
                                  server.product, printable(server.path)));
   }
-  if (state_->members.contains(name) &&
-      (find_member(name).setup ||
-       status(name) != sim::Status::down)) {  // a node, or a running tool
-    throw InputError("the name " + quote_input(name) + " is in use");
+  if (state_->members.contains(name)) {
+    const bool is_ended_tool = !find_member(name).setup && status(name) == sim::Status::down;
+    if (!is_ended_tool) throw InputError("the name " + quote_input(name) + " is in use");
   }
   sim::process::Program program{.path = server.cli_path, .args = args, .input = input};
   program.args.insert(program.args.begin(), server.product + "-cli");

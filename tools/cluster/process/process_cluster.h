@@ -24,7 +24,7 @@ struct ProcessClusterOptions {
   sim::process::SimulationOptions simulation = {};
   // Trusted redis.conf settings for all nodes. They override those of the scenario.
   std::map<std::string, std::string> config = {};
-  bool directed = false;      // after the setup, call Simulation::set_directed() for a replay
+  bool directed = false;      // for directed replay: the caller delivers each message and timer
   std::string password = {};  // requirepass; send() and query() authenticate with it
   // The servers start without files, and choose their own IDs. REQUIRES: starts_empty(scenario).
   bool starts_without_files = false;
@@ -38,12 +38,9 @@ struct ToolStatus {
 
 class ProcessCluster final : public Cluster {
  public:
-  // Starts the servers with the scenario's IDs, epochs, slots, keys, open slots, views and options,
-  // and runs until they accept commands and replicas are in sync (about 2.3 s of virtual time). If
-  // gossip would change the initial state (differing views or equal epochs), bus traffic is delayed
-  // until the setup ends. cluster-require-full-coverage is on only if the scenario requires it and
-  // assigns all 16384 slots. The caller runs operators, clients and faults. failures() reports a
-  // crash or hang during the setup.
+  // Starts the servers in the scenario's initial state, and runs until they accept commands and
+  // replicas are in sync (about 2.3 s of virtual time). failures() reports a crash or hang during
+  // that time. The caller runs the scenario's operators, clients and faults.
   // ERRORS: throws InputError for a name not in `binaries`, or an unsupported or rejected option.
   ProcessCluster(const scenario::Scenario& scenario, ProcessClusterOptions options);
   ~ProcessCluster() override;
@@ -62,10 +59,9 @@ class ProcessCluster final : public Cluster {
   // The view of a server that is paused or blocked, as in MIGRATE, is unknown.
   properties::NodeSnapshot snapshot_node(
       const std::string& node, const std::vector<protocol::Slot>& key_slots = {}) override;
-  // Injects a fault of a kind in list_fault_kinds(); no time passes. The target may also be a
-  // tool (see start_tool()), which cannot restart. An empty `peer` denotes the caller's
-  // connections. A partition keeps segments in flight until it heals. `drop_reply` discards the
-  // next reply of the node `actor` to `peer`, and resets that connection.
+  // Takes no time. `fault.actor` may also be a tool (see start_tool()), which cannot restart. An
+  // empty `fault.peer` means the client of send(). A partition holds data back until it heals.
+  // `drop_reply` discards the next reply of the actor to the peer, and resets that connection.
   void inject(const sim::Fault& fault) override;
   static std::vector<sim::FaultKind> list_fault_kinds();
   // There are about 15 events per node and second, so `until` should be cheap, as poll() is.
@@ -125,7 +121,7 @@ class ProcessCluster final : public Cluster {
 
   Member& find_member(const std::string& name) const;
   const ServerSetup& find_setup(const std::string& node) const;
-  void register_node(ServerSetup setup, const std::string& binary);
+  void register_node(const ServerSetup& setup);
   void set_address(const std::string& node, const std::string& ip, std::uint16_t port);
   void start_node(const std::string& node);
   void start_new_node(const std::string& node);

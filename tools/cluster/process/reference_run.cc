@@ -56,7 +56,7 @@ std::unique_ptr<ProcessCluster> start_reference_cluster(ProcessClusterOptions op
   try {
     return std::make_unique<ProcessCluster>(scenario, options);
   } catch (const sim::process::SimulationError&) {
-    throw;
+    throw;  // This kind of InputError is not about the files.
   } catch (const InputError&) {
     options.starts_without_files = true;
   }

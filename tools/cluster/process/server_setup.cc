@@ -27,6 +27,7 @@ bool assigns_all_slots(const scenario::Scenario& scenario) {
 ServerConfig make_server_config(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
                                 ServerConfig overrides) {
   const scenario::ServerSpec& spec = scenario.servers;
+  // A scenario may assign only a few slots. Requiring full coverage would keep its cluster down.
   ServerConfig config = {{"cluster-node-timeout", std::to_string(spec.node_timeout_ms)},
                          {"cluster-require-full-coverage",
                           format_yes_no(spec.require_full_coverage && assigns_all_slots(scenario))},

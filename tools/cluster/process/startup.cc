@@ -88,9 +88,8 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
   }
   state_->empty_setup = make_empty_server_setup(scenario, options_.config);
   for (ServerSetup& setup : make_server_setups(scenario, options_.binaries, options_.config)) {
-    const std::string binary = setup.binary;
     if (options_.starts_without_files) setup.files.clear();
-    register_node(std::move(setup), binary);
+    register_node(setup);
   }
   // If gossip would change the initial state, bus traffic is held back until finish_setup(). A long
   // node timeout keeps the nodes from suspecting each other meanwhile.
@@ -145,15 +144,15 @@ void ProcessCluster::finish_setup(bool blocks_gossip) {
   simulation_.set_directed(options_.directed);
 }
 
-void ProcessCluster::register_node(ServerSetup setup, const std::string& binary) {
-  const Endpoint endpoint = setup.endpoint;
+void ProcessCluster::register_node(const ServerSetup& setup) {
+  const Endpoint& endpoint = setup.endpoint;
   const sim::process::IpAddress ip = parse_ip_address(endpoint.ip);
   const sim::process::HostId added =
       simulation_.add_host({endpoint.port, get_bus_port(endpoint)}, ip);
   for (const auto& [path, contents] : setup.files) simulation_.write_file(added, path, contents);
   state_->endpoints.push_back(endpoint);
   state_->initial_endpoints.push_back(endpoint);
-  state_->members[endpoint.name] = {added, std::make_shared<ServerSetup>(std::move(setup)), binary};
+  state_->members[endpoint.name] = {added, std::make_shared<ServerSetup>(setup), setup.binary};
   find_member(endpoint.name).ip = ip;
 }
 
@@ -215,7 +214,8 @@ Endpoint ProcessCluster::add_node(const std::string& name, const std::string& bi
   setup.endpoint = std::ranges::max(endpoints(), {}, &Endpoint::port);
   setup.endpoint.name = name;
   ++setup.endpoint.port;
-  register_node(setup, binary);
+  setup.binary = binary;
+  register_node(setup);
   start_new_node(name);
   return setup.endpoint;
 }

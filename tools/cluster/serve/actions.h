@@ -20,7 +20,7 @@ struct InjectFault {
   bool operator==(const InjectFault&) const = default;
 };
 
-// A fault to inject into the next `times` matching commands at a node.
+// A fault in the next `times` matching commands at a node, as in "next A GET delay 300ms times 3".
 struct CommandFault {
   enum class Kind : std::uint8_t {
     reply,           // reply with `bytes`; the node does not receive the command
@@ -79,11 +79,11 @@ struct Unblock {
 using Action = std::variant<InjectFault, CommandFault, StepOperator, SetClock, SetPace, Advance,
                             Settle, Unblock>;
 
-// Runs an action when the Nth command of the session arrives.
-//
-// An action that names no node applies to that command and its sender: FaultKind::abort kills the
-// program under test, FaultKind::drop_reply drops the reply, and a CommandFault rejects the command
-// or leaves it hanging.
+// Runs an action when the Nth client command arrives, as in "at 5 crash B". These actions name no
+// node, because they apply to that command itself:
+//   "at 5 abort"       InjectFault with FaultKind::abort: kills the program that sent it
+//   "at 5 drop-reply"  InjectFault with FaultKind::drop_reply
+//   "at 5 close"       CommandFault with Kind::reject; likewise "at 5 hang"
 struct FaultTrigger {
   enum class Timing : std::uint8_t {
     before,  // before the command executes

@@ -13,7 +13,7 @@ namespace {
 using sim::process::StreamId;
 
 constexpr sim::Duration kUsualSetupTime = sim::seconds(2);  // virtual time for a server to start
-constexpr sim::Duration kLongSetupTime = sim::seconds(5);  // the same, if it follows the real clock
+constexpr sim::Duration kLongSetupTime = sim::seconds(5);   // never ends ahead of the real clock
 constexpr std::uint64_t kMaxCatchUpMs = 60'000;  // beyond this, a restart is faster than idling
 constexpr std::size_t kMaxSegmentBytes = std::size_t{256} << 10;
 
@@ -46,7 +46,7 @@ class BinaryBackend final : public NodeBackend {
   explicit BinaryBackend(const ClusterServerOptions& options)
       : options_(options), scenario_(make_binary_scenario(options)) {}
 
-  // Restores a snapshot of the started servers if possible, which also sets their clock back. A
+  // Restoring a snapshot is faster than starting the servers, but also sets their clock back. A
   // jump to `unix_time_ms` would trigger their timeouts, so they run idle until that time instead.
   void reset(std::optional<std::uint64_t> unix_time_ms) override {
     const bool follows_clock = unix_time_ms && !options_.manual_clock;
@@ -58,7 +58,7 @@ class BinaryBackend final : public NodeBackend {
     }
     const bool is_behind = follows_clock && *unix_time_ms > read_clock_ms();
     if (is_behind) cluster_->advance(sim::milliseconds(*unix_time_ms - read_clock_ms()));
-    if (is_behind || !snapshot_) snapshot_ = cluster_->save();
+    if (is_behind || !snapshot_) snapshot_ = cluster_->save();  // shortens the next catch-up
     snapshot_ms_ = read_clock_ms();
     session_ = {};
     operators_.emplace(scenario_, options_.dialect, *cluster_);
@@ -155,7 +155,7 @@ class BinaryBackend final : public NodeBackend {
 
   void run_due_events() { cluster_->advance({}); }  // takes no virtual time
 
-  // Starts new servers, with their clock set to at least `setup_time` before `unix_time_ms`.
+  // The servers' clock begins `setup_time` early, to be near `unix_time_ms` when they are ready.
   void start(std::optional<std::uint64_t> unix_time_ms, sim::Duration setup_time) {
     cluster::ProcessClusterOptions options = make_process_options(options_);
     if (unix_time_ms) {

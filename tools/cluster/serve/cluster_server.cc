@@ -3,8 +3,6 @@
 // send_reply() and finish_command(). Two kinds of fault can interfere:
 //   CommandFault  applies to a node's next commands of some name, for example to delay the reply.
 //   FaultTrigger  fires at a command's number, as in "at 9 crash A"; if `midway`, inside a MIGRATE.
-// now() is the session's clock. The cluster's clock follows it, unless the clock is manual. It then
-// moves only on request, to complete a command, and by a set time per command, the pace.
 #include "tools/cluster/serve/cluster_server.h"
 
 #include <fmt/format.h>
@@ -215,7 +213,7 @@ void ClusterServer::log_command(ConnectionId id, std::size_t node, const Args& a
   if (log_.size() > kMaxLogEntries) log_.pop_front();
 }
 
-// The client is looked up repeatedly, because a trigger or apply_pace() can close the connection.
+// The client is looked up repeatedly, because a callback, a trigger or passing time can remove it.
 void ClusterServer::submit(ConnectionId id, Args args) {
   SIM_ASSERT(!clients_.at(id).busy && !args.empty());
   const std::size_t node = clients_.at(id).node;
@@ -256,7 +254,6 @@ void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args a
   execute(id, client, std::move(args));
 }
 
-// Lets time pass before a command. A repeated command indicates polling, and doubles that time.
 void ClusterServer::apply_pace(const Client& client, const Args& args) {
   constexpr sim::Duration kMaxPace = sim::seconds(1);
   constexpr std::size_t kMaxPollingCycle = 1000;  // longer cycles, as over all slots, are not polls
@@ -489,7 +486,7 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
       apply_action(*this, trigger.action);
     }
   } catch (const sim::process::SimulationError&) {
-    throw;
+    throw;  // This kind of InputError leaves the cluster unusable.
   } catch (const InputError& error) {
     scheduled.error = error.what();
   }

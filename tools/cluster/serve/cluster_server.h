@@ -2,6 +2,9 @@
 // clock: the caller supplies commands and the current time. A session is therefore a sequence of
 // timestamped inputs, and the same sequence produces the same replies.
 //
+// There are two clocks. The session clock, now(), follows advance_to(). The nodes' clock follows
+// it, unless it is manual: it then moves only by advance(), by set_pace(), or to finish a command.
+//
 // Each connection has at most one command in progress. Submit the next one when is_ready().
 // With binaries, the threading rules and errors of sim::process::Simulation apply.
 #pragma once
@@ -40,8 +43,7 @@ struct ClusterServerOptions {
   // Optional. Called when a command arrives, before it is numbered. If it returns false, the
   // connection is closed instead.
   std::function<bool(std::size_t node, const Args&)> admit_command = {};
-  // Optional. Called before a command is executed, after its FaultTriggers have fired and the time
-  // of set_pace() has elapsed. Not called if by then the connection is closed or the node stopped.
+  // Optional. Called just before a command is executed, after its FaultTriggers have fired.
   std::function<void(const Args&)> prepare_command = {};
   // Returns the Unix time in ms, which sets the nodes' clocks at the start and at each reset(). If
   // it is unset, the clocks start on a fixed date.
@@ -79,14 +81,11 @@ class ClusterServer {
  public:
   ClusterServer(ClusterServerOptions options, Transport& transport);
 
-  // Advances the session clock, which is what now() returns and which continues across reset(). The
-  // cluster's own clock advances with it, unless the clock is manual or no node is alive.
-  void advance_to(sim::Instant time);
-  void advance(sim::Duration time);  // advances the cluster even if the clock is manual
-  bool settle();                     // see cluster::await_quiescence(); false if it gives up
+  void advance_to(sim::Instant time);  // the session clock continues across reset()
+  void advance(sim::Duration time);    // advances the cluster even if the clock is manual
+  bool settle();                       // see cluster::await_quiescence(); false if it gives up
   sim::Instant now() const { return time_offset_ + (cluster_->now() - cluster_origin_); }
   std::optional<sim::Instant> next_due() const;  // when advance_to() next has work to do
-  // With a manual clock, cluster time advances implicitly only to complete a pending command.
   void set_manual_clock(bool on) { manual_clock_ = on; }
   // Sets the time that elapses per command when the clock is manual. A repeated command indicates
   // polling, so each repetition doubles the time, up to one second.
@@ -132,11 +131,11 @@ class ClusterServer {
  private:
   struct Client {
     std::size_t node = 0;
-    bool busy = false;                       // a command is in progress
-    bool awaiting_reply = false;             // the node has not replied yet
+    bool busy = false;                       // the client has not got its reply yet
+    bool awaiting_reply = false;             // the node has not produced that reply yet
     std::optional<CommandFault> fault = {};  // applies to the current command
     std::uint64_t command_number = 0;        // log number of the current command
-    Args command_name = {};                  // the first two words of the current command
+    Args command_name = {};                  // its first two words, for may_reveal_secret()
   };
   struct ScheduledTrigger {
     FaultTrigger trigger;

@@ -16,8 +16,8 @@ struct Port {
   PortState port_state = PortState::open;
 };
 
-// Returns one port per node. On each address, the nodes have consecutive ports from `first`, so
-// nodes with distinct addresses have a common port. 0 selects free ports.
+// Returns one port per node, numbered from `first` on each IP address: 127.0.0.1:7000,
+// 127.0.0.1:7001, 127.0.0.2:7000. If `first` or `number` is 0, free ports are chosen.
 // ERRORS: both functions throw InputError if a port is in use or an address is not loopback.
 std::vector<Port> listen_for_nodes(boost::asio::io_context& io,
                                    const std::vector<scenario::NodeSpec>& nodes,

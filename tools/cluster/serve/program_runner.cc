@@ -1,10 +1,5 @@
-// Turns the time for which a real program waits into simulated time, through options_.on_wait().
-// run() calls poll() until the program ends. The program is in one of three states:
-//   sleeping  It has called sleep(), and `sleep_` holds that call. try_skip_sleep() reports the
-//             duration and ends the call at once, so that `sleep 5` takes no real time.
-//   waiting   No thread was runnable in the last samples, as during a Go timer (`is_waiting_`).
-//             That cannot be shortened, so sample_activity() reports the real time that passes.
-//   busy      Otherwise. Nothing is reported. Input from the program leads here; see end_wait().
+// run() calls poll() until the program ends. While the program sleeps, that calls try_skip_sleep().
+// Otherwise sample_activity() finds out whether it is waiting or busy; see program_runner.h.
 #include "tools/cluster/serve/program_runner.h"
 
 #include <algorithm>

@@ -1,12 +1,13 @@
-// Runs a program under test inside the frontend's event loop, and converts the time for which it
-// waits into cluster time.
-//
-// A sleep is intercepted and takes no real time. Runtimes such as those of Go, Java and Node.js
-// implement timers with epoll or a futex and compare the real clock afterwards, so their waits
-// cannot be shortened. Such a wait is recognized by the fact that no thread is runnable.
-//
-// If the program sends data, computes or starts a second sleep while a thread sleeps, all sleeps
-// take real time from then on. Otherwise a thread that sleeps as a timeout would wake up too early.
+// Runs a real program, such as redis-cli, in the event loop of a SocketFrontend. The time for which
+// it waits must also pass in the cluster, so it is reported to ProgramOptions::on_wait().
+// The program is in one of three states:
+//   sleeping  It has called sleep(). The call is intercepted, reported and ended at once, so that
+//             `sleep 5` takes no real time.
+//   waiting   No thread is runnable, as during a timer of Go or Java. These check the real clock,
+//             so the wait cannot be shortened. The real time that passes is reported.
+//   busy      Otherwise. Nothing is reported.
+// If another thread sends, computes or sleeps during a sleep, the sleep may be a timeout for that
+// thread, and must not end early. From then on, all sleeps take real time.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -53,7 +54,8 @@ class ProgramRunner {
   os::ChildProcess process_;
   boost::asio::posix::stream_descriptor exit_event_, sleep_event_;
   std::optional<os::SleepInterceptor::Sleep> sleep_;  // intercepted and not yet completed
-  // The program's CPU time when `sleep_` began. Set once the input sent before `sleep_` is handled.
+  // The CPU time at the start of `sleep_`, which reveals a computing thread. It is unset until the
+  // input sent before the sleep is handled, which must not count as input during the sleep.
   std::optional<sim::Duration> sleep_cpu_time_;
   bool skips_sleeps_ = true;
   bool exited_ = false, killed_ = false;

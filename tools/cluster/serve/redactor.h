@@ -1,6 +1,5 @@
-// Keeps passwords out of the command log and the session trace. Each distinct password becomes
-// "(secret-N)", numbered in the order of first use. A session with these names in place of the
-// passwords has the same replies, and the same names again, so its trace replays.
+// Keeps passwords out of the command log and the session trace: "AUTH abc" becomes "AUTH
+// (secret-1)". Equal passwords get equal names, so each AUTH has the same result in a replay.
 #pragma once
 
 #include <map>
@@ -22,8 +21,7 @@ class Redactor {
   std::map<std::string, std::string> names_;  // by password
 };
 
-// Whether the reply to a command can contain a password or its hash, as with CONFIG GET or ACL
-// LIST.
+// Whether the reply can contain a password or its hash, as with CONFIG GET or ACL LIST.
 bool may_reveal_secret(const protocol::Args& args, const std::string& reply);
 
 }  // namespace slotlab::serve

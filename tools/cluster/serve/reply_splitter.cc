@@ -38,7 +38,7 @@ void ReplySplitter::begin_command(const protocol::Args& args) {
   const bool was_silent = mode_ != ReplyMode::on;
   if (begins_with_args(args, {"CLIENT", "REPLY", "OFF"})) {
     mode_ = ReplyMode::off;
-  } else if (mode_ != ReplyMode::off) {
+  } else if (mode_ != ReplyMode::off) {  // SKIP lasts for one command; only next() ends OFF.
     mode_ = begins_with_args(args, {"CLIENT", "REPLY", "SKIP"}) ? ReplyMode::skip : ReplyMode::on;
   }
   raw_ = raw_ || begins_with_args(args, {"SYNC"}) || begins_with_args(args, {"PSYNC"});
@@ -76,7 +76,7 @@ std::string ReplySplitter::take_frame() {
   std::string frame = buffer_.substr(frame_start_, scanned_ - frame_start_);
   frame_start_ = scanned_;
   if (scanned_ == buffer_.size()) {
-    std::string().swap(buffer_);
+    std::string().swap(buffer_);  // frees the memory of a large reply
     frame_start_ = scanned_ = 0;
   }
   return frame;

@@ -13,8 +13,8 @@ namespace slotlab::serve {
 
 class ReplySplitter {
  public:
-  // Call when a command is sent. Then feed() the server's immediate output before calling next():
-  // without input, a command that may get no reply (CLIENT REPLY OFF) yields an empty reply.
+  // For each command, call begin_command(), then feed() with the server's output, and then next().
+  // If the server stays silent on purpose (CLIENT REPLY OFF), next() returns an empty reply.
   // REQUIRES: next() has returned the reply to the previous command.
   void begin_command(const protocol::Args& args);
   void feed(std::string_view bytes);
@@ -36,8 +36,9 @@ class ReplySplitter {
   ReplyMode mode_ = ReplyMode::on;
   bool raw_ = false;  // the stream is no longer RESP, as after SYNC
   std::string buffer_;
-  std::size_t frame_start_ = 0, scanned_ = 0;  // start and parsed end of the frame in `buffer_`
-  std::uint64_t missing_values_ = 1;           // values that the frame (top-level value) lacks
+  // A frame is a top-level RESP value. It may arrive in pieces, so the scan is resumable.
+  std::size_t frame_start_ = 0, scanned_ = 0;  // offsets in `buffer_`
+  std::uint64_t missing_values_ = 1;  // until the frame is complete: 2 after "*3" and one item
 };
 
 }  // namespace slotlab::serve

@@ -1,3 +1,6 @@
+// Each socket or timer event goes through dispatch(), which first brings virtual time up to date.
+// The ClusterServer answers through the Transport functions. These only buffer output and queue the
+// peer, so that they never reenter the server; process_work() then serves the queue.
 #include "tools/cluster/serve/socket_frontend.h"
 
 #include <fmt/format.h>
@@ -200,7 +203,6 @@ class SocketFrontend::Impl final : public Transport {
     read(peer);
   }
 
-  // Advances virtual time, handles an external event and flushes the resulting output.
   template <class Event>
   void dispatch(Event event) {
     if (program_) program_->end_wait();
@@ -224,14 +226,14 @@ class SocketFrontend::Impl final : public Transport {
     arm_timer();
   }
 
-  // Maps real time to virtual time. Rebases the mapping if the cluster was advanced beyond it.
+  // Virtual time runs at the rate of real time. After a jump, as by "advance 5s", it goes on there.
   sim::Instant virtual_now() {
     const std::uint64_t real = os::monotonic_us();
-    const sim::Instant now = offset_ + sim::microseconds(real - real_origin_);
+    const sim::Instant now = virtual_origin_ + sim::microseconds(real - real_origin_);
     if (server_->now() <= now) return now;
-    offset_ = server_->now();
+    virtual_origin_ = server_->now();
     real_origin_ = real;
-    return offset_;
+    return virtual_origin_;
   }
 
   void arm_timer() {
@@ -407,8 +409,8 @@ class SocketFrontend::Impl final : public Transport {
   std::array<char, std::size_t{64} << 10> chunk_;
   std::string input_buffer_;
   std::optional<ProgramRunner> program_;
-  std::uint64_t real_origin_ = 0;            // real time at offset_, in microseconds
-  sim::Instant offset_;                      // virtual time at real_origin_
+  std::uint64_t real_origin_ = 0;            // real time at virtual_origin_, in microseconds
+  sim::Instant virtual_origin_;              // virtual time at real_origin_
   std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds
 };
 

@@ -31,7 +31,6 @@ class Transport {
   virtual void set_port_state(std::size_t node, PortState port_state) = 0;
   // Kills the program under test. Returns false if none is running.
   virtual bool kill_program() { return false; }
-  // Sends the reply to a control request.
   virtual void send_control_reply(std::uint64_t request_id, const Json& reply) = 0;
 };
 

@@ -52,7 +52,7 @@ class Workload {
 
  private:
   struct Element {
-    client::Register presence = client::Register();  // holds the element itself, or nothing
+    client::Register presence = client::Register();  // whether it must, may or cannot exist
     std::string node = {};                           // the last node that the write was sent to
   };
   struct KeyHistory {

@@ -16,10 +16,6 @@ namespace slotlab::sim {
 
 class SuccessorBuilder;
 
-inline Action make_step_action(ActorId actor, StepCode code, ActionKind kind = ActionKind::step) {
-  return Action::make(kind, static_cast<std::uint32_t>(actor), code);
-}
-
 struct GlobalState {
   std::vector<Id> components;  // see SystemSpace
   Fingerprint fingerprint = 0;

@@ -30,7 +30,6 @@ inline Duration random_duration(Random& random, Duration min, Duration max) {
   return Duration{random.between(min.us, max.us)};
 }
 
-inline Instant later(Instant a, Instant b) { return a < b ? b : a; }
 inline Instant saturating_add(Instant at, Duration delay) {
   return delay.us > UINT64_MAX - at.us ? Instant{UINT64_MAX} : at + delay;
 }

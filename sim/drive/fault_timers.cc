@@ -17,7 +17,7 @@ Duration random_log_uniform(Random& random, Duration span) {
 
 }  // namespace
 
-FaultTimers::FaultTimers(const World& world, const Options& options, const Random& faults,
+FaultTimers::FaultTimers(const World& world, const TimedOptions& options, const Random& faults,
                          const Random& recoveries, EventSchedule& event_schedule)
     : world_(world),
       options_(options),
@@ -76,14 +76,6 @@ void FaultTimers::refresh_windows(const std::vector<ActorId>& touched, Instant n
   }
 }
 
-std::vector<Action> FaultTimers::enabled_actions() const {
-  std::vector<Action> actions;
-  world_.system().append_enabled_faults(
-      world_.environment(), [this](ActorId a) { return world_.process(a).phase(); },
-      [this](ActorId a) { return world_.process(a).can_abort(); }, actions);
-  return actions;
-}
-
 std::optional<Action> FaultTimers::on_fault_due(std::uint32_t rule) {
   Rule& r = rules_[rule];
   if (world_.system().spec().faults[rule].kind == FaultKind::drop_reply) {
@@ -91,7 +83,7 @@ std::optional<Action> FaultTimers::on_fault_due(std::uint32_t rule) {
     return std::nullopt;
   }
   std::vector<Action> targets;
-  for (const Action action : enabled_actions()) {
+  for (const Action action : world_.enabled_faults()) {
     if (action.kind() == ActionKind::fault && action.rule() == rule) targets.push_back(action);
   }
   if (targets.empty()) return std::nullopt;
@@ -121,7 +113,7 @@ std::optional<Action> FaultTimers::on_recovery_due(Action recovery) {
 void FaultTimers::refresh_recoveries(Instant now) {
   if (!options_.auto_recover) return;
   std::map<Action, TimerHandle> scheduled;
-  for (const Action action : enabled_actions()) {
+  for (const Action action : world_.enabled_faults()) {
     if (action.kind() != ActionKind::recovery) continue;
     const auto existing = recoveries_.find(action);
     if (existing != recoveries_.end()) {

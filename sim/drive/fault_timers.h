@@ -7,19 +7,14 @@
 #include <vector>
 
 #include "sim/drive/event_schedule.h"
+#include "sim/drive/timed.h"
 #include "sim/system/world.h"
 
 namespace slotlab::sim {
 
 class FaultTimers {
  public:
-  struct Options {
-    bool random_faults = false;
-    Duration max_fault_delay;
-    bool auto_recover = true;
-    Duration recovery_delay_min, recovery_delay_max;
-  };
-  FaultTimers(const World& world, const Options& options, const Random& faults,
+  FaultTimers(const World& world, const TimedOptions& options, const Random& faults,
               const Random& recoveries, EventSchedule& event_schedule);
 
   // Arms the recoveries and fault rules that a change of the environment has enabled.
@@ -49,12 +44,11 @@ class FaultTimers {
   bool is_window_open(std::size_t rule) const;
   void set_open(std::size_t rule, bool open, Instant now);
   void arm(std::size_t rule, Instant now);
-  std::vector<Action> enabled_actions() const;
   void refresh_recoveries(Instant now);
   void choose_caller(std::uint32_t rule);
 
   const World& world_;
-  Options options_;
+  const TimedOptions& options_;
   Random recovery_random_;
   EventSchedule& schedule_;
   std::vector<Rule> rules_;

@@ -4,10 +4,10 @@
 
 namespace slotlab::sim {
 
-LinkClocks::LinkClocks(const World& world, Latency latency, Random random,
+LinkClocks::LinkClocks(const World& world, const TimedOptions& options, Random random,
                        EventSchedule& event_schedule)
     : world_(world),
-      latency_(latency),
+      options_(options),
       random_(random),
       schedule_(event_schedule),
       clocks_(world.system().link_count()) {}
@@ -22,12 +22,12 @@ void LinkClocks::sync(LinkId id, Instant now) {
   }
   while (clock.arrivals.size() < waiting) {
     clock.arrivals.push_back(
-        saturating_add(now, random_duration(random_, latency_.min, latency_.max)));
+        saturating_add(now, random_duration(random_, options_.latency_min, options_.latency_max)));
   }
   if (clock.arrivals.empty() || schedule_.contains(clock.due)) return;
   if (!world_.is_enabled(Action::make(ActionKind::deliver, id))) return;
   // The arrival time is in the past if a slower predecessor delayed this message.
-  clock.due = schedule(schedule_, later(now, clock.arrivals.front()),
+  clock.due = schedule(schedule_, std::max(now, clock.arrivals.front()),
                        {.kind = ScheduledEvent::Kind::delivery, .target = id});
 }
 

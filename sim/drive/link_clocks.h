@@ -5,16 +5,15 @@
 #include <vector>
 
 #include "sim/drive/event_schedule.h"
+#include "sim/drive/timed.h"
 #include "sim/system/world.h"
 
 namespace slotlab::sim {
 
 class LinkClocks {
  public:
-  struct Latency {
-    Duration min, max;
-  };
-  LinkClocks(const World& world, Latency latency, Random random, EventSchedule& event_schedule);
+  LinkClocks(const World& world, const TimedOptions& options, Random random,
+             EventSchedule& event_schedule);
 
   // Synchronizes with the link's contents: assigns arrival times to new messages, discards those of
   // lost messages, and schedules the head if it can be delivered.
@@ -30,7 +29,7 @@ class LinkClocks {
     TimerHandle due = {};
   };
   const World& world_;
-  Latency latency_;
+  const TimedOptions& options_;
   Random random_;
   EventSchedule& schedule_;
   std::vector<Clock> clocks_;  // Indexed by link.

@@ -4,14 +4,9 @@
 
 namespace slotlab::sim {
 
-RunResult run_random(World& world, const RandomOptions& options) {
-  KindChooser chooser(options.seed, options.weights);
-  return run_with_chooser(world, chooser, options.max_steps, options.record);
-}
-
 RunResult run_with_chooser(World& world, Chooser& chooser, std::uint64_t max_steps,
                            const RecordOptions& record) {
-  Recorder recorder(world, record, Clock::none);
+  Recorder recorder(world, record);
   while (true) {
     if (recorder.should_stop()) return recorder.finish(StopReason::condition_met);
     if (recorder.events() >= max_steps) return recorder.finish(StopReason::event_limit);

@@ -8,8 +8,6 @@
 namespace slotlab::sim {
 namespace {
 
-constexpr std::size_t kMaxListedEvents = 10;
-
 EventKind find_event_kind(Action action) {
   if (action.kind() == ActionKind::deliver) return EventKind::deliver;
   if (action.kind() == ActionKind::step) return EventKind::step;
@@ -28,30 +26,7 @@ bool may_match(const System& system, Action action, const EventId& id) {
   return id.kind != EventKind::step || system.spec().names[action.a()] == id.actor;
 }
 
-ReplayError make_replay_error(const World& world, std::size_t step, const EventId& id) {
-  ReplayError error;
-  error.step = step;
-  error.event = id;
-  const std::vector<Action> enabled = world.enabled_actions();
-  error.enabled_count = enabled.size();
-  for (std::size_t i = 0; i < enabled.size() && i < kMaxListedEvents; ++i) {
-    error.enabled.push_back(world.identify(enabled[i]));
-  }
-  return error;
-}
-
 }  // namespace
-
-std::string ReplayError::text() const {
-  std::string text = fmt::format("event {} is not enabled: {}\n", step + 1, format_event_id(event));
-  if (enabled.empty()) return text + "no event is enabled in this state\n";
-  text += fmt::format("enabled {}:\n", enabled_count == 1 ? "event" : "events");
-  for (const EventId& id : enabled) text += fmt::format("  {}\n", format_event_id(id));
-  if (enabled_count > enabled.size()) {
-    text += fmt::format("  and {} more\n", enabled_count - enabled.size());
-  }
-  return text;
-}
 
 std::optional<Action> find_action(const World& world, const EventId& id) {
   for (const Action action : world.enabled_actions()) {
@@ -76,26 +51,13 @@ std::optional<Action> find_action(const World& world, const Fault& fault) {
   return std::nullopt;
 }
 
-ReplayResult replay(World& world, const std::vector<TraceEvent>& events,
-                    const RecordOptions& record) {
-  Recorder recorder(world, record, Clock::none);
-  ReplayResult result;
-  for (std::size_t step = 0; step < events.size(); ++step) {
-    if (recorder.should_stop()) {
-      result.run = recorder.finish(StopReason::condition_met);
-      return result;
-    }
-    const std::optional<Action> action = find_action(world, events[step].id);
-    if (!action) {
-      result.error = make_replay_error(world, step, events[step].id);
-      result.run = recorder.finish(StopReason::not_enabled);
-      return result;
-    }
-    recorder.take(*action);
+std::optional<EventId> replay(World& world, const std::vector<TraceEvent>& events) {
+  for (const TraceEvent& event : events) {
+    const std::optional<Action> action = find_action(world, event.id);
+    if (!action) return event.id;
+    world.take(*action, TraceLevel::none);
   }
-  result.run = recorder.finish(recorder.should_stop() ? StopReason::condition_met
-                                                      : StopReason::end_of_trace);
-  return result;
+  return std::nullopt;
 }
 
 }  // namespace slotlab::sim

@@ -1,30 +1,13 @@
-// The replay driver. Executes a list of events in order and stops at the first one that is not
-// enabled, reporting the alternatives. Replay is deterministic, so any trace can serve as a
-// regression test.
+// Finds actions by the identities of their events, and replays a trace with them.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "sim/drive/recorder.h"
 #include "sim/drive/run.h"
 
 namespace slotlab::sim {
-
-struct ReplayError {
-  std::size_t step = 0;  // Zero-based index of the event that was not enabled.
-  EventId event;
-  std::vector<EventId> enabled;   // The first 10 enabled events, in canonical order.
-  std::size_t enabled_count = 0;  // Total number of enabled events.
-  std::string text() const;       // A multi-line error message.
-};
-
-struct ReplayResult {
-  // The executed prefix. Its stop reason is end_of_trace, condition_met or not_enabled.
-  RunResult run;
-  std::optional<ReplayError> error;
-};
 
 // Returns the enabled action with the given identity, or nullopt.
 std::optional<Action> find_action(const World& world, const EventId& id);
@@ -35,8 +18,8 @@ std::optional<Action> find_action(const World& world, const EventId& id);
 // action is a call by `fault.actor`.
 std::optional<Action> find_action(const World& world, const Fault& fault);
 
-// Uses only the identities and the order of the events, not their labels or timestamps.
-ReplayResult replay(World& world, const std::vector<TraceEvent>& events,
-                    const RecordOptions& record = {});
+// Executes the events in order, by their identities alone. Stops at the first one that is not
+// enabled, and returns it. Returns nullopt if all were executed.
+std::optional<EventId> replay(World& world, const std::vector<TraceEvent>& events);
 
 }  // namespace slotlab::sim

@@ -16,30 +16,23 @@ std::string_view to_text(StopReason reason) {
       return "the time limit was reached";
     case StopReason::event_limit:
       return "the event limit was reached";
-    case StopReason::end_of_trace:
-      return "the end of the trace was reached";
-    case StopReason::not_enabled:
-      return "the next event is not enabled";
   }
   SIM_ASSERT(false, std::string("invalid stop reason"));
 }
 
-std::vector<TraceEvent> trace_events(const RunResult& run, Clock clock) {
+std::vector<TraceEvent> trace_events(const RunResult& run) {
   std::vector<TraceEvent> events;
   events.reserve(run.steps.size());
-  for (const RunStep& step : run.steps) {
-    events.push_back(make_trace_event(step.event.label));
-    if (clock == Clock::virtual_time) events.back().at = step.at;
-  }
+  for (const RunStep& step : run.steps)
+    events.push_back(make_trace_event(step.event.label, step.at));
   return events;
 }
 
-std::vector<RunStep> execute_actions(World& world, std::span<const Action> actions,
-                                     TraceLevel trace_level) {
+std::vector<RunStep> execute_actions(World& world, std::span<const Action> actions) {
   std::vector<RunStep> steps;
   steps.reserve(actions.size());
   for (const Action action : actions) {
-    steps.push_back({Instant{}, world.take(action, trace_level)});
+    steps.push_back({Instant{}, world.take(action)});
   }
   return steps;
 }

@@ -27,8 +27,6 @@ enum class StopReason : std::uint8_t {
   quiescent,          // Timed driver: nothing changed for the requested period.
   horizon,            // Timed driver: the virtual time limit was reached.
   event_limit,        // The maximum number of events was reached.
-  end_of_trace,       // Replay: all events were executed.
-  not_enabled,        // Replay: the next event was not enabled.
 };
 std::string_view to_text(StopReason reason);  // For example, "no action is enabled".
 
@@ -38,23 +36,19 @@ using StopCondition = std::function<bool(const World&)>;
 using StepObserver = std::function<void(const World&, const RunStep&)>;
 
 struct RunResult {
-  std::vector<RunStep> steps;     // Empty unless RecordOptions::keep_steps is set.
-  std::uint64_t events = 0;       // Number of events executed, even if `steps` is empty.
-  std::uint64_t fingerprint = 0;  // A RunFingerprint; includes times for the timed driver.
-  Instant end;                    // Timed driver: the time at which the run stopped.
+  std::vector<RunStep> steps;  // Empty unless RecordOptions::keep_steps is set.
+  std::uint64_t events = 0;    // Number of events executed, even if `steps` is empty.
+  Instant end;                 // Timed driver: the time at which the run stopped.
   StopReason stop_reason = StopReason::no_enabled_action;
   // Timed driver: indices in TimedOptions::plan of the events that were not enabled when due.
   std::vector<std::size_t> skipped;
 };
 
-enum class Clock : std::uint8_t { none, virtual_time };
-
-// Converts the steps of a run to trace events.
-std::vector<TraceEvent> trace_events(const RunResult& run, Clock clock);
+// Converts the steps of a run to trace events with times.
+std::vector<TraceEvent> trace_events(const RunResult& run);
 
 // Executes the actions in order, for example to obtain the events of a Run found by the search.
 // REQUIRES: each action is enabled on its turn.
-std::vector<RunStep> execute_actions(World& world, std::span<const Action> actions,
-                                     TraceLevel trace_level = TraceLevel::notes);
+std::vector<RunStep> execute_actions(World& world, std::span<const Action> actions);
 
 }  // namespace slotlab::sim

@@ -32,14 +32,14 @@ class ChangeDetector {
  public:
   explicit ChangeDetector(const World& world) : world_(world) {
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
-      encodings_.push_back(encode_actor(ActorId{static_cast<std::uint8_t>(a)}));
+      encodings_.push_back(encode_actor(world.actor(static_cast<ActorId>(a))));
     }
   }
 
   bool detect_changes(const std::vector<ActorId>& touched) {
     bool any = false;
     for (const ActorId id : touched) {
-      std::string encoded = encode_actor(id);
+      std::string encoded = encode_actor(world_.actor(id));
       any = any || encoded != encodings_[index(id)];
       encodings_[index(id)] = std::move(encoded);
     }
@@ -47,11 +47,6 @@ class ChangeDetector {
   }
 
  private:
-  std::string encode_actor(ActorId id) const {
-    Encoder out;
-    world_.actor(id).encode(out);
-    return out.str();
-  }
   const World& world_;
   std::vector<std::string> encodings_;  // Indexed by actor.
 };
@@ -63,15 +58,9 @@ class TimedDriver::Impl {
   Impl(World& world, const TimedOptions& options)
       : options_(validate_options(options)),
         world_(world),
-        links_(world, {options.latency_min, options.latency_max}, stream("latency"), schedule_),
+        links_(world, options_, stream("latency"), schedule_),
         steps_(world, std::max(options.latency_min, microseconds(1)), stream("steps"), schedule_),
-        faults_(world,
-                {.random_faults = options.random_faults,
-                 .max_fault_delay = options.max_fault_delay,
-                 .auto_recover = options.auto_recover,
-                 .recovery_delay_min = options.recovery_delay_min,
-                 .recovery_delay_max = options.recovery_delay_max},
-                stream("faults"), stream("recoveries"), schedule_) {
+        faults_(world, options_, stream("faults"), stream("recoveries"), schedule_) {
     for (std::uint32_t i = 0; i < options_.plan.size(); ++i) {
       schedule(schedule_, options_.plan[i].at,
                {.kind = ScheduledEvent::Kind::planned, .target = i});
@@ -89,7 +78,7 @@ class TimedDriver::Impl {
   }
 
   RunResult run(Duration length, const RecordOptions& record) {
-    Recorder recorder(world_, record, Clock::virtual_time);
+    Recorder recorder(world_, record);
     recorder_ = &recorder;
     const StopReason reason = run_until(saturating_add(now_, length));
     recorder_ = nullptr;
@@ -105,9 +94,7 @@ class TimedDriver::Impl {
 
   void call(ActorId from, ActorId to, MessagePtr message) {
     const ActionContext context{.is_actor_step = false, .budget_used = step_budget_used()};
-    const Action caller_step =
-        Action::make(ActionKind::step, static_cast<std::uint32_t>(index(from)));
-    update_timers(caller_step, context, world_.call(from, to, std::move(message)));
+    update_timers(make_step_action(from, 0), context, world_.call(from, to, std::move(message)));
   }
 
   Instant now() const { return now_; }
@@ -171,14 +158,13 @@ class TimedDriver::Impl {
   }
 
   std::optional<Action> resolve_step(ActorId id, StepCode code) {
-    const auto actor = static_cast<std::uint32_t>(index(id));
-    const Action action = Action::make(ActionKind::step, actor, code);
+    const Action action = make_step_action(id, code);
     if (!world_.is_enabled(action)) {
       steps_.retry(id, code, now_);
       check_round_complete();
       return std::nullopt;
     }
-    return faults_.consume_reply_drop(action) ? Action::make(ActionKind::drop_reply, actor, code)
+    return faults_.consume_reply_drop(action) ? make_step_action(id, code, ActionKind::drop_reply)
                                               : action;
   }
 
@@ -197,14 +183,14 @@ class TimedDriver::Impl {
     const bool is_actor_step =
         action.kind() == ActionKind::step || action.kind() == ActionKind::drop_reply;
     if (action.kind() == ActionKind::deliver) links_.take_head(action.a());
-    if (is_actor_step) steps_.remove(ActorId{static_cast<std::uint8_t>(action.a())}, action.b());
+    if (is_actor_step) steps_.remove(action.actor(), action.b());
     return {.is_actor_step = is_actor_step, .budget_used = step_budget_used()};
   }
 
   // Updates the link, step and fault timers after an event.
   void update_timers(Action action, const ActionContext& context, const World::Event& event) {
     touched_ = event.touched;
-    if (context.is_actor_step) touched_.push_back(ActorId{static_cast<std::uint8_t>(action.a())});
+    if (context.is_actor_step) touched_.push_back(action.actor());
     std::sort(touched_.begin(), touched_.end());
     touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
 

@@ -94,15 +94,14 @@ class Expansion {
   }
 
   bool add_step(ActorId actor, const EnabledAction& item) {
-    const auto actor_index = static_cast<std::uint32_t>(index(actor));
-    if (!add(Action::make(ActionKind::step, actor_index, item.code), item.fairness,
+    if (!add(make_step_action(actor, item.code), item.fairness,
              [&] { return builder_.step(actor, item); })) {
       return false;
     }
     const Id dropped_env =
         item.dropped_replies.empty() ? kUnknown : tables_.find_dropped_reply_env(item, state_);
     return dropped_env == kUnknown ||
-           add(Action::make(ActionKind::drop_reply, actor_index, item.code), kUnfair,
+           add(make_step_action(actor, item.code, ActionKind::drop_reply), kUnfair,
                [&] { return builder_.step(actor, item, dropped_env); });
   }
 

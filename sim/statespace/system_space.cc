@@ -124,10 +124,9 @@ EventLabel SystemSpace::describe(std::span<const std::uint32_t> state, Action ac
       return tables.system.describe_delivery(link, view.actor(to), message);
     }
     case ActionKind::step:
-    case ActionKind::drop_reply: {
-      const ActorId actor{static_cast<std::uint8_t>(action.a())};
-      return tables.system.describe_step(action, view.actor(actor).describe_step(action.b()));
-    }
+    case ActionKind::drop_reply:
+      return tables.system.describe_step(action,
+                                         view.actor(action.actor()).describe_step(action.b()));
     default:
       return tables.system.describe_fault(action);
   }

@@ -237,10 +237,7 @@ void SystemTables::compute_enabled_actions(Id env, ActorId actor, Id state) {
     }
     if (step.guard == Guard::reachable)
       item.dropped_replies = list_dropped_replies(actor, local.phase, after ? *after : environment);
-    if (step.fair) {
-      const auto actor_index = static_cast<std::uint32_t>(index(actor));
-      item.fairness = intern_fairness_class(Action::make(ActionKind::step, actor_index, step.code));
-    }
+    if (step.fair) item.fairness = intern_fairness_class(make_step_action(actor, step.code));
     action_set.push_back(item);
   }
   ActorTable& table = actors[index(actor)];

@@ -6,16 +6,6 @@
 
 namespace slotlab::sim {
 
-namespace {
-
-std::string encode_actor(const Actor& actor) {
-  Encoder out;
-  actor.encode(out);
-  return out.str();
-}
-
-}  // namespace
-
 TransitionCache::TransitionCache(std::shared_ptr<const System> system)
     : system_(std::move(system)), actors_(system_->actor_count()) {}
 

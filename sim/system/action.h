@@ -40,11 +40,18 @@ struct Action {
     return kind() == ActionKind::deliver ? b() : static_cast<std::uint32_t>(bits >> 32 & 0xffffff);
   }
   constexpr std::uint32_t b() const { return static_cast<std::uint32_t>(bits); }
+  // REQUIRES: kind() is step or drop_reply.
+  constexpr ActorId actor() const { return static_cast<ActorId>(a()); }
   // REQUIRES (both accessors): kind() is fault or recovery.
   constexpr FaultKind fault_kind() const { return static_cast<FaultKind>(a() >> 16); }
   constexpr std::uint32_t rule() const { return a() & 0xffff; }
   auto operator<=>(const Action&) const = default;
 };
+
+constexpr Action make_step_action(ActorId actor, StepCode code,
+                                  ActionKind kind = ActionKind::step) {
+  return Action::make(kind, static_cast<std::uint32_t>(actor), code);
+}
 
 // Returns true if actions of this kind inject a fault, including a dropped reply.
 constexpr bool is_fault(ActionKind kind) {

@@ -15,6 +15,12 @@ std::string encode_message(const Message& message) {
   return out.str();
 }
 
+std::string encode_actor(const Actor& actor) {
+  Encoder out;
+  actor.encode(out);
+  return out.str();
+}
+
 void Process::on_call_failed(ActorId, const Message&, Effects&) {}
 bool Process::accepts_while_blocked(ActorId, std::uint8_t) const { return false; }
 void Process::crash(CrashKind) {}

@@ -187,4 +187,6 @@ class Actor : public Process {
   virtual std::string describe_omission() const { return {}; }
 };
 
+std::string encode_actor(const Actor& actor);  // the bytes of Actor::encode()
+
 }  // namespace slotlab::sim

@@ -50,20 +50,6 @@ World::World(const World& other)
   enabled_steps_.resize(actors_.size());
 }
 
-World& World::operator=(const World& other) {
-  if (this != &other) {
-    World copy(other);
-    std::swap(system_, copy.system_);
-    std::swap(environment_, copy.environment_);
-    std::swap(processes_, copy.processes_);
-    std::swap(actors_, copy.actors_);
-    std::swap(enabled_steps_, copy.enabled_steps_);
-    std::swap(links_, copy.links_);
-    capacity_hit_ = copy.capacity_hit_;
-  }
-  return *this;
-}
-
 void World::add_copy(const Actor& original) {
   std::unique_ptr<Actor> copy = original.clone();
   actors_.push_back(copy.get());
@@ -101,12 +87,11 @@ void World::append_steps(ActorId id, std::vector<Action>& out) const {
   if (!system_->is_up(environment_, id)) return;
   const auto phase = [this](ActorId a) { return process(a).phase(); };
   const bool may_drop_reply = system_->find_drop_reply_rule(environment_, id, phase) != SIZE_MAX;
-  const auto actor_index = static_cast<std::uint32_t>(index(id));
   for (const EnabledStep& enabled : enabled_steps(id)) {
     if (!system_->permits_step(environment_, id, enabled) || !has_capacity(id, enabled)) continue;
-    out.push_back(Action::make(ActionKind::step, actor_index, enabled.code));
+    out.push_back(make_step_action(id, enabled.code));
     if (may_drop_reply && enabled.guard == Guard::reachable) {
-      out.push_back(Action::make(ActionKind::drop_reply, actor_index, enabled.code));
+      out.push_back(make_step_action(id, enabled.code, ActionKind::drop_reply));
     }
   }
 }
@@ -154,6 +139,12 @@ std::vector<Action> World::enabled_actions() const {
   for (std::size_t a = 0; a < actors_.size(); ++a) {
     append_steps(ActorId{static_cast<std::uint8_t>(a)}, out);
   }
+  for (const Action fault : enabled_faults()) out.push_back(fault);
+  return out;
+}
+
+std::vector<Action> World::enabled_faults() const {
+  std::vector<Action> out;
   system_->append_enabled_faults(
       environment_, [this](ActorId a) { return process(a).phase(); },
       [this](ActorId a) { return process(a).can_abort(); }, out);
@@ -165,18 +156,11 @@ bool World::is_enabled(Action action) const {
     case ActionKind::deliver:
       return can_deliver(action.a());
     case ActionKind::step:
-    case ActionKind::drop_reply: {
+    case ActionKind::drop_reply:
       if (action.a() >= actors_.size()) return false;
-      const ActorId id{static_cast<std::uint8_t>(action.a())};
-      return is_step_enabled(id, action.b(), action.kind() == ActionKind::drop_reply);
-    }
-    default: {
-      std::vector<Action> faults;
-      system_->append_enabled_faults(
-          environment_, [this](ActorId a) { return process(a).phase(); },
-          [this](ActorId a) { return process(a).can_abort(); }, faults);
-      return std::find(faults.begin(), faults.end(), action) != faults.end();
-    }
+      return is_step_enabled(action.actor(), action.b(), action.kind() == ActionKind::drop_reply);
+    default:
+      return std::ranges::count(enabled_faults(), action) > 0;
   }
 }
 
@@ -193,10 +177,8 @@ EventLabel World::describe(Action action) const {
       return system_->describe_delivery(action.a(), process(link.to), *links_[action.a()].front());
     }
     case ActionKind::step:
-    case ActionKind::drop_reply: {
-      const ActorId id{static_cast<std::uint8_t>(action.a())};
-      return system_->describe_step(action, process(id).describe_step(action.b()));
-    }
+    case ActionKind::drop_reply:
+      return system_->describe_step(action, process(action.actor()).describe_step(action.b()));
     default:
       return system_->describe_fault(action);
   }
@@ -298,7 +280,6 @@ World::Event World::take(Action action, TraceLevel level) {
   SIM_ASSERT(is_enabled(action));
   Event event;
   event.action = action;
-  if (level == TraceLevel::identity) event.label.id = identify(action);
   if (level >= TraceLevel::notes) event.label = describe(action);
   std::vector<Fact> before;
   if (level == TraceLevel::local_views) before = collect_local_views(*this);
@@ -317,7 +298,7 @@ World::Event World::take(Action action, TraceLevel level) {
     }
     case ActionKind::drop_reply:
     case ActionKind::step: {
-      const ActorId id{static_cast<std::uint8_t>(action.a())};
+      const ActorId id = action.actor();
       charge_budgets(id, action.b(), loss.pending);
       mutable_process(id).take(action.b(), effects);
       host.apply_effects(id, effects, loss);

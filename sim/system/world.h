@@ -15,7 +15,7 @@ namespace slotlab::sim {
 
 // The detail recorded for an event. Each level includes the previous ones. Formatting an event
 // costs more than executing it.
-enum class TraceLevel : std::uint8_t { none, identity, notes, local_views };
+enum class TraceLevel : std::uint8_t { none, notes, local_views };
 
 class World : public SystemView {
  public:
@@ -29,10 +29,12 @@ class World : public SystemView {
   World(std::shared_ptr<const System> system, Environment environment,
         std::vector<std::vector<MessagePtr>> links);
   World(const World&);  // deep copy
-  World& operator=(const World&);
+  World& operator=(const World& other) { return *this = World(other); }
+  World& operator=(World&&) = default;
 
   // Returns all enabled actions in canonical order (see system.h).
   std::vector<Action> enabled_actions() const;
+  std::vector<Action> enabled_faults() const;  // only the faults and recoveries
   bool is_enabled(Action action) const;
 
   // The result of one action, used for output and by the timed driver.
@@ -43,7 +45,7 @@ class World : public SystemView {
       std::string text;
     };
     Action action;
-    EventLabel label;                // `id`: TraceLevel::identity; texts: TraceLevel::notes
+    EventLabel label;                // TraceLevel::notes
     std::vector<Note> notes;         // TraceLevel::notes; see Effects::note()
     std::vector<Fact> gained, lost;  // TraceLevel::local_views
     std::vector<LinkId> sent_on;     // links on which a message was enqueued, in order

@@ -79,19 +79,14 @@ std::string consume_token(std::string_view& rest) {
 
 }  // namespace
 
-void append_event_id(std::string& out, const EventId& id) {
-  out += get_event_name(static_cast<std::size_t>(id.kind));
+std::string format_event_id(const EventId& id) {
+  std::string out(get_event_name(static_cast<std::size_t>(id.kind)));
   if (id.variant != 0) append_number(out += '/', id.variant);
   if (!id.actor.empty()) append_token(out, id.actor);
   if (!id.peer.empty()) append_token(out += " ->", id.peer);
   if (!id.args.empty()) out += ':';
   for (const std::string& arg : id.args) append_token(out, arg);
-}
-
-std::string format_event_id(const EventId& id) {
-  std::string text;
-  append_event_id(text, id);
-  return text;
+  return out;
 }
 
 std::optional<EventId> parse_event_id(std::string_view text) {

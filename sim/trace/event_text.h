@@ -14,7 +14,6 @@
 
 namespace slotlab::sim {
 
-void append_event_id(std::string& out, const EventId& id);
 std::string format_event_id(const EventId& id);
 
 // Returns nullopt unless `text` is a result of format_event_id().

@@ -12,7 +12,9 @@
 
 namespace slotlab::sim {
 
-std::uint64_t xxhash64(std::string_view text) { return XXH64(text.data(), text.size(), 0); }
+std::uint64_t xxhash64(std::string_view text, std::uint64_t seed) {
+  return XXH64(text.data(), text.size(), seed);
+}
 
 std::string to_hex(std::uint64_t value) { return fmt::format("{:016x}", value); }
 
@@ -21,16 +23,6 @@ std::optional<std::uint64_t> parse_hex(std::string_view text) {
   const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
   if (error != std::errc() || to_hex(value) != text) return std::nullopt;
   return value;
-}
-
-void RunFingerprint::add(const std::optional<Instant>& at, const EventId& id) {
-  ++events_;
-  line_.clear();
-  append_number(line_, events_) += ' ';
-  (at ? append_number(line_, at->us) : line_ += '-') += ' ';
-  append_event_id(line_, id);
-  // Chaining through the seed yields the fingerprint of every prefix of the run.
-  value_ = XXH64(line_.data(), line_.size(), value_);
 }
 
 }  // namespace slotlab::sim

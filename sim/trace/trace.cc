@@ -59,9 +59,12 @@ TraceEvent make_trace_event(const EventLabel& label, std::optional<Instant> at) 
 std::uint64_t Trace::scenario_hash() const { return xxhash64(scenario_text); }
 
 std::uint64_t Trace::fingerprint() const {
-  RunFingerprint fingerprint;
-  for (const TraceEvent& event : events) fingerprint.add(event.at, event.id);
-  return fingerprint.value();
+  std::uint64_t hash = 0;
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    const std::string time = events[i].at ? std::to_string(events[i].at->us) : "-";
+    hash = xxhash64(fmt::format("{} {} {}", i + 1, time, format_event_id(events[i].id)), hash);
+  }
+  return hash;
 }
 
 std::string find_trace_error(const Trace& trace) {

@@ -44,7 +44,8 @@ struct Trace {
   bool operator==(const Trace&) const = default;
 
   std::uint64_t scenario_hash() const;  // xxhash64 of scenario_text
-  std::uint64_t fingerprint() const;    // RunFingerprint of the events
+  // Covers exactly the number, the virtual time (if any) and the identity of each event.
+  std::uint64_t fingerprint() const;
 };
 
 inline constexpr std::uint64_t kMaxTraceBytes = std::uint64_t{64} << 20;

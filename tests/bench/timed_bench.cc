@@ -120,7 +120,7 @@ int run(const Options& options) {
       .recovery_delay_min = sim::seconds(60),
       .recovery_delay_max = sim::seconds(60),
       .plan = {{.at = crash_at, .event = sim::Fault{.actor = crashed_master}}},
-      .record = {.record_local_views = false, .keep_steps = false, .until = {}, .observer = {}}};
+      .record = {.keep_steps = false, .until = {}, .observer = {}}};
   const sim::RunResult result = sim::run_timed(world, timed_options);
   const double cpu_seconds = seconds_since(start);
   const double virtual_time = static_cast<double>(result.end.us) / 1e6;
@@ -131,8 +131,7 @@ int run(const Options& options) {
       static_cast<double>(start - begin) / CLOCKS_PER_SEC, result.events, sim::to_text(result.end),
       cpu_seconds, virtual_time / cpu_seconds);
   const bool agreed = compiled.properties[0].holds(world);
-  fmt::print("ended: {}, all agree: {}, fingerprint {}\n", sim::to_text(result.stop_reason),
-             agreed ? "yes" : "NO", sim::to_hex(result.fingerprint));
+  fmt::print("ended: {}, all agree: {}\n", sim::to_text(result.stop_reason), agreed ? "yes" : "NO");
   if (!agreed) fmt::print("{}\n", compiled.properties[0].explain(world));
   return agreed ? 0 : 1;
 }

@@ -34,7 +34,7 @@ void assert_trace_replays(const CheckTarget& target, std::size_t property, const
       sim::format_trace(make_trace(target, "replay", make_timeline(target.system, run))), "trace");
   const CheckTarget loaded = load_trace_target(trace, SearchKind::full);
   sim::World world(loaded.system);
-  RC_ASSERT(!sim::replay(world, trace.events).error);
+  RC_ASSERT(!sim::replay(world, trace.events));
   if (loaded.properties[property].modality == sim::Modality::sometimes) {
     RC_ASSERT(loaded.properties[property].holds(world));
     return;

@@ -8,12 +8,12 @@
 
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
-#include "sim/drive/random.h"
 #include "sim/drive/replay.h"
 #include "sim/drive/timed.h"
 #include "sim/statespace/system_space.h"
 #include "sim/trace/trace.h"
 #include "tests/properties/random_scenarios.h"
+#include "tests/sim/drive/uniform_chooser.h"
 
 namespace slotlab {
 namespace drivers_test {
@@ -43,12 +43,12 @@ sim::StepObserver make_edge_checker(sim::SystemSpace& space, std::vector<std::ui
 
 // Serializes, parses and replays the run, and asserts that the resulting trace is identical.
 void check_replay_round_trip(const std::string& scenario, const sim::RunResult& run,
-                             const std::string& driver, sim::Clock clock) {
+                             const std::string& driver) {
   sim::Trace trace;
   trace.scenario_path = "generated";
   trace.driver = driver;
   trace.seed = 1;
-  trace.events = sim::trace_events(run, clock);
+  trace.events = sim::trace_events(run);
   trace.scenario_text = scenario;
   const std::string text = sim::format_trace(trace);
 
@@ -56,11 +56,11 @@ void check_replay_round_trip(const std::string& scenario, const sim::RunResult& 
   const scenario::CompiledScenario compiled =
       scenario::build(scenario::load_text(parsed.scenario_text, "generated"));
   sim::World world(compiled.system);
-  const sim::ReplayResult replayed = sim::replay(world, parsed.events);
-  RC_ASSERT(!replayed.error);
-  const auto events = sim::trace_events(replayed.run, sim::Clock::none);
-  RC_ASSERT(events.size() == parsed.events.size());
-  for (std::size_t i = 0; i < events.size(); ++i) parsed.events[i].label = events[i].label;
+  for (sim::TraceEvent& event : parsed.events) {
+    const std::optional<sim::Action> action = sim::find_action(world, event.id);
+    RC_ASSERT(action.has_value());
+    event.label = world.take(*action).label.text();
+  }
   RC_ASSERT(sim::format_trace(parsed) == text);
 }
 
@@ -74,13 +74,10 @@ RC_GTEST_PROP(Drivers, RunsFollowStateGraphAndReplay, ()) {
   sim::SystemSpace space(compiled.system, compiled.properties);
   std::vector<std::uint32_t> state = space.intern_state(sim::World(compiled.system));
   sim::World random(compiled.system);
-  sim::RandomOptions random_options;
-  random_options.seed = seed;
-  random_options.max_steps = 60;
-  random_options.record.observer = make_edge_checker(space, state);
-  const sim::RunResult random_run = sim::run_random(random, random_options);
+  const sim::RunResult random_run = sim::run_random(
+      random, seed, /*max_steps=*/60, {.until = {}, .observer = make_edge_checker(space, state)});
   RC_ASSERT(random_run.events > 0u);
-  check_replay_round_trip(text, random_run, "random", sim::Clock::none);
+  check_replay_round_trip(text, random_run, "random");
 
   state = space.intern_state(sim::World(compiled.system));
   sim::World timed(compiled.system);
@@ -91,7 +88,7 @@ RC_GTEST_PROP(Drivers, RunsFollowStateGraphAndReplay, ()) {
   clock.record.observer = make_edge_checker(space, state);
   const sim::RunResult timed_run = sim::run_timed(timed, clock);
   RC_ASSERT(timed_run.events > 0u);
-  check_replay_round_trip(text, timed_run, "timed", sim::Clock::virtual_time);
+  check_replay_round_trip(text, timed_run, "timed");
 }
 
 // World caches enabled steps by Process::append_enabled_cache_key(). Injects many faults and

@@ -3,9 +3,9 @@
 
 #include <stdexcept>
 
-#include "sim/drive/random.h"
 #include "sim/drive/replay.h"
 #include "tests/sim/drive/timed_fixture.h"
+#include "tests/sim/drive/uniform_chooser.h"
 
 namespace slotlab::sim {
 namespace event_identity_test {
@@ -23,19 +23,19 @@ class RewordedPlayer : public Player {
 TEST(EventIdentity, SavedTraceSurvivesRewordedLabels) {
   World original(make_system(ping_pong_spec()));
   Trace trace;
-  trace.events = trace_events(run_random(original, {}), Clock::none);
+  trace.events = trace_events(run_random(original));
   ASSERT_EQ(trace.events.size(), 9u);
 
   SystemSpec spec = ping_pong_spec();
   spec.actors = {std::make_shared<RewordedPlayer>(id(1), 3u, DelayRange{}),
                  std::make_shared<RewordedPlayer>(id(0), 0u, DelayRange{})};
   World reworded(make_system(spec));
-  const ReplayResult result = replay(reworded, parse_trace(format_trace(trace), "t").events);
-  ASSERT_FALSE(result.error) << result.error->text();
+  const Trace parsed = parse_trace(format_trace(trace), "t");
   for (std::size_t i = 0; i < trace.events.size(); ++i) {
-    EXPECT_NE(result.run.steps[i].event.label.text(), trace.events[i].label);
+    const std::optional<Action> action = find_action(reworded, parsed.events.at(i).id);
+    ASSERT_TRUE(action) << i;
+    EXPECT_NE(reworded.take(*action).label.text(), trace.events[i].label);
   }
-  EXPECT_EQ(result.run.fingerprint, trace.fingerprint());
   EXPECT_EQ(reworded.encode_state(), original.encode_state());
 }
 

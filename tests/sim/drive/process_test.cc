@@ -3,10 +3,10 @@
 
 #include <stdexcept>
 
-#include "sim/drive/random.h"
 #include "sim/drive/replay.h"
 #include "sim/statespace/system_space.h"
 #include "tests/sim/drive/timed_fixture.h"
+#include "tests/sim/drive/uniform_chooser.h"
 
 namespace slotlab::sim {
 namespace process_test {
@@ -48,13 +48,12 @@ TEST(ExternalProcess, RunsUnderEveryDriver) {
   EXPECT_EQ(received, 3);
 
   World random = make_echo_world(received);
-  run_random(random, {});
+  run_random(random);
   EXPECT_EQ(received, 6);
 
   World replayed = make_echo_world(received);
-  RecordOptions record;
-  record.record_local_views = true;
-  EXPECT_FALSE(replay(replayed, trace_events(result, Clock::none), record).error);
+  EXPECT_FALSE(replay(replayed, trace_events(result)));
+  EXPECT_NO_THROW(collect_local_views(replayed));
   EXPECT_EQ(received, 9);
   EXPECT_EQ(as<Player>(replayed, 0).returned(), 3u);
 }

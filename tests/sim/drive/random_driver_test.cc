@@ -1,15 +1,14 @@
-// Tests the determinism and distributions of the random driver and its choosers, on toy systems
-// whose frequencies and interleavings can be computed by hand.
+// Tests the determinism and the stop reasons of the random driver, on toy systems.
 #include "sim/drive/random.h"
 
 #include <gtest/gtest.h>
 
-#include <map>
 #include <set>
-#include <stdexcept>
 #include <string>
 #include <vector>
 
+#include "tests/sim/drive/timed_fixture.h"
+#include "tests/sim/drive/uniform_chooser.h"
 #include "tests/sim/toy_actors.h"
 
 namespace slotlab::sim {
@@ -26,74 +25,45 @@ FaultRule make_crash_rule(std::vector<ActorId> actors, std::uint8_t max_count = 
   return rule;
 }
 
-RunResult run_random_spec(SystemSpec spec, const RandomOptions& options) {
+RunResult run_random_spec(SystemSpec spec, std::uint64_t seed, const RecordOptions& record = {}) {
   World world(make_system(std::move(spec)));
-  return run_random(world, options);
+  return run_random(world, seed, /*max_steps=*/200, record);
 }
 
 TEST(RandomDriver, SequentialSystemIsIndependentOfSeed) {
-  std::set<std::uint64_t> fingerprints;
+  std::set<Lines> runs;
   for (std::uint64_t seed = 0; seed < 10; ++seed) {
-    const RunResult result = run_random_spec(ring_spec(), {.seed = seed});
+    const RunResult result = run_random_spec(ring_spec(), seed);
     // Three actors each pass the token twice. A pass is one step and one delivery.
     EXPECT_EQ(result.steps.size(), 12u);
     EXPECT_EQ(result.stop_reason, StopReason::no_enabled_action);
     EXPECT_EQ(result.steps[0].event.label.text(), "A passes the token");
     EXPECT_EQ(result.steps[11].event.label.text(), "C -> A: the token");
-    fingerprints.insert(result.fingerprint);
+    runs.insert(format_events(result));
   }
-  EXPECT_EQ(fingerprints.size(), 1u);
+  EXPECT_EQ(runs.size(), 1u);
 }
 
 TEST(RandomDriver, RunsAreReproducibleAndVaryBySeed) {
-  std::set<std::uint64_t> fingerprints;
+  std::set<Lines> runs;
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     const SystemSpec spec = heartbeat_spec({.faults = {make_crash_rule({id(0), id(1)}, 2)}});
-    const RandomOptions options{.seed = seed, .max_steps = 200};
-    const RunResult first = run_random_spec(spec, options);
-    const RunResult second = run_random_spec(spec, options);
+    const RunResult first = run_random_spec(spec, seed);
+    const RunResult second = run_random_spec(spec, seed);
     ASSERT_EQ(first.steps.size(), 200u);
     EXPECT_EQ(first.stop_reason, StopReason::event_limit);
     for (std::size_t i = 0; i < 200; ++i) {
       ASSERT_EQ(first.steps[i].event.action, second.steps[i].event.action) << "step " << i;
     }
-    fingerprints.insert(first.fingerprint);
+    runs.insert(format_events(first));
   }
-  EXPECT_EQ(fingerprints.size(), 20u);
-}
-
-TEST(RandomDriver, SelectsKindByWeightRegardlessOfActionCount) {
-  RandomOptions options{.max_steps = 1};
-  options.weights.step = 3;
-  options.weights.fault = 1;
-  int crashes = 0;
-  for (options.seed = 0; options.seed < 4000; ++options.seed) {
-    const RunResult result =
-        run_random_spec(heartbeat_spec({.faults = {make_crash_rule({id(0)})}}), options);
-    crashes += result.steps.at(0).event.action.kind() == ActionKind::fault ? 1 : 0;
-  }
-  EXPECT_GT(crashes, 900);
-  EXPECT_LT(crashes, 1100);
-}
-
-TEST(RandomDriver, SelectsZeroWeightKindOnlyAsLastResort) {
-  RandomOptions options;
-  options.weights.fault = 0;
-  options.weights.recovery = 0;
-  for (options.seed = 0; options.seed < 50; ++options.seed) {
-    const RunResult result = run_random_spec(
-        ping_pong_spec({.serves = 1, .faults = {make_crash_rule({id(1)})}}), options);
-    ASSERT_EQ(result.steps.size(), 5u);
-    EXPECT_EQ(result.steps[2].event.label.text(), "B -> A: ball 1");
-    EXPECT_EQ(result.steps[3].event.label.text(), "B crashes");
-    EXPECT_EQ(result.steps[4].event.label.text(), "B restarts");
-  }
+  EXPECT_EQ(runs.size(), 20u);
 }
 
 TEST(RandomDriver, StopsWhenTheConditionHolds) {
-  RandomOptions options;
-  options.record.until = [](const World& world) { return as<Player>(world, 0).returned() == 1; };
-  const RunResult result = run_random_spec(ping_pong_spec(), options);
+  RecordOptions record;
+  record.until = [](const World& world) { return as<Player>(world, 0).returned() == 1; };
+  const RunResult result = run_random_spec(ping_pong_spec(), 1, record);
   EXPECT_EQ(result.stop_reason, StopReason::condition_met);
   EXPECT_EQ(result.steps.size(), 3u);
   ASSERT_EQ(result.steps[2].event.notes.size(), 1u);

@@ -7,9 +7,9 @@
 #include <memory>
 #include <vector>
 
-#include "sim/drive/random.h"
 #include "sim/drive/timed.h"
 #include "sim/statespace/system_space.h"
+#include "tests/sim/drive/uniform_chooser.h"
 #include "tests/sim/toy_actors.h"
 
 namespace slotlab::sim {
@@ -142,9 +142,8 @@ TEST(DriverSoundness, EveryRandomRunIsAPathOfTheGraph) {
       const auto system = make_system(spec);
       PathChecker path(system);
       World world(system);
-      RandomOptions options{.seed = seed, .max_steps = 300};
-      options.record.observer = path.observer();
-      const RunResult result = run_random(world, options);
+      const RunResult result =
+          run_random(world, seed, /*max_steps=*/300, {.until = {}, .observer = path.observer()});
       ASSERT_FALSE(HasFatalFailure());
       EXPECT_EQ(path.checked(), result.events);
       EXPECT_GT(result.events, 0u);

@@ -241,9 +241,9 @@ TEST(TimedDriver, SameSeedGivesSameRun) {
       ASSERT_EQ(first.steps[i].event.label.text(), second.steps[i].event.label.text())
           << "step " << i;
     }
-    EXPECT_EQ(first.fingerprint, second.fingerprint);
+    EXPECT_EQ(trace_events(first), trace_events(second));
     options.seed += 1000;
-    EXPECT_NE(run(faulty_heartbeat_spec(), options).fingerprint, first.fingerprint);
+    EXPECT_NE(trace_events(run(faulty_heartbeat_spec(), options)), trace_events(first));
   }
 }
 
@@ -253,13 +253,12 @@ TEST(TimedDriver, DiscardedStepsAreCountedAndObserved) {
   options.horizon = seconds(2);
   const RunResult kept = run(faulty_heartbeat_spec(), options);
   options.record.keep_steps = false;
-  std::size_t seen = 0;
-  options.record.observer = [&](const World&, const RunStep&) { ++seen; };
+  RunResult seen;
+  options.record.observer = [&](const World&, const RunStep& step) { seen.steps.push_back(step); };
   const RunResult dropped = run(faulty_heartbeat_spec(), options);
   EXPECT_TRUE(dropped.steps.empty());
   EXPECT_EQ(dropped.events, kept.events);
-  EXPECT_EQ(dropped.fingerprint, kept.fingerprint);
-  EXPECT_EQ(seen, kept.steps.size());
+  EXPECT_EQ(trace_events(seen), trace_events(kept));
 }
 
 TEST(TimedDriver, StopsAtEventLimitOrStopCondition) {

@@ -178,8 +178,7 @@ bool PromptReplay::fires_first(sim::Action timer, sim::Action next,
 
 const sim::EnabledStep* PromptReplay::find_step(sim::Action action) const {
   if (action.kind() != sim::ActionKind::step) return nullptr;
-  const auto actor = static_cast<sim::ActorId>(action.a());
-  const auto& steps = scheduler_.stepper().local_state(state_, actor).steps;
+  const auto& steps = scheduler_.stepper().local_state(state_, action.actor()).steps;
   const auto step = std::ranges::find(steps, action.b(), &sim::EnabledStep::code);
   return step == steps.end() ? nullptr : &*step;
 }

@@ -53,8 +53,7 @@ std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
   // operators and clients.
   std::erase_if(choices_, [&](const sim::Choice& choice) {
     if (choice.is_fair) return false;
-    const auto actor = static_cast<sim::ActorId>(choice.action->a());
-    const bool is_by_node = std::ranges::count(nodes_, actor) > 0;
+    const bool is_by_node = std::ranges::count(nodes_, choice.action->actor()) > 0;
     return is_fair_only || sim::is_fault(choice.action->kind()) || is_by_node;
   });
   std::ranges::stable_sort(choices_, {}, find_turn);

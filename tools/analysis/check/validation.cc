@@ -81,8 +81,7 @@ class CounterexampleValidator {
       return !is_bus && (is_pruned(system.name(link.from)) || is_pruned(system.name(link.to)));
     }
     if (action.kind() != sim::ActionKind::step) return false;
-    const sim::ActorId actor{static_cast<std::uint8_t>(action.a())};
-    const bool is_operator = std::ranges::count(target_.roles->operators, actor) > 0;
+    const bool is_operator = std::ranges::count(target_.roles->operators, action.actor()) > 0;
     return is_operator && is_pruned(world_.identify(action).peer);
   }
 
@@ -101,10 +100,10 @@ class CounterexampleValidator {
       return action.kind() == sim::ActionKind::deliver ||
              action.kind() == sim::ActionKind::recovery;
     }
-    const sim::ActorId actor{static_cast<std::uint8_t>(action.a())};
-    return std::ranges::any_of(world_.enabled_steps(actor), [&](const sim::EnabledStep& enabled) {
-      return enabled.code == action.b() && enabled.fair;
-    });
+    return std::ranges::any_of(world_.enabled_steps(action.actor()),
+                               [&](const sim::EnabledStep& enabled) {
+                                 return enabled.code == action.b() && enabled.fair;
+                               });
   }
 
   std::string encode_actors() const {

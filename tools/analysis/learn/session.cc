@@ -163,8 +163,8 @@ sim::Trace Session::export_trace() const {
     try {
       const CheckTarget target = parse_target(setup_.name, text, model.dialect, SearchKind::full);
       sim::World world(target.system);
-      if (const auto error = sim::replay(world, events).error) {
-        problem = "it does not allow the event " + sim::format_event_id(error->event);
+      if (const auto disabled = sim::replay(world, events)) {
+        problem = "it does not allow the event " + sim::format_event_id(*disabled);
         continue;
       }
       sim::Trace trace = make_empty_trace(target, "replay");

@@ -136,7 +136,7 @@ SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, st
   const sim::RunResult run = sim::run_timed(world, options);
   SelectedRun selected{.trace = make_empty_trace(target, "timed")};
   selected.trace.seed = seed;
-  selected.trace.events = sim::trace_events(run, sim::Clock::virtual_time);
+  selected.trace.events = sim::trace_events(run);
   selected.origin = fmt::format("a run in virtual time, seed {}, ended after {}: {}", seed,
                                 format_count(run.events, "event"), sim::to_text(run.stop_reason));
   return selected;

@@ -25,6 +25,7 @@
 #include "tools/cli/web/browser.h"
 #include "tools/cli/web/render_page.h"
 #include "tools/cluster/serve/session.h"
+#include "sim/trace/fingerprint.h"
 
 namespace slotlab::cli {
 namespace {

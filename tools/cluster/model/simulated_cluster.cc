@@ -276,8 +276,7 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
 }
 
 bool SimulatedCluster::step_operator(sim::ActorId oper) {
-  const Action next = Action::make(sim::ActionKind::step, static_cast<std::uint32_t>(index(oper)),
-                                   oper::Operator::kNextCommand);
+  const Action next = sim::make_step_action(oper, oper::Operator::kNextCommand);
   if (!world_->is_enabled(next)) return false;
   driver_->take(next);
   return true;

@@ -88,7 +88,6 @@ struct SuccessorSink {
 // successors(state, emit) calls emit(action, next) exactly once per enabled action, in a fixed
 // order, including self-loops. These members are optional:
 //   std::uint16_t fairness(Action) const                the weak-fairness class, or kUnfair
-//   std::vector<std::string> fairness_classes() const   class names, indexed by class
 //   std::vector<Fact> local_view(const State&) const    facts shown in printed traces
 //   std::vector<Bound> bounds() const                   bounds that limit the exploration
 template <class M>

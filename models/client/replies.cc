@@ -210,11 +210,11 @@ void Clients::on_reply_lost(const Request& request, sim::Effects& effects) {
       !is_last_attempt(policy, pending->attempts)) {
     if (maybe_executed) begin_ops(session, *pending);  // The first attempt stays pending.
     prepare_retry(session, *pending);
-    effects.note_routine("no reply; will retry the command");
+    effects.note("no reply; will retry the command");
     return;
   }
   if (maybe_executed) {
-    effects.note_routine("no reply; the outcome is unknown");
+    effects.note("no reply; the outcome is unknown");
     current.errors = saturate(static_cast<std::uint8_t>(current.errors + 1), 254);
     finish(session, request.command);
   } else {

@@ -208,7 +208,7 @@ void send_update(Context& context, NodeId to, NodeId subject) {
     packet.subject_slots.remove_all(context.memory().not_claiming);
   }
   send_packet(context, to, std::move(packet));
-  context.effects.note_routine("UPDATE sent to a stale node");
+  context.effects.note("UPDATE sent to a stale node");
 }
 
 }  // namespace slotlab::node

@@ -114,7 +114,7 @@ void Node::receive(sim::ActorId from, std::uint8_t stream, const sim::Message& m
 }
 
 void Node::on_call_failed(sim::ActorId, const sim::Message&, sim::Effects& effects) {
-  effects.note_routine("no reply; the full sync will be retried");
+  effects.note("no reply; the full sync will be retried");
 }
 
 void Node::crash(sim::CrashKind kind) {

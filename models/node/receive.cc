@@ -196,7 +196,7 @@ bool demote_sender(const IncomingPacket& in) {
                               is_known(context, master) && same_shard(context, master, in.sender);
   if (!stays_in_shard) {
     del_node_slots(context, in.sender);
-    context.effects.note_routine("a demoted master lost its slots");
+    context.effects.note("a demoted master lost its slots");
   } else if (!is_stale_role(in, master)) {
     learn_successor(in, master);
   } else {
@@ -309,11 +309,11 @@ void apply_update(const IncomingPacket& in) {
   Context& context = in.context;
   NodeRecord* subject = context.find(in.packet.subject);
   if (subject == nullptr || subject->handshake) {
-    context.effects.note_routine("UPDATE ignored: about an unknown node");
+    context.effects.note("UPDATE ignored: about an unknown node");
     return;
   }
   if (subject->config_epoch >= in.packet.subject_epoch) {
-    context.effects.note_routine("UPDATE ignored: the epoch is not newer");
+    context.effects.note("UPDATE ignored: the epoch is not newer");
     return;
   }
   set_node_as_master(context, in.packet.subject);

@@ -153,7 +153,7 @@ void erase_replica(Context& context, NodeId replica) {
 
 void detach(Context& context, NodeId replica) {
   erase_replica(context, replica);
-  context.effects.note_routine("a replica disconnected");
+  context.effects.note("a replica disconnected");
 }
 
 // A replica that is still alive must learn that its link is closed, or it would never reconnect.
@@ -194,7 +194,7 @@ bool try_partial_resync(Context& context, Sender from, const protocol::SyncReque
 // Replies if this node is the requested master and is not blocked.
 void on_sync_request(Context& context, Sender from, const protocol::SyncRequest& request) {
   if (context.memory().migration) {
-    context.effects.note_routine("blocked in MIGRATE: full sync refused");
+    context.effects.note("blocked in MIGRATE: full sync refused");
     return;
   }
   if (request.master != context.me() || context.my_record().replica) {

@@ -281,22 +281,22 @@ void Operator::on_missing_reply(sim::Effects& effects) {
   state_.cursor = {};
   switch (current_step().error_policy.on_no_reply) {
     case OnNoReply::wait:
-      effects.note_routine("no reply; will resend the command");
+      effects.note("no reply; will resend the command");
       return;
     case OnNoReply::stop:
       if (restart_probing()) {
-        effects.note_routine("no reply; probes the cluster again");
+        effects.note("no reply; probes the cluster again");
         return;
       }
-      effects.note_routine("no reply; aborts");
+      effects.note("no reply; aborts");
       end(Progress::aborted);
       return;
     case OnNoReply::skip:
-      effects.note_routine("no reply; skips to the next step");
+      effects.note("no reply; skips to the next step");
       finish_step(kNoReply);
       return;
     case OnNoReply::retry:
-      effects.note_routine("no reply; {}", retry_or_abort());
+      effects.note("no reply; {}", retry_or_abort());
       return;
   }
 }

@@ -41,13 +41,14 @@ Damage make_data_damage(const Rating& rating, Violation violation, std::size_t e
   return {is_excused ? Damage::Kind::documented_data : Damage::Kind::data, violation, event};
 }
 
-}  // namespace
-
+// Whether no partition separates two live nodes.
 bool is_connected(const ActorRoles& roles, const sim::SystemView& view) {
   return std::ranges::none_of(roles.nodes, [&](sim::ActorId id) {
     return is_live(view, id) && is_partitioned(roles, view, id);
   });
 }
+
+}  // namespace
 
 DamageMonitor::DamageMonitor(const ActorRoles& roles, const sim::SystemView& initial)
     : roles_(roles) {

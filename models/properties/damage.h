@@ -42,9 +42,6 @@ struct Damage {
   std::size_t event = 0;     // the number of events after which it is visible
 };
 
-// Whether no partition separates two live nodes.
-bool is_connected(const ActorRoles& roles, const sim::SystemView& view);
-
 // Collects the facts from which classify() derives the severity of each loss.
 class DamageMonitor {
  public:

@@ -80,8 +80,7 @@ std::vector<PropertyInfo> list_key_properties() {
        .input = Input::keys,
        .projection = encode_slots_and_keys,
        .find = find_orphaned_key,
-       .message = "{node} keeps the key {key} without owning {slots}",
-       .affects_clients = false},
+       .message = "{node} keeps the key {key} without owning {slots}"},
   };
 }
 

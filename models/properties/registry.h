@@ -90,7 +90,6 @@ struct PropertyInfo {
   const char* message = "";  // of Violation::Kind::general; see violation_kinds.h
   std::string (*describe_approximation)(const sim::Actor&) = nullptr;  // see sim::Property
   bool needs_all_owners = false;  // as a default check, it applies only while all owners serve
-  bool affects_clients = true;    // otherwise a violation alone loses nothing
   bool is_skippable = false;      // by `skip-checks`, because a release has an unrelated bug
 
   bool has_predicate() const { return input != Input::run; }

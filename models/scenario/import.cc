@@ -190,7 +190,6 @@ class DumpImporter {
     for (const std::string& id : ids_) {
       if (!options_.names.empty()) names_[id] = options_.names.at(id);
       const std::string address = find_address(id);
-      out_.addresses[names_[id]] = address.empty() ? "node-" + id.substr(0, 8) : address;
       if (!address.empty()) add_note(fmt::format("{} is {}.", names_[id], address));
     }
   }
@@ -208,10 +207,7 @@ class DumpImporter {
     }
     assign_names();
     for (const std::string& id : ids_) {
-      if (find_dump(id)) {
-        out_.nodes_with_dump.insert(names_[id]);
-        continue;
-      }
+      if (find_dump(id)) continue;
       add_note(
           fmt::format("No dump from {} ({}): its state is taken from its peers, and its view is "
                       "copied from {}.",
@@ -288,10 +284,6 @@ class DumpImporter {
       if (!is_open(slot) && !requested_[slot] && !is_disputed(slot)) {
         (owner_[slot] < 0 ? unassigned : undisputed) += 1;
         if (owner_[slot] >= 0) has_anchor_.insert(owner_[slot]);
-        if (owner_[slot] < 0) {
-          const auto single = static_cast<protocol::Slot>(slot);
-          out_.modelled_slots.push_back({single, single});
-        }
         can_extend = false;
         continue;
       }
@@ -302,8 +294,6 @@ class DumpImporter {
       }
       can_extend = !is_open(slot);
     }
-    out_.modelled_slots.insert(out_.modelled_slots.end(), ranges.begin(), ranges.end());
-    std::sort(out_.modelled_slots.begin(), out_.modelled_slots.end());
     if (undisputed > 0) {
       add_note(fmt::format(
           "{} slots are not open or disputed. They are represented by one 'anchor' slot per owner.",

@@ -36,10 +36,7 @@ struct ImportOptions {
 
 struct ImportResult {
   Scenario scenario;
-  std::vector<protocol::SlotRange> modelled_slots = {};  // includes unassigned slots
-  std::set<std::string> nodes_with_dump = {};            // node names
-  std::map<std::string, std::string> addresses = {};     // "10.0.0.1:7001", by node
-  std::vector<std::string> notes;                        // assumptions, as complete sentences
+  std::vector<std::string> notes;  // assumptions, as complete sentences
 };
 
 // ERRORS: throws InputError with file and line if a dump does not have exactly one `myself` line

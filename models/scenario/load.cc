@@ -106,14 +106,6 @@ Scenario load_for_serving(std::string_view text, const std::string& name) {
 
 Scenario load_file(const std::string& path) { return load_text(read_file(path), path); }
 
-bool FaultSpec::operator==(const FaultSpec& other) const {
-  const auto fields = [](const FaultSpec& f) {
-    return std::tie(f.kind, f.any, f.actors, f.first_side_size, f.symmetric, f.recovers,
-                    f.power_loss, f.max_count, f.window, f.max_delay, f.restart_binary);
-  };
-  return fields(*this) == fields(other);
-}
-
 std::string CheckSpec::name() const {
   return modality == sim::Modality::leads_to ? property.value + " leads to " + then
                                              : property.value;

@@ -167,7 +167,6 @@ std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenari
   for (const Value& item : value->list("a fault")) {
     if (faults.size() >= 100) item.fail("more than 100 faults");
     FaultSpec fault;
-    fault.at = item.at();
     const FaultSyntax& syntax = read_kind(item);
     fault.kind = syntax.kind;
     const MapReader map = item.map(allowed_fault_keys(syntax));

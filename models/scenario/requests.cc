@@ -40,7 +40,7 @@ class RequestFilter {
   }
 
   void visit(const FaultSpec& fault) {
-    [[maybe_unused]] const auto& [kind, at, any, actors, first_side_size, symmetric, recovers,
+    [[maybe_unused]] const auto& [kind, any, actors, first_side_size, symmetric, recovers,
                                   power_loss, max_count, window, max_delay, restart_binary] = fault;
     if (std::ranges::count(faults_, kind) == 0) unhonoured_.insert(format_fault_name(fault));
     if (power_loss) request(Feature::power_loss, format_fault_name(fault));

@@ -144,7 +144,6 @@ struct WindowSpec {
 
 struct FaultSpec {
   sim::FaultKind kind = sim::FaultKind::crash;
-  Position at;
   bool any = false;                          // any node, any link between nodes
   std::vector<Sourced<std::string>> actors;  // targets; partition: both sides, concatenated
   std::size_t first_side_size = 1;           // partition: size of the first side
@@ -155,7 +154,7 @@ struct FaultSpec {
   std::optional<WindowSpec> window;
   sim::Duration max_delay = sim::seconds(1);  // delay: the largest added latency
   Sourced<std::string> restart_binary = {};   // crash: see sim::Fault::binary
-  bool operator==(const FaultSpec& other) const;
+  bool operator==(const FaultSpec&) const = default;
 };
 
 // Suppresses periodic heartbeats from one node. This bounds the search and is not a fault.

@@ -69,7 +69,6 @@ class Peterson {
     const bool is_idle = static_cast<Phase>(action.bits / 2) == Phase::idle;
     return is_idle ? sim::kUnfair : static_cast<std::uint16_t>(action.bits % 2);
   }
-  std::vector<std::string> fairness_classes() const { return {"process 1", "process 2"}; }
 
   std::string describe(const State& now, Action action) const {
     const std::uint64_t p = action.bits % 2;

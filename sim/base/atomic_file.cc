@@ -18,14 +18,15 @@ std::string format_errno_message(const char* message) {
   return std::string(message) + ": " + std::strerror(errno);
 }
 
-}  // namespace
-
+// Replaces a leftover of that name, and never follows a symbolic link. Returns null on failure.
 std::FILE* create_new_file(const std::string& path, FileAccess access) {
   ::unlink(path.c_str());
   const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
                                 access == FileAccess::owner ? 0600 : 0666);
   return descriptor < 0 ? nullptr : ::fdopen(descriptor, "wb");
 }
+
+}  // namespace
 
 std::optional<std::string> find_write_error(const std::string& path) {
   if (path.empty()) return "the path is empty";

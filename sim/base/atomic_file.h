@@ -2,7 +2,6 @@
 // over the target, so a full disk or a killed process never leaves the target partially written.
 #pragma once
 
-#include <cstdio>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,10 +10,6 @@ namespace slotlab::sim {
 
 // Who may read a new file, subject to the umask.
 enum class FileAccess : bool { everyone, owner };
-
-// Creates a temporary file for writing. Replaces a leftover of that name, and never follows a
-// symbolic link. Returns null and sets errno on failure.
-std::FILE* create_new_file(const std::string& path, FileAccess access = FileAccess::everyone);
 
 // Writes `text` to `path`, replacing an existing regular file. Returns nullopt on success, or an
 // error such as "cannot be written: No space left on device".

@@ -90,18 +90,16 @@ void ChildProcess::kill() const {
   if (::kill(-pid_, SIGKILL) != 0) ::kill(pid_, SIGKILL);
 }
 
-void ChildProcess::reap(int flags) {
-  int status = 0;
-  const pid_t result = waitpid(pid_, &status, flags);
-  if (result == pid_) {
-    exit_status_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-  } else if (result < 0 && errno != EINTR) {
-    exit_status_ = 255;  // the kernel discards the status if SIGCHLD is ignored
-  }
-}
-
 int ChildProcess::wait() {
-  while (!exit_status_) reap(0);
+  while (!exit_status_) {
+    int status = 0;
+    const pid_t result = waitpid(pid_, &status, 0);
+    if (result == pid_) {
+      exit_status_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+    } else if (result < 0 && errno != EINTR) {
+      exit_status_ = 255;  // the kernel discards the status if SIGCHLD is ignored
+    }
+  }
   return *exit_status_;
 }
 
@@ -125,19 +123,6 @@ std::string find_executable(const std::string& program) {
     if (access(path.c_str(), X_OK) == 0 && !is_directory(path)) return absolute(path).string();
   }
   throw InputError(quote_input(program) + " is not in PATH; specify a path that contains '/'");
-}
-
-std::string capture_output(const std::vector<std::string>& args) {
-  const Pipe ends = open_pipe();
-  const ChildProcess child(args, ends.writer);
-  close(ends.writer);
-  std::string text;
-  char chunk[4096];
-  for (ssize_t n = 0; text.size() < 65536 && (n = read(ends.reader, chunk, sizeof chunk)) > 0;) {
-    text.append(chunk, static_cast<std::size_t>(n));
-  }
-  close(ends.reader);
-  return text;
 }
 
 }  // namespace slotlab::os

@@ -45,8 +45,6 @@ class ChildProcess {
   Activity read_activity() const;
 
  private:
-  void reap(int flags);
-
   pid_t pid_ = 0;
   std::optional<int> exit_status_;
 };
@@ -54,8 +52,5 @@ class ChildProcess {
 // Returns the absolute path of a program. A name without a slash is looked up in PATH.
 // ERRORS: throws InputError if that lookup fails.
 std::string find_executable(const std::string& program);
-
-// Runs a program and returns its output. Kills the program after about 64 KiB.
-std::string capture_output(const std::vector<std::string>& args);
 
 }  // namespace slotlab::os

@@ -9,10 +9,6 @@
 #include <cstdio>
 #include <new>
 
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
-
 namespace slotlab::os {
 namespace {
 
@@ -52,12 +48,6 @@ void unmap(void* area, std::uint64_t bytes) {
 void discard_pages([[maybe_unused]] void* first, [[maybe_unused]] std::uint64_t bytes) {
 #ifdef MADV_DONTNEED
   madvise(first, bytes, MADV_DONTNEED);
-#endif
-}
-
-void trim_heap() {
-#ifdef __GLIBC__
-  malloc_trim(0);
 #endif
 }
 

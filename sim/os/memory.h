@@ -15,8 +15,6 @@ void* map_zeroed(std::uint64_t bytes);
 void unmap(void* area, std::uint64_t bytes);
 // Lets the system reclaim whole pages of a mapped area. Their contents become unspecified.
 void discard_pages(void* first, std::uint64_t bytes);
-// Returns unused heap memory to the system.
-void trim_heap();
 
 // Returns the peak resident set size of the process, in bytes.
 std::uint64_t peak_memory_bytes();

@@ -52,7 +52,6 @@ class BufferReader {
   explicit BufferReader(std::string_view bytes)
       : cursor_(bytes.data()), end_(cursor_ + bytes.size()) {}
 
-  bool done() const { return cursor_ == end_; }
   const char* rest() const { return cursor_; }
   template <class T>
   T take() {

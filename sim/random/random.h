@@ -41,8 +41,6 @@ class Random {
   // REQUIRES: 0 < denominator, numerator <= denominator.
   bool bernoulli(std::uint64_t numerator, std::uint64_t denominator);
 
-  std::uint64_t seed() const { return seed_; }
-
  private:
   std::uint64_t seed_;
   Xoshiro256 engine_;

@@ -71,7 +71,6 @@ void LevelSearch::report_progress(std::uint64_t states, std::uint64_t frontier,
                                   std::uint64_t memory_bytes) {
   progress_at_ = stopwatch_.seconds();
   options_.progress({.states = states,
-                     .transitions = transitions_,
                      .depth = level_,
                      .frontier = frontier,
                      .memory_bytes = memory_bytes,

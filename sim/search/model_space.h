@@ -69,13 +69,6 @@ class ModelSpace final : public Space {
       return {};
     }
   }
-  std::vector<std::string> fairness_classes() const override {
-    if constexpr (requires { model_.fairness_classes(); }) {
-      return model_.fairness_classes();
-    } else {
-      return {};
-    }
-  }
 
  private:
   // Calls visit(i) for each component index. The loop is unrolled for small states.

@@ -15,7 +15,6 @@ class Communicator;  // sim/parallel/communicator.h
 
 struct Progress {
   std::uint64_t states = 0;
-  std::uint64_t transitions = 0;
   std::uint32_t depth = 0;
   std::uint64_t frontier = 0;  // unexpanded states of the current level
   std::uint64_t memory_bytes = 0;

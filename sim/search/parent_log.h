@@ -21,7 +21,6 @@ inline constexpr std::uint64_t kMaxStateCount = kNoState;  // limited by the ran
 
 class ParentLog {
  public:
-  std::uint64_t size() const { return size_; }
   void append(const Fingerprint& fingerprint, StateId parent) {
     const std::size_t offset = size_ % kSegmentSize;
     if (offset == 0) add_segment();

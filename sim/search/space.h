@@ -99,7 +99,6 @@ class Space {
   virtual std::vector<Fact> local_view(std::span<const std::uint32_t> state) const = 0;
 
   virtual std::vector<Bound> bounds() const = 0;  // with flags for those hit so far
-  virtual std::vector<std::string> fairness_classes() const { return {}; }
   // Whether a bound can disable a step that a fair run would have to take.
   virtual bool has_step_budgets() const { return false; }
   // Returns the name of the exhausted bound without which a run from `state` would reach the

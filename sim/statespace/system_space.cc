@@ -147,8 +147,6 @@ std::vector<Bound> SystemSpace::bounds() const {
   return bounds;
 }
 
-std::vector<std::string> SystemSpace::fairness_classes() const { return tables_->class_names; }
-
 // Every reached local state has an entry in the cache of enabled actions. The entries are the same
 // on all ranks.
 std::string SystemSpace::describe_approximation(std::size_t property) const {

@@ -1,6 +1,6 @@
 // The state graph of a System, as a Space. The environment, local states and channel states are
 // interned, and a global state is the tuple of their Ids: component 0 is the environment, followed
-// by one component per actor and one per link. Local transitions are memoized (transition_cache.h).
+// by one component per actor and one per link. Local transitions are memoized (system_tables.h).
 #pragma once
 
 #include <functional>
@@ -38,7 +38,6 @@ class SystemSpace : public Space {
   EventLabel describe(std::span<const std::uint32_t> state, Action action) const override;
   std::vector<Fact> local_view(std::span<const std::uint32_t> state) const override;
   std::vector<Bound> bounds() const override;
-  std::vector<std::string> fairness_classes() const override;
   bool has_step_budgets() const override;
   std::string find_blocking_bound(std::span<const std::uint32_t> state,
                                   std::size_t property) const override;

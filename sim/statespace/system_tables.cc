@@ -43,8 +43,6 @@ SystemTables::SystemTables(std::shared_ptr<const System> model, std::vector<Prop
     component_hashes[link_component(id)].push_back(hash_component(link_component(id), {}));
     links_into[index(link.to)].push_back(id);
     receivers.push_back(link.to);
-    class_names.push_back("delivery from " + system.name(link.from) + " to " +
-                          system.name(link.to));
   }
   std::set<ActorId> dependencies;
   for (const FaultRule& rule : system.spec().faults) {
@@ -120,20 +118,14 @@ Id SystemTables::intern(LinkId link, const std::vector<Id>& items) {
 }
 
 std::uint16_t SystemTables::intern_fairness_class(Action action) {
-  const auto [it, inserted] =
-      fairness_ids.try_emplace(action, static_cast<std::uint16_t>(class_names.size()));
-  if (inserted) {
-    class_names.push_back(action.kind() == ActionKind::step
-                              ? "step of " + system.spec().names[action.a()]
-                              : "recovery: " + system.describe_fault(action).description);
-  }
-  return it->second;
+  const auto next = static_cast<std::uint16_t>(links.size() + fairness_ids.size());
+  return fairness_ids.try_emplace(action, next).first->second;
 }
 
 void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
   ActorTable& table = actors[index(actor)];
   if (find_transition(table, state, input) != nullptr) return;
-  LocalTransition transition = cache.transition(actor, state, input);
+  LocalTransition transition = cache.compute_transition(actor, state, input);
   ++computed;
   register_state(actor, transition.state);
   // A crash drops all messages in flight to the actor, so no message survives this edge.

@@ -225,7 +225,6 @@ struct SystemTables {
   std::vector<ActorId> fault_dependencies;  // actors whose local state affects the enabled faults
   boost::unordered_flat_map<std::uint64_t, PropertyBits, IntegerHash> checks;
   std::map<Action, std::uint16_t> fairness_ids;
-  std::vector<std::string> class_names;
   std::vector<std::vector<LinkId>> links_into;  // by actor
   std::vector<ActorId> receivers;               // by link
   mutable std::vector<std::atomic<bool>> bound_hit;

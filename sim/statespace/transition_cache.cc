@@ -89,12 +89,7 @@ std::unique_ptr<Actor> TransitionCache::run_handler(ActorId actor, Id state, Id 
   return next;
 }
 
-const LocalTransition& TransitionCache::transition(ActorId actor, Id state, Id input) {
-  PerActor& table = actors_[index(actor)];
-  const std::uint64_t key = pair_key(state, input);
-  if (const auto found = table.transition_ids.find(key); found != table.transition_ids.end()) {
-    return table.transitions[found->second];
-  }
+LocalTransition TransitionCache::compute_transition(ActorId actor, Id state, Id input) {
   Effects effects;
   LocalTransition transition{.state = intern(actor, run_handler(actor, state, input, effects)),
                              .outputs = {}};
@@ -122,17 +117,10 @@ const LocalTransition& TransitionCache::transition(ActorId actor, Id state, Id i
     }
     transition.outputs.push_back(interned);
   }
-  table.transition_ids.emplace(key, static_cast<Id>(table.transitions.size()));
-  return table.transitions.emplace_back(std::move(transition));
+  return transition;
 }
 
 bool TransitionCache::is_no_op(ActorId actor, Id state, Id input) const {
-  const PerActor& table = actors_[index(actor)];
-  if (const auto found = table.transition_ids.find(pair_key(state, input));
-      found != table.transition_ids.end()) {
-    const LocalTransition& cached = table.transitions[found->second];
-    return cached.state == state && cached.outputs.empty();
-  }
   Effects effects;
   const std::unique_ptr<Actor> next = run_handler(actor, state, input, effects);
   const bool no_output = std::ranges::all_of(effects.outputs, [&](const Output& output) {
@@ -148,7 +136,6 @@ std::uint64_t TransitionCache::memory_bytes() const {
     for (const LocalState& state : table.states) {
       sum += 2 * state.bytes.size() + 64 * state.steps.size() + 280;
     }
-    sum += 60 * table.transitions.size();
   }
   return sum;
 }

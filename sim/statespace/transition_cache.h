@@ -1,6 +1,5 @@
-// Memoizes the local transitions of a system's actors. A handler is a function of the local state
-// and the input, so its result is computed once per pair. SystemSpace (system_space.h) composes
-// these transitions into the global state graph.
+// Computes the local transitions of a system's actors. A handler is a function of the local state
+// and the input, so SystemTables (system_tables.h) asks for each pair once and keeps the result.
 //
 //   LocalState       a state of one actor, with its enabled steps
 //   Input            a delivery, call, reply, failed call, internal step, crash, restart or abort
@@ -56,7 +55,6 @@ struct InternedOutput {
   LinkId link = kNoLink;        // for a send
   Id input = kUnknown;          // the message as an input of `to`
   Id failure_input = kUnknown;  // for a call: the caller's input if the call fails
-  bool operator==(const InternedOutput&) const = default;
 };
 
 struct LocalTransition {
@@ -73,10 +71,9 @@ class TransitionCache {
   Id intern(ActorId actor, const Input& input);
   Id intern(const MessagePtr& message);
 
-  // Returns the transition, running the handler on first use. This may intern new values; existing
-  // references to states, inputs and transitions stay valid.
+  // Runs the handler. This may intern new values; references to states and inputs stay valid.
   // ERRORS: propagates the handler's exception if the input is invalid in this state.
-  const LocalTransition& transition(ActorId actor, Id state, Id input);
+  LocalTransition compute_transition(ActorId actor, Id state, Id input);
   // Returns true if the input causes no state change and no output. Does not intern the result,
   // because the pair may be unreachable.
   bool is_no_op(ActorId actor, Id state, Id input) const;
@@ -100,8 +97,6 @@ class TransitionCache {
     BytesMap state_ids;
     std::deque<Input> inputs;
     std::map<Input, Id> input_ids;
-    std::deque<LocalTransition> transitions;
-    IdMap transition_ids;  // (state, input) -> index into transitions
   };
   std::unique_ptr<Actor> run_handler(ActorId actor, Id state, Id input, Effects& effects) const;
 

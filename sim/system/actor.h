@@ -110,14 +110,11 @@ class Effects {
   // Restarts the timer of an internal step. Only the timed driver uses this.
   void rearm(StepCode code) { rearmed.push_back(code); }
   // Records a decision for the trace, such as the rule that fired or why a message was ignored.
-  // `pattern` identifies the decision. `args` are the names and numbers for its "{}" placeholders.
+  // `args` are the names and numbers for the "{}" placeholders of `pattern`.
   void note(std::string_view pattern, const auto&... args) {
-    if (wants_notes) notes.push_back(make_note(pattern, {NoteArg(args)...}, /*routine=*/false));
+    if (wants_notes) notes.push_back(make_note(pattern, {NoteArg(args)...}));
   }
-  // Like note(), for a decision that also occurs when a procedure runs in isolation.
-  void note_routine(std::string_view pattern, const auto&... args) {
-    if (wants_notes) notes.push_back(make_note(pattern, {NoteArg(args)...}, /*routine=*/true));
-  }
+  void note_routine(std::string_view pattern, const auto&... args) { note(pattern, args...); }
 
   std::vector<Output> outputs;
   std::vector<StepCode> rearmed;

@@ -3,17 +3,15 @@
 
 namespace slotlab::sim {
 
-Note make_note(std::string_view pattern, std::initializer_list<NoteArg> args, bool routine) {
+Note make_note(std::string_view pattern, std::initializer_list<NoteArg> args) {
   constexpr std::string_view kPlaceholder = "{}";
-  Note note{.routine = routine};
+  Note note;
   for (const NoteArg& arg : args) {
     SIM_ASSERT(pattern.find(kPlaceholder) != pattern.npos);
     const std::string_view literal = pattern.substr(0, pattern.find(kPlaceholder));
-    note.id.append(literal).append(kOmittedArg);
     note.text.append(literal).append(arg.text);
     pattern = pattern.substr(literal.size() + kPlaceholder.size());
   }
-  note.id += pattern;
   note.text += pattern;
   return note;
 }

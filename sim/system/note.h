@@ -8,14 +8,9 @@
 
 namespace slotlab::sim {
 
-// Stands for an argument in Note::id.
-inline constexpr std::string_view kOmittedArg = "~";
-
 struct Note {
   std::string actor = {};  // the actor that decided; empty in Effects::notes
-  std::string id = {};     // equal for notes that differ only in their arguments: "suspects ~"
-  std::string text = {};   // display form: "suspects B"
-  bool routine = false;    // also occurs when a procedure runs in isolation
+  std::string text = {};   // "suspects B"
 };
 
 // A name or number in the text of a note.
@@ -27,7 +22,7 @@ struct NoteArg {
 
 // Replaces the first occurrences of "{}" in `pattern` with `args`, and copies the rest verbatim.
 // REQUIRES: `pattern` has a "{}" for each argument.
-Note make_note(std::string_view pattern, std::initializer_list<NoteArg> args, bool routine);
+Note make_note(std::string_view pattern, std::initializer_list<NoteArg> args);
 
 std::string format_note(const Note& note);  // "A: suspects B"
 

@@ -237,14 +237,13 @@ Reply process(Context& context, const CommandSpec* spec, const Args& args, Conne
   };
   if (pause && (!pause->writes_only || is_write())) {
     postpone(context, args);
-    context.effects.note_routine("clients are paused: command postponed");
+    context.effects.note("clients are paused: command postponed");
     return Reply::nil();
   }
   if (writes_are_paused(context.state) && is_write()) {
     postpone(context, args);
-    context.effects.note_routine(
-        "paused for a {}: command postponed",
-        pauses_writes(context.state.jobs) ? "slot handoff" : "manual failover");
+    context.effects.note("paused for a {}: command postponed",
+                         pauses_writes(context.state.jobs) ? "slot handoff" : "manual failover");
     return Reply::nil();
   }
   if (connection.in_multi && !spec->has('m')) {
@@ -290,7 +289,7 @@ void run(Context& context, const Caller& caller, const Args& args) {
   context.caller = caller;
   context.reply_later = context.in_exec = false;
   if (context.state.memory.migration) {
-    context.effects.note_routine("blocked in MIGRATE: command postponed");
+    context.effects.note("blocked in MIGRATE: command postponed");
     return postpone(context, args);
   }
   if (has_postponed_command(context, caller)) {

@@ -109,9 +109,9 @@ std::string format_setslot_timeout(const NodeState&, const NodeSettings&, sim::S
 void finish_setslot(Context& context, const Caller& caller, const Args& args) {
   if (writes_are_paused(context.state)) {
     context.memory().waiting.push_back({.caller = caller, .args = args, .is_replicated = true});
-    return context.effects.note_routine("writes are paused: SETSLOT postponed");
+    return context.effects.note("writes are paused: SETSLOT postponed");
   }
-  context.effects.note_routine("SETSLOT resumed: the replicas acknowledged it");
+  context.effects.note("SETSLOT resumed: the replicas acknowledged it");
   Reply reply = resume_setslot(context, args);
   before_sleep(context);
   send_reply(context, caller, std::move(reply));

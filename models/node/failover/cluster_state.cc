@@ -42,20 +42,20 @@ void update_state(Context& context) {
   }
   if (!status.ok()) {
     if (memory.state_ok) {
-      context.effects.note_routine(status.majority ? "cluster state fail: a slot is not served"
-                                                   : "cluster state fail: in a minority");
+      context.effects.note(status.majority ? "cluster state fail: a slot is not served"
+                                           : "cluster state fail: in a minority");
     }
     memory.state_ok = false;
     return;
   }
   if (memory.state_ok) return;
   if (context.settings.timed_guards && master && memory.rejoin_delay != RejoinDelay::none) {
-    context.effects.note_routine("cluster state stays fail: the rejoin delay has not elapsed");
+    context.effects.note("cluster state stays fail: the rejoin delay has not elapsed");
     return;
   }
   memory.state_ok = true;
   memory.rejoin_delay = RejoinDelay::none;
-  context.effects.note_routine("cluster state ok");
+  context.effects.note("cluster state ok");
 }
 
 std::size_t quorum(const NodeState& state) { return state.memory.size / 2u + 1u; }

@@ -60,7 +60,7 @@ void schedule_election(Context& context) {
   } else if (context.settings.timed_guards) {
     election.rank = compute_delay_rank(context.state, context.settings);
   }
-  context.effects.note_routine("election scheduled");
+  context.effects.note("election scheduled");
   broadcast_pong_to_local_replicas(context);
 }
 
@@ -73,7 +73,7 @@ void recompute_rank(Context& context) {
   if (rank > election.rank || (may_shrink && rank < election.rank)) {
     election.rank = rank;
     context.effects.rearm(make_step(StepKind::election_due));
-    context.effects.note_routine("election: rank changed to {}", rank);
+    context.effects.note("election: rank changed to {}", rank);
   }
 }
 
@@ -82,7 +82,7 @@ void request_votes(Context& context) {
   Election& election = context.memory().election;
   election.epoch = ++config.current_epoch;
   election.sent = true;
-  context.effects.note_routine("requests votes in epoch {}", election.epoch);
+  context.effects.note("requests votes in epoch {}", election.epoch);
   protocol::Packet request = build_packet(context, PacketType::auth_request);
   request.header.force_ack =
       context.memory().manual.running || is_best_replica(context.state, context.settings);
@@ -181,23 +181,22 @@ bool can_run_election(const NodeState& state, const NodeSettings& settings) {
 
 void election_step(Context& context) {
   const std::string_view reason = check_election_preconditions(context.state, context.settings);
-  if (!reason.empty()) return context.effects.note_routine(reason);
+  if (!reason.empty()) return context.effects.note(reason);
   Election& election = context.memory().election;
   if (!election.scheduled) {
-    if (election.due)
-      return context.effects.note_routine("no election: the last attempt is too recent");
+    if (election.due) return context.effects.note("no election: the last attempt is too recent");
     schedule_election(context);
     if (!election.due || !context.rule(Rule::forced_failover_immediate)) return;
   }
   if (!election.sent && !context.memory().manual.running) recompute_rank(context);
-  if (!election.due) return context.effects.note_routine("election: not yet due");
+  if (!election.due) return context.effects.note("election: not yet due");
   if (!election.sent) return request_votes(context);
   if (election.votes < quorum(context.state)) {
-    return context.effects.note_routine("election: no majority of votes yet");
+    return context.effects.note("election: no majority of votes yet");
   }
   NodeRecord& me = context.my_record();
   if (me.config_epoch < election.epoch) me.config_epoch = election.epoch;
-  context.effects.note_routine("wins the election of epoch {}", election.epoch);
+  context.effects.note("wins the election of epoch {}", election.epoch);
   take_over(context);
 }
 
@@ -211,7 +210,7 @@ void on_election_timeout(Context& context) {
   election = {.epoch = election.epoch};
   // Due but not scheduled represents the retry delay.
   election.due = context.settings.timed_guards;
-  context.effects.note_routine("election expired");
+  context.effects.note("election expired");
 }
 
 void on_election_retry(Context& context) {
@@ -232,7 +231,7 @@ void on_config_epoch_raised(Context& context, Epoch epoch) {
 
 void on_auth_request(Context& context, const protocol::Packet& packet) {
   const std::string_view reason = check_vote_request(context, packet.header);
-  if (!reason.empty()) return context.effects.note_routine(reason);
+  if (!reason.empty()) return context.effects.note(reason);
   DurableState& config = context.config();
   const NodeId candidate = packet.header.sender;
   config.last_vote_epoch = config.current_epoch;
@@ -246,8 +245,8 @@ void on_auth_request(Context& context, const protocol::Packet& packet) {
     context.todo.fsync = true;
   }
   send_packet(context, candidate, build_packet(context, PacketType::auth_ack));
-  context.effects.note_routine("votes for {} in epoch {}",
-                               context.settings.directory[candidate].name, config.current_epoch);
+  context.effects.note("votes for {} in epoch {}", context.settings.directory[candidate].name,
+                       config.current_epoch);
 }
 
 void on_auth_ack(Context& context, const protocol::Packet& packet) {

@@ -44,7 +44,7 @@ void on_mfstart(Context& context, NodeId sender) {
   // The paused offset includes the cancellation, but the trim waits for the end of the pause.
   cancel_tasks(context, "manual failover");
   context.effects.rearm(make_step(StepKind::manual_failover_timeout));
-  context.effects.note_routine("pauses writes for a manual failover");
+  context.effects.note("pauses writes for a manual failover");
   // Reply on the connection that delivered the request.
   const bool two_streams = context.settings.streams > 1;
   send_heartbeat_now(context, sender, two_streams ? protocol::kReplies : protocol::kOutbound);
@@ -54,16 +54,15 @@ void on_paused_header(Context& context, const protocol::Header& header) {
   ManualFailover& manual = context.memory().manual;
   const NodeRecord& me = context.my_record();
   if (!me.replica || me.master != header.sender) {
-    return context.effects.note_routine("pause ignored: not from this node's master");
+    return context.effects.note("pause ignored: not from this node's master");
   }
-  if (!manual.running)
-    return context.effects.note_routine("pause ignored: no manual failover in progress");
+  if (!manual.running) return context.effects.note("pause ignored: no manual failover in progress");
   if (manual.offset_known)
-    return context.effects.note_routine("pause ignored: the offset is already known");
+    return context.effects.note("pause ignored: the offset is already known");
   manual.offset_known = true;
   manual.master_offset = header.offset;
   manual.master_has_no_stream = header.has_no_stream;
-  context.effects.note_routine("the master has paused writes");
+  context.effects.note("the master has paused writes");
   if (context.rule(protocol::Rule::immediate_manual_failover)) {
     context.todo.handle_manual_failover = true;
   }
@@ -73,19 +72,19 @@ void manual_failover_step(Context& context) {
   ManualFailover& manual = context.memory().manual;
   if (!manual.running || manual.can_start) return;
   if (!manual.offset_known) {
-    return context.effects.note_routine("manual failover: the master has not paused");
+    return context.effects.note("manual failover: the master has not paused");
   }
   if (!has_reached_paused_offset(context.state)) {
-    return context.effects.note_routine("manual failover: behind the master's offset");
+    return context.effects.note("manual failover: behind the master's offset");
   }
   allow_manual_election(context);
   context.todo.handle_failover = true;
-  context.effects.note_routine("manual failover: caught up with the master");
+  context.effects.note("manual failover: caught up with the master");
 }
 
 void on_manual_failover_timeout(Context& context) {
   reset_manual_failover(context);
-  context.effects.note_routine("manual failover timed out");
+  context.effects.note("manual failover timed out");
   const NodeRecord& me = context.my_record();
   if (context.settings.replica_signals_failover_end() && me.replica && me.master != kNoNode) {
     send_heartbeat_now(context, me.master, protocol::kOutbound);
@@ -96,7 +95,7 @@ void on_header_without_force_ack(Context& context, NodeId sender) {
   if (context.memory().manual.replica != sender) return;
   if (!context.settings.replica_signals_failover_end()) return;
   reset_manual_failover(context);
-  context.effects.note_routine("manual failover ended: writes resume");
+  context.effects.note("manual failover ended: writes resume");
 }
 
 bool writes_are_paused(const NodeState& state) {

@@ -250,7 +250,7 @@ bool postpone_if_paused(Context& context, Sender from, const JobMessage& message
                  {.caller = {.actor = from.actor, .connection = kJobConnection, .is_node = true},
                   .args = {},
                   .job_message = protocol::StreamEntry{std::make_shared<JobMessage>(message)}});
-  context.effects.note_routine("writes are paused: message postponed");
+  context.effects.note("writes are paused: message postponed");
   return true;
 }
 

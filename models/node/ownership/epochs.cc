@@ -37,7 +37,7 @@ bool bump_config_epoch_without_consensus(Context& context) {
   mine.config_epoch = ++context.config().current_epoch;
   context.todo.save = context.todo.fsync = true;
   context.todo.broadcast |= context.rule(Rule::epoch_change_broadcast);
-  context.effects.note_routine("epoch bumped");
+  context.effects.note("epoch bumped");
   return true;
 }
 

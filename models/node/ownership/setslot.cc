@@ -205,7 +205,7 @@ void assign(Context& context, const Request& request) {
   if (context.rule(Rule::last_slot_demotes_source) && context.settings.allow_replica_migration &&
       was_held && request.node != holder && request.node != context.me() &&
       !owns_slots(context.state, holder)) {
-    context.effects.note_routine("released its last slot");
+    context.effects.note("released its last slot");
     set_my_master(context, {.master = request.node});
     context.todo.fsync = true;
   }
@@ -251,7 +251,7 @@ bool replicate_first(Context& context, const std::vector<std::string>& args,
   pending.offset = propagate_setslot(context, args);
   add_pending(context, std::move(pending));
   context.reply_later = true;
-  context.effects.note_routine("SETSLOT waits for the replicas");
+  context.effects.note("SETSLOT waits for the replicas");
   return true;
 }
 

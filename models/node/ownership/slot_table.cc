@@ -194,7 +194,7 @@ void set_my_master(Context& context, SetMyMaster to) {
   if (!context.rule(Rule::votes_survive_reparenting)) {
     context.memory().election = {.epoch = context.memory().election.epoch};
   }
-  context.effects.note_routine("became a replica");
+  context.effects.note("became a replica");
 }
 
 // SOURCE: Redis 7.0.15, clusterDelNode.

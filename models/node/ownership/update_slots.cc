@@ -35,13 +35,12 @@ void schedule_config_update(Context& context) {
 }
 
 // Adds a per-slot note, because the slots of one claim can have different outcomes.
-void note(Context& context, SlotClass slot, std::string_view reason, bool routine = false) {
+void note(Context& context, SlotClass slot, std::string_view reason) {
   if (!context.effects.wants_notes) return;
   SlotSet one;
   one.add(slot);
-  const sim::NoteArg slots(protocol::format_slots(context.settings.slots, one));
-  context.effects.notes.push_back(
-      sim::make_note("slot {}: " + std::string(reason), {slots}, routine));
+  context.effects.note("slot {}: " + std::string(reason),
+                       protocol::format_slots(context.settings.slots, one));
 }
 
 void update_open_state_of_taken_slot(Update& update, SlotClass slot) {
@@ -80,7 +79,7 @@ void take_slot(Update& update, SlotClass slot) {
   add_slot(context, update.sender, slot);
   context.memory().not_claiming.remove(slot);
   schedule_config_update(context);
-  note(context, slot, "assigned to the claimant", /*routine=*/true);
+  note(context, slot, "assigned to the claimant");
 }
 
 void process_claimed_slot(Update& update, SlotClass slot) {
@@ -142,7 +141,7 @@ void process_unclaimed_slot(Update& update, SlotClass slot) {
   if (update.config().owner[slot] == update.sender && context.rule(Rule::not_claiming_remembered) &&
       !context.memory().not_claiming.has(slot)) {
     context.memory().not_claiming.add(slot);
-    note(context, slot, "the owner stopped claiming it", /*routine=*/true);
+    note(context, slot, "the owner stopped claiming it");
   }
   repoint_migrating(update, slot);
   finalise_import(update, slot);
@@ -232,7 +231,7 @@ void update_role_and_keys(Update& update) {
   if (follow_claimant(update) || follow_grand_master(update) || update.dirty.empty()) return;
   if (is_trimmed_by_migration(update)) return;
   for (const SlotClass slot : update.dirty) delete_keys_in_slot(update.context, slot);
-  update.context.effects.note_routine("keys of a lost slot deleted");
+  update.context.effects.note("keys of a lost slot deleted");
 }
 
 }  // namespace

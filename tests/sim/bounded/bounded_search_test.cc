@@ -24,12 +24,6 @@ namespace bounded_search_test {
 using testing::Table;
 using testing::TableActor;
 
-std::string encode_actor(const Actor& actor) {
-  Encoder out;
-  actor.encode(out);
-  return out.str();
-}
-
 Predicate is_in_state(std::uint8_t actor, std::uint8_t state) {
   return [=](const SystemView& view) {
     return encode_actor(view.actor(ActorId{actor})) == canonical_bytes(state);

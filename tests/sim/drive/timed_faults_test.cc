@@ -27,7 +27,6 @@ TEST(TimedFaults, CrashCancelsTimersAndRestartRearmsThem) {
                    "+85.000ms A saves 3"}));
   ASSERT_EQ(result.steps[2].event.notes.size(), 1u);
   EXPECT_EQ(format_note(result.steps[2].event.notes[0]), "A: reads back 0");
-  EXPECT_EQ(result.steps[2].event.notes[0].id, "reads back ~");
   EXPECT_TRUE(result.skipped.empty());
 }
 

@@ -55,8 +55,9 @@ TEST_F(Guests, BehaveAsOnTheRealKernel) {
   for (const char* name : {"files", "threads", "children"}) {
     const Termination end = run(name);
     EXPECT_EQ(end.code, 0) << name;
-    EXPECT_EQ(sim_.output(end.host),
-              os::capture_output({test_guest_path(), name, directory.path()}));
+    ::testing::internal::CaptureStdout();
+    os::ChildProcess({test_guest_path(), name, directory.path()}, STDOUT_FILENO).wait();
+    EXPECT_EQ(sim_.output(end.host), ::testing::internal::GetCapturedStdout());
   }
 }
 

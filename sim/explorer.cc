@@ -67,10 +67,8 @@ Run rebuild_run(const Space& space, const std::vector<Fingerprint>& chain) {
   SIM_ASSERT(start != initial.end(), "the run does not start in an initial state");
   run.initial = static_cast<std::size_t>(start - initial.begin());
   std::vector<std::uint32_t> state = *start;
-  Successors successors;
   for (std::size_t i = 1; i < chain.size(); ++i) {
-    successors.clear();
-    space.expand(state, chain[i - 1], successors);
+    const Successors successors = list_successors(space, state);
     const auto taken =
         std::ranges::find(successors.entries, chain[i], &Successors::Entry::fingerprint);
     SIM_ASSERT(taken != successors.entries.end(),
@@ -87,10 +85,8 @@ Run rebuild_lasso(const Space& space, const StateGraph& graph, const Lasso& lass
   Run run{.initial = lasso.initial, .actions = {}, .cycle_start = lasso.cycle_start};
   std::vector<std::uint32_t> state = space.initial()[lasso.initial];
   std::uint32_t number = lasso.initial;
-  Successors successors;
   for (const std::uint32_t edge : lasso.edges) {
-    successors.clear();
-    space.expand(state, space.fingerprint(state), successors);
+    const Successors successors = list_successors(space, state);
     const auto& entry = successors.entries[edge - graph.first_edge[number]];
     run.actions.push_back(entry.action);
     state = successor_state(state, successors, entry);
@@ -233,15 +229,9 @@ class Exploration {
     }
   }
 
-  bool has_liveness_property() const {
-    for (std::size_t p = 0; p < space_.property_count(); ++p) {
-      if (is_liveness_modality(space_.property_modality(p))) return true;
-    }
-    return false;
-  }
-
   void check_liveness() {
-    if (!has_liveness_property()) return;
+    if (std::ranges::none_of(result_.properties, is_liveness_modality, &PropertyResult::modality))
+      return;
     StateGraph graph;
     std::string reason;
     if (options_.skip_liveness) {

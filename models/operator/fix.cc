@@ -16,10 +16,6 @@ struct SlotRoles {
   std::vector<std::size_t> owners, migrating, importing;
 };
 
-void remove_node(std::vector<std::size_t>& list, std::size_t node) {
-  list.erase(std::remove(list.begin(), list.end(), node), list.end());
-}
-
 // Returns the masters that claim the slot or, since 5.0, have keys in it.
 std::vector<std::size_t> find_owners(Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
   std::vector<std::size_t> owners = planner.masters();
@@ -61,16 +57,16 @@ void choose_owner(Planner& planner, SlotRoles& roles) {
   roles.owner = owner;
   if (!planner.is_redis_trib()) planner.set_stable(owner);
   planner.set_owner(owner);
-  remove_node(roles.migrating, owner);
-  remove_node(roles.importing, owner);
+  std::erase(roles.migrating, owner);
+  std::erase(roles.importing, owner);
   for (const std::size_t node : roles.owners) {
     if (node == owner) continue;
     planner.unassign(node);
     planner.setslot(node, "NODE", owner,
                     planner.is_redis_trib() ? OnError::proceed : OnError::stop);
     planner.setslot(node, "IMPORTING", owner);
-    remove_node(roles.migrating, node);
-    remove_node(roles.importing, node);
+    std::erase(roles.migrating, node);
+    std::erase(roles.importing, node);
     roles.importing.push_back(node);
   }
 }
@@ -127,8 +123,7 @@ void fix_coverage(const Tool& tool, Planner& planner) {
 // unassigned.
 void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
   SlotRoles roles = classify_masters(planner, snapshots);
-  bool covered = std::any_of(snapshots.begin(), snapshots.end(),
-                             [](const NodeSnapshot& node) { return node.owns; });
+  bool covered = std::ranges::any_of(snapshots, &NodeSnapshot::owns);
   if (!roles.owner) {
     choose_owner(planner, roles);
     covered = true;
@@ -183,20 +178,14 @@ ToolPlan plan_fix(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) 
     planner.fail("no master is reachable");
     return planner.finish();
   }
-  const auto any = [&](auto predicate) {
-    return std::any_of(snapshots.begin(), snapshots.end(), predicate);
-  };
-  const bool open = any([](const NodeSnapshot& node) {
-    return node.replied &&
-           (node.migrating_to != kNoNodeIndex || node.importing_from != kNoNodeIndex);
-  });
-  const bool owned = any([](const NodeSnapshot& node) { return node.owns; });
+  const bool open = std::ranges::any_of(snapshots, &NodeSnapshot::is_slot_open);
+  const bool owned = std::ranges::any_of(snapshots, &NodeSnapshot::owns);
   if (!open && owned) {
     if (tool.search_multiple_owners) fix_multiple_owners(tool, planner, snapshots);
     return planner.finish();
   }
-  const bool has_unreachable_master =
-      any([](const NodeSnapshot& node) { return node.listed && !node.replied; });
+  const bool has_unreachable_master = std::ranges::any_of(
+      snapshots, [](const NodeSnapshot& node) { return node.listed && !node.replied; });
   if (has_unreachable_master && !planner.is_redis_trib() && !tool.unreachable_masters) {
     planner.fail("a master is unreachable, so fixing is unsafe");
     return planner.finish();

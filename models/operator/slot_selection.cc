@@ -19,10 +19,9 @@ struct Balance {
 };
 
 std::int64_t count_slots(const std::vector<NodeSlots>& allocations) {
-  return std::accumulate(allocations.begin(), allocations.end(), std::int64_t{0},
-                         [](std::int64_t sum, const NodeSlots& entry) {
-                           return sum + static_cast<std::int64_t>(entry.slots.size());
-                         });
+  std::int64_t count = 0;
+  for (const NodeSlots& entry : allocations) count += std::ssize(entry.slots);
+  return count;
 }
 
 bool exceeds_threshold(const Balance& entry, std::int64_t expected, std::uint8_t threshold) {

@@ -64,12 +64,9 @@ void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& 
 
 ToolPlan plan_reshard(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
   Planner planner(tool, snapshots);
-  for (const NodeSnapshot& each : snapshots) {
-    if (each.replied &&
-        (each.migrating_to != kNoNodeIndex || each.importing_from != kNoNodeIndex)) {
-      planner.fail("Please fix your cluster problems before resharding");
-      return planner.finish();
-    }
+  if (std::ranges::any_of(snapshots, &NodeSnapshot::is_slot_open)) {
+    planner.fail("Please fix your cluster problems before resharding");
+    return planner.finish();
   }
   if (snapshots[tool.to].owns) return planner.finish();
   if (!snapshots[tool.from].owns || !snapshots[tool.to].replied || !snapshots[tool.to].master) {
@@ -90,9 +87,7 @@ ToolPlan plan_controller(const Tool& tool, const std::vector<NodeSnapshot>& snap
   if (snapshots[to].owns) {
     for (const std::size_t each : planner.masters()) {
       const NodeSnapshot& other = snapshots[each];
-      const bool is_open =
-          other.migrating_to != kNoNodeIndex || other.importing_from != kNoNodeIndex;
-      if (!planner.empty() || (!is_open && (each == to || !other.owns))) continue;
+      if (!planner.empty() || (!other.is_slot_open() && (each == to || !other.owns))) continue;
       planner.setslot(each, "NODE", to);
     }
   } else if (snapshots[to].importing_from == kNoNodeIndex) {

@@ -82,6 +82,9 @@ struct NodeSnapshot {
   bool listed = false;                // the first node that replied lists this node as a master
   bool open = false;                  // at least one slot is migrating or importing
   std::vector<protocol::Slot> slots;  // owned slots, ascending; only if Tool::selects_slots()
+  bool is_slot_open() const {
+    return replied && (migrating_to != kNoNodeIndex || importing_from != kNoNodeIndex);
+  }
   auto members() const {
     return std::tie(replied, master, owns, migrating_to, importing_from, keys, listed, open, slots);
   }

@@ -2,6 +2,7 @@
 #include "models/properties/goal.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <functional>
@@ -61,27 +62,10 @@ std::vector<Token> tokenize(std::string_view text) {
 
 // A comparison with a constant, such as "= 3" or ">= 7".
 struct Comparison {
-  enum class Order : std::uint8_t { equal, unequal, less, at_most, greater, at_least };
-  Order order = Order::equal;
+  std::function<bool(std::uint64_t, std::uint64_t)> relation;
   std::uint64_t value = 0;
 
-  bool matches(std::uint64_t number) const {
-    switch (order) {
-      case Order::equal:
-        return number == value;
-      case Order::unequal:
-        return number != value;
-      case Order::less:
-        return number < value;
-      case Order::at_most:
-        return number <= value;
-      case Order::greater:
-        return number > value;
-      case Order::at_least:
-        return number >= value;
-    }
-    return false;
-  }
+  bool matches(std::uint64_t number) const { return relation(number, value); }
 };
 
 class Parser {
@@ -183,8 +167,7 @@ class Parser {
     return make_cluster_test([=, roles = roles_](const node::DurableState& config) {
       std::uint64_t count = 0;
       for (protocol::SlotClass slot = 0; slot < roles->slots.count(); ++slot) {
-        const protocol::SlotRange range = roles->slots.range(slot);
-        if (config.owner[slot] == owner) count += range.last + 1U - range.first;
+        if (config.owner[slot] == owner) count += roles->slots.size(slot);
       }
       return expected.matches(count);
     });
@@ -212,9 +195,8 @@ class Parser {
         ids.push_back(roles_->directory.by_id(identity.id));
     }
     return make_cluster_test([ids](const node::DurableState& config) {
-      return std::ranges::none_of(ids, [&](NodeId id) {
-        return id != config.me && config.nodes.find(id) != config.nodes.end();
-      });
+      return std::ranges::none_of(
+          ids, [&](NodeId id) { return id != config.me && config.nodes.contains(id); });
     });
   }
 
@@ -267,11 +249,7 @@ class Parser {
     }
     if (field.text == "failed") {
       const NodeId other = parse_node_argument();
-      return [=](const SystemView& v) {
-        const auto& records = node_state(v, actor).config.nodes;
-        const auto record = records.find(other);
-        return record != records.end() && record->second.fail;
-      };
+      return make_record_test(actor, other, [](const auto& record) { return record.fail; });
     }
     if (field.text == "key" && snapshot_ != nullptr) return parse_listed_key(actor);
     if (field.text == "key") {
@@ -396,11 +374,12 @@ class Parser {
   }
 
   Comparison parse_comparison() {
-    static constexpr std::string_view kOperators[] = {"=", "!=", "<", "<=", ">", ">="};
-    for (std::size_t i = 0; i < std::size(kOperators); ++i) {
-      if (!accept(kOperators[i])) continue;
-      return {static_cast<Comparison::Order>(i), parse_number(consume())};
-    }
+    if (accept("=")) return {std::equal_to(), parse_number(consume())};
+    if (accept("!=")) return {std::not_equal_to(), parse_number(consume())};
+    if (accept("<")) return {std::less(), parse_number(consume())};
+    if (accept("<=")) return {std::less_equal(), parse_number(consume())};
+    if (accept(">")) return {std::greater(), parse_number(consume())};
+    if (accept(">=")) return {std::greater_equal(), parse_number(consume())};
     fail("expected =, !=, <, <=, > or >=");
   }
 
@@ -409,9 +388,7 @@ class Parser {
     const Token word = consume();
     const auto it = std::find(keywords.begin(), keywords.end(), word.text);
     if (it == keywords.end()) {
-      std::string list;
-      for (const std::string& each : keywords) list += (list.empty() ? "" : ", ") + each;
-      fail_at(word, "expected one of " + list);
+      fail_at(word, fmt::format("expected one of {}", fmt::join(keywords, ", ")));
     }
     return static_cast<std::size_t>(it - keywords.begin());
   }

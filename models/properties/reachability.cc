@@ -105,12 +105,8 @@ bool unowned(const ActorRoles& roles, const sim::SystemView& view) {
 }
 
 bool conflicting_claims(const ActorRoles& roles, const sim::SystemView& view) {
-  const auto claim_same_slot = [&](const node::DurableState& a, const node::DurableState& b) {
-    for (std::size_t slot = 0; slot < roles.slots.count(); ++slot) {
-      const auto each = static_cast<protocol::SlotClass>(slot);
-      if (claims(a, each) && claims(b, each)) return true;
-    }
-    return false;
+  const auto claim_same_slot = [](const node::DurableState& a, const node::DurableState& b) {
+    return a.owner.slots_of(a.me).overlaps(b.owner.slots_of(b.me));
   };
   return find_conflicting_masters(roles, view, claim_same_slot).first != nullptr;
 }
@@ -151,10 +147,8 @@ bool promoted_and_unowned(const ActorRoles& roles, const sim::SystemView& view) 
 // A live node that initially owned slots is now a replica.
 bool demoted(const ActorRoles& roles, const sim::SystemView& view) {
   return any_node(roles, view, [&](sim::ActorId id, const node::NodeState& state) {
-    const auto& initial_owner = roles.initial_owner;
     return is_live(view, id) && !is_master(state.config) &&
-           std::find(initial_owner.begin(), initial_owner.end(), state.config.me) !=
-               initial_owner.end();
+           roles.initial_owner.has(state.config.me);
   });
 }
 

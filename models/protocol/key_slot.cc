@@ -1,18 +1,13 @@
-// CRC16 is computed bitwise. Simulated keys are few and short, so a lookup table is unnecessary.
 #include "models/protocol/key_slot.h"
+
+#include <boost/crc.hpp>
 
 namespace slotlab::protocol {
 
 std::uint16_t crc16(std::string_view bytes) {
-  unsigned crc = 0;
-  for (const char byte : bytes) {
-    crc ^= static_cast<unsigned>(static_cast<unsigned char>(byte)) << 8;
-    for (int bit = 0; bit < 8; ++bit) {
-      crc = (crc & 0x8000) != 0 ? crc << 1 ^ 0x1021 : crc << 1;
-    }
-    crc &= 0xffff;
-  }
-  return static_cast<std::uint16_t>(crc);
+  boost::crc_xmodem_t crc;
+  crc.process_bytes(bytes.data(), bytes.size());
+  return static_cast<std::uint16_t>(crc.checksum());
 }
 
 std::string_view hash_tag(std::string_view key) {

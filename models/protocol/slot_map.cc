@@ -15,12 +15,8 @@ void SlotMap::assign(std::size_t classes, NodeId node) {
 
 std::size_t SlotMap::find_run(std::size_t slot) const {
   SIM_ASSERT(slot < size_);
-  std::size_t low = 0, high = runs_.size();
-  while (high - low > 1) {
-    const std::size_t middle = (low + high) / 2;
-    (runs_[middle].first <= slot ? low : high) = middle;
-  }
-  return low;
+  const auto next = std::ranges::upper_bound(runs_, slot, {}, &Run::first);
+  return static_cast<std::size_t>(next - runs_.begin()) - 1;
 }
 
 void SlotMap::set(std::size_t slot, NodeId node) {

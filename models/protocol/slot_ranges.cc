@@ -25,8 +25,7 @@ SlotRanges intersect_ranges(const SlotRanges& a, const SlotRanges& b) {
 }
 
 bool contains_slot(const SlotRanges& slots, Slot slot) {
-  return std::ranges::any_of(
-      slots, [&](SlotRange range) { return range.first <= slot && slot <= range.last; });
+  return std::ranges::any_of(slots, [&](SlotRange range) { return range.contains(slot); });
 }
 
 bool contains_slot(const std::vector<OpenSlot>& slots, Slot slot) {

@@ -22,6 +22,9 @@ using SlotClass = std::uint16_t;
 struct SlotRange {
   Slot first = 0;
   Slot last = 0;  // inclusive
+  bool contains(Slot slot) const { return first <= slot && slot <= last; }
+  bool contains(SlotRange other) const { return first <= other.first && other.last <= last; }
+  bool overlaps(SlotRange other) const { return first <= other.last && other.first <= last; }
   auto operator<=>(const SlotRange&) const = default;
 };
 

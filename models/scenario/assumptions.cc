@@ -17,12 +17,6 @@ namespace {
 
 constexpr std::size_t kMaxListed = 5;  // longer lists are summarized
 
-bool has_check(const Scenario& scenario, std::string_view property) {
-  return std::ranges::any_of(scenario.checks, [&](const CheckSpec& check) {
-    return check.property.value == property || check.then == property;
-  });
-}
-
 bool sends_migrate(const Scenario& scenario) {
   const auto moves_keys = [](const OperatorSpec& op) {
     return op.tool || std::ranges::any_of(op.steps, [](const auto& step) { return !!step.move; });
@@ -100,8 +94,8 @@ std::vector<std::string> find_missing_rules(const SystemLayout& layout,
   const Scenario& scenario = *layout.scenario;
   std::vector<std::string> rules;
   const bool elects = settings.failure_detection ||
-                      has_check(scenario, properties::kFailoverPossible) ||
-                      has_check(scenario, properties::kFailoverImpossible);
+                      scenario.has_check(properties::kFailoverPossible) ||
+                      scenario.has_check(properties::kFailoverImpossible);
   if (elects && settings.replica_validity_factor != 0 && can_reconnect_replica(scenario)) {
     rules.emplace_back("replica validity timeout");
   }
@@ -139,21 +133,21 @@ void add_versions(const SystemLayout& layout, const node::NodeSettings& settings
 
 // Adds what the scenario's properties cannot see.
 void add_limits_of_checks(const Scenario& scenario, std::vector<Assumption>& list) {
-  const bool checks_keys = has_check(scenario, properties::kNoKeyLoss);
-  const bool checks_writes = has_check(scenario, properties::kNoLostWrites);
+  const bool checks_keys = scenario.has_check(properties::kNoKeyLoss);
+  const bool checks_writes = scenario.has_check(properties::kNoLostWrites);
   if ((checks_keys || checks_writes) && sends_data_commands(scenario)) {
     list.push_back({"untracked-keys", "operator writes are not tracked"});
   } else if (checks_keys && !checks_writes && !scenario.clients.sessions.empty()) {
     list.push_back({"untracked-keys", "no-key-loss ignores client writes"});
   }
-  if ((checks_keys || checks_writes || has_check(scenario, properties::kNoOrphanedKeys)) &&
+  if ((checks_keys || checks_writes || scenario.has_check(properties::kNoOrphanedKeys)) &&
       !uses_keys(scenario)) {
     list.push_back({"no-keys", "no keys exist"});
   }
-  const bool checks_clients = has_check(scenario, properties::kLinearizable) ||
-                              has_check(scenario, properties::kBoundedRedirects) ||
-                              has_check(scenario, properties::kClientsTerminate) ||
-                              has_check(scenario, properties::kClientError);
+  const bool checks_clients = scenario.has_check(properties::kLinearizable) ||
+                              scenario.has_check(properties::kBoundedRedirects) ||
+                              scenario.has_check(properties::kClientsTerminate) ||
+                              scenario.has_check(properties::kClientError);
   if (checks_clients && scenario.clients.sessions.empty()) {
     list.push_back({"no-clients", "no clients exist"});
   }

@@ -10,7 +10,6 @@
 namespace slotlab::scenario {
 namespace {
 
-constexpr const char* kElectionBudgetName = "election";
 constexpr const char* kImportBudgetName = "further import attempt";
 constexpr unsigned kMaxImportAttempts = 3;
 // enable_import_start() charges neither the first attempt nor the first retry.
@@ -30,9 +29,7 @@ std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSe
     settings.migrate_timeout_budget = static_cast<std::uint8_t>(budgets.size());
     budgets.push_back({.name = "MIGRATE timeout", .max_count = servers.max_migrate_timeouts});
   }
-  const bool has_replicas = std::ranges::any_of(
-      scenario.nodes, [](const NodeSpec& node) { return node.replica_of.has_value(); });
-  if (has_replicas && !settings.timed_guards &&
+  if (scenario.has_replicas() && !settings.timed_guards &&
       sends_command(scenario, {"CLUSTER", "MIGRATION", "IMPORT"})) {
     settings.import_retry_budget = static_cast<std::uint8_t>(budgets.size());
     budgets.push_back(

@@ -14,6 +14,8 @@ struct NodeSettings;
 
 namespace slotlab::scenario {
 
+inline constexpr const char* kElectionBudgetName = "election";
+
 // Returns the step budgets of a scenario, and stores their indices in `settings`.
 std::vector<sim::StepBudget> make_budgets(const Scenario& scenario, node::NodeSettings& settings);
 

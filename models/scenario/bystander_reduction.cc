@@ -74,19 +74,12 @@ class BystanderReducer {
                                [](const auto& op) { return op.tool && op.tool->selects_slots(); });
   }
 
-  bool checks_any_of(std::initializer_list<const char*> names) const {
-    return std::ranges::any_of(full_.checks, [&](const CheckSpec& check) {
-      return std::ranges::any_of(names, [&](const char* name) {
-        return check.property.value == name || check.then == name;
-      });
-    });
-  }
-
   // Whether majorities can affect the result. Every master is then a voter that cannot be pruned;
   // see tests/data/failover/pruning-changes-the-quorum.yaml.
   bool depends_on_majorities() const {
     return has_failure_detection(full_) || sends_command(full_, {"CLUSTER", "FAILOVER"}) ||
-           checks_any_of({properties::kFailoverPossible, properties::kFailoverImpossible});
+           full_.has_check(properties::kFailoverPossible) ||
+           full_.has_check(properties::kFailoverImpossible);
   }
 
   static bool targets_any_node(const FaultSpec& fault) {

@@ -57,11 +57,9 @@ std::size_t count_candidates(const Scenario& scenario) {
 
 bool has_failure_detection(const Scenario& scenario) {
   if (scenario.servers.failure_detection.has_value()) return *scenario.servers.failure_detection;
-  const auto is_replica = [](const NodeSpec& node) { return node.replica_of.has_value(); };
   const auto has_replica = [](const ViewSpec& view) { return !view.replicas.empty(); };
   const auto triggers = [&](const FaultSpec& fault) { return can_silence_node(scenario, fault); };
-  return std::ranges::any_of(scenario.faults, triggers) ||
-         std::ranges::any_of(scenario.nodes, is_replica) ||
+  return std::ranges::any_of(scenario.faults, triggers) || scenario.has_replicas() ||
          std::ranges::any_of(scenario.views, has_replica) ||
          sends_command(scenario, {"CLUSTER", "REPLICATE"});
 }

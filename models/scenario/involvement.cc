@@ -55,9 +55,7 @@ class InvolvementFinder {
     Scenario without_nodes = scenario_;
     without_nodes.nodes.clear();
     for (const protocol::SlotRange named : named_slots(without_nodes)) {
-      const auto overlaps = [&](const auto& owned) {
-        return owned.value.first <= named.last && named.first <= owned.value.last;
-      };
+      const auto overlaps = [&](const auto& owned) { return owned.value.overlaps(named); };
       for (const NodeSpec& node : scenario_.nodes) {
         if (std::ranges::any_of(node.slots, overlaps)) raise(node.name.value, Involvement::source);
       }

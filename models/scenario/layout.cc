@@ -11,6 +11,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
 #include "models/protocol/server_text.h"
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/build_parts.h"
 #include "sim/base/quantities.h"
@@ -138,7 +139,7 @@ std::map<protocol::SlotClass, NodeId> resolve_slot_entries(
   for (const ViewSpec::SlotEntry& entry : entries) {
     for (std::size_t i = 0; i < layout.slots.count(); ++i) {
       const SlotRange range = layout.slots.range(static_cast<protocol::SlotClass>(i));
-      if (entry.slots.value.first > range.first || range.last > entry.slots.value.last) continue;
+      if (!entry.slots.value.contains(range)) continue;
       out[static_cast<protocol::SlotClass>(i)] = node_id(layout, entry.node);
     }
   }
@@ -176,9 +177,7 @@ node::InitialCluster initial_cluster(const SystemLayout& layout) {
     node.config_epoch = epochs[cluster.nodes.size()];
     for (std::size_t i = 0; i < layout.slots.count(); ++i) {
       const SlotRange range = layout.slots.range(static_cast<protocol::SlotClass>(i));
-      const auto within = [&](const auto& own) {
-        return own.value.first <= range.first && range.last <= own.value.last;
-      };
+      const auto within = [&](const auto& own) { return own.value.contains(range); };
       const auto anchor = layout.anchors.find(spec.name.value);
       const bool is_anchor = anchor != layout.anchors.end() && anchor->second == range.first;
       if (is_anchor || std::any_of(spec.slots.begin(), spec.slots.end(), within)) {
@@ -262,22 +261,15 @@ bool uses_keys(const Scenario& scenario) {
 }
 
 bool uses_replication(const Scenario& scenario) {
-  const auto is_replica = [](const NodeSpec& node) { return node.replica_of.has_value(); };
   // A master that loses its last slot becomes a replica. That matters if it can be promoted.
   const bool promotes =
       has_failure_detection(scenario) || sends_command(scenario, {"CLUSTER", "FAILOVER"});
-  return std::ranges::any_of(scenario.nodes, is_replica) ||
-         sends_command(scenario, {"CLUSTER", "REPLICATE"}) ||
+  return scenario.has_replicas() || sends_command(scenario, {"CLUSTER", "REPLICATE"}) ||
          (promotes && !std::ranges::all_of(scenario.nodes, &NodeSpec::anchor));
 }
 
 std::vector<std::pair<std::string, Slot>> anchor_slots(const Scenario& scenario) {
   const std::vector<SlotRange> named = named_slots(scenario);
-  const auto is_named = [&](int slot) {
-    return std::any_of(named.begin(), named.end(), [&](const SlotRange& range) {
-      return range.first <= slot && slot <= range.last;
-    });
-  };
   std::vector<std::pair<std::string, Slot>> anchors;
   int slot = protocol::kSlots - 1;
   for (const NodeSpec& node : scenario.nodes) {
@@ -286,7 +278,7 @@ std::vector<std::pair<std::string, Slot>> anchor_slots(const Scenario& scenario)
       anchors.emplace_back(node.name.value, *node.anchor_slot);
       continue;
     }
-    while (slot >= 0 && is_named(slot)) --slot;
+    while (slot >= 0 && contains_slot(named, static_cast<Slot>(slot))) --slot;
     if (slot < 0) break;  // no unnamed slot is left
     anchors.emplace_back(node.name.value, static_cast<Slot>(slot--));
   }
@@ -362,12 +354,9 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   settings.keep_finished_jobs = layout.is_live ||
                                 sends_command(scenario, {"CLUSTER", "GETSLOTMIGRATIONS"}) ||
                                 sends_command(scenario, {"CLUSTER", "MIGRATION", "STATUS"});
-  const auto any_fault = [&](auto predicate) {
-    return std::any_of(scenario.faults.begin(), scenario.faults.end(), predicate);
-  };
   settings.can_crash =
-      any_fault([](const FaultSpec& fault) { return fault.kind == sim::FaultKind::crash; });
-  settings.power_loss = any_fault([](const FaultSpec& fault) { return fault.power_loss; });
+      std::ranges::count(scenario.faults, sim::FaultKind::crash, &FaultSpec::kind) > 0;
+  settings.power_loss = std::ranges::any_of(scenario.faults, &FaultSpec::power_loss);
   return settings;
 }
 

@@ -131,6 +131,25 @@ const NodeSpec* Scenario::node(const std::string& name) const {
   return it == nodes.end() ? nullptr : &*it;
 }
 
+const NodeSpec* Scenario::find_owner(protocol::Slot slot) const {
+  for (const NodeSpec& node : nodes) {
+    for (const auto& range : node.slots) {
+      if (range.value.contains(slot)) return &node;
+    }
+  }
+  return nullptr;
+}
+
+bool Scenario::has_replicas() const {
+  return std::ranges::any_of(nodes, [](const auto& node) { return node.replica_of.has_value(); });
+}
+
+bool Scenario::has_check(std::string_view property) const {
+  return std::ranges::any_of(checks, [&](const CheckSpec& check) {
+    return check.property.value == property || check.then == property;
+  });
+}
+
 std::vector<std::string> Scenario::node_names() const {
   std::vector<std::string> names;
   for (const NodeSpec& node : nodes) names.push_back(node.name.value);

@@ -11,20 +11,15 @@ namespace slotlab::scenario {
 
 namespace {
 
-const std::vector<std::string> kModalities = {"always", "eventually-always", "leads-to",
-                                              "sometimes"};
+const std::vector<std::string> kModalities(sim::kModalityNames.begin(), sim::kModalityNames.end());
 
 Sourced<std::string> read_property(const Value& value, const std::vector<std::string>& known) {
   const std::string name = value.text("the name of a property");
-  if (std::ranges::find(known, name) == known.end()) {
-    if (properties::find_property(name) != nullptr) {
-      value.fail(quote_input(name) + " is a built-in check of a running cluster; omit it");
-    }
-    value.fail(fmt::format("{}: unknown property {}; expected {}{}", value.label(),
-                           quote_input(name), format_alternatives(known),
-                           did_you_mean(name, known)));
+  const properties::PropertyInfo* const row = properties::find_property(name);
+  if (row != nullptr && !row->has_predicate()) {
+    value.fail(quote_input(name) + " is a built-in check of a running cluster; omit it");
   }
-  return {.value = name, .at = value.at()};
+  return read_reference(value, known, "property");
 }
 
 void add_check(const Value& value, CheckSpec check, std::vector<CheckSpec>& checks) {

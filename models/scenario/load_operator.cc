@@ -5,6 +5,8 @@
 #include <set>
 #include <tuple>
 
+#include "models/protocol/slot_ranges.h"
+#include "models/scenario/build.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/short_forms.h"
@@ -383,16 +385,7 @@ bool is_cluster_command(const oper::Step& step, const char* subcommand) {
 // Returns the slots that appear under 'cluster' or 'views', or in an ADDSLOTS step.
 std::vector<protocol::SlotRange> collect_declared_slots(
     const Scenario& scenario, const std::vector<OperatorSpec>& operators) {
-  std::vector<protocol::SlotRange> declared;
-  for (const NodeSpec& node : scenario.nodes) {
-    for (const auto& range : node.slots) declared.push_back(range.value);
-    for (const KeysInSlot& keys : node.keys) declared.push_back({keys.slot.value, keys.slot.value});
-  }
-  for (const ViewSpec& view : scenario.views) {
-    for (const auto* list : {&view.owners, &view.migrating, &view.importing}) {
-      for (const auto& entry : *list) declared.push_back(entry.slots.value);
-    }
-  }
+  std::vector<protocol::SlotRange> declared = named_slots(scenario);  // It has no operators yet.
   for (const OperatorSpec& op : operators) {
     for (const oper::Step& step : op.steps) {
       if (!is_cluster_command(step, "ADDSLOTS")) continue;
@@ -410,10 +403,7 @@ void check_setslots(const Scenario& scenario, const std::vector<OperatorSpec>& o
     for (const oper::Step& step : op.steps) {
       if (!is_cluster_command(step, "SETSLOT")) continue;
       for (const protocol::SlotRange& slot : step.send->slots) {
-        const bool known = std::any_of(declared.begin(), declared.end(), [&](const auto& range) {
-          return range.first <= slot.first && slot.last <= range.last;
-        });
-        if (known) continue;
+        if (contains_slot(declared, slot.first)) continue;
         throw InputError(
             scenario.file, step.send->command_text.at,
             fmt::format("slot {0} is unassigned: no node has it in its 'slots', and no "

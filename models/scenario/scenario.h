@@ -241,7 +241,10 @@ struct Scenario {
   std::vector<ExpectSpec> expects;
   std::vector<std::string> skipped_checks = {};  // see PropertyInfo::is_skippable
 
-  const NodeSpec* node(const std::string& name) const;  // nullptr if there is none
+  const NodeSpec* node(const std::string& name) const;    // nullptr if there is none
+  const NodeSpec* find_owner(protocol::Slot slot) const;  // by NodeSpec::slots; null if none
+  bool has_replicas() const;                              // in the initial state
+  bool has_check(std::string_view property) const;        // on either side of a leads-to
   std::vector<std::string> node_names() const;
   // Returns the expected verdict of `check` in `dialect`.
   // REQUIRES: both belong to this scenario.

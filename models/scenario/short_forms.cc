@@ -145,15 +145,6 @@ std::vector<Slot> list_owned_slots(const NodeSpec& node) {
   return slots;
 }
 
-const NodeSpec* find_slot_owner(const Scenario& scenario, Slot slot) {
-  for (const NodeSpec& node : scenario.nodes) {
-    for (const auto& range : node.slots) {
-      if (range.value.first <= slot && slot <= range.value.last) return &node;
-    }
-  }
-  return nullptr;
-}
-
 // SOURCE: the documentation of CLUSTER SETSLOT, "Redis Cluster live resharding explained".
 void add_documented_steps(const Scenario& scenario, Slot slot, const std::string& from,
                           const std::string& to, Position at, oper::Plan& plan) {
@@ -347,7 +338,7 @@ oper::Plan read_migration(const MapReader& map, const Scenario& scenario, const 
   const auto from = map.find("from");
   const std::string source = from ? read_reference(*from, masters, "master").value : "";
   for (int slot = range.first; slot <= range.last; ++slot) {
-    const NodeSpec* const owner = find_slot_owner(scenario, static_cast<Slot>(slot));
+    const NodeSpec* const owner = scenario.find_owner(static_cast<Slot>(slot));
     if (owner == nullptr) slots.fail(fmt::format("slot {} has no owner in 'cluster'", slot));
     const std::string& name = owner->name.value;
     if (name == to) slots.fail(fmt::format("slot {} already belongs to {}", slot, to));
@@ -357,8 +348,8 @@ oper::Plan read_migration(const MapReader& map, const Scenario& scenario, const 
   }
   oper::Plan plan;
   for (const Slot slot : select_representatives(range, named)) {
-    add_documented_steps(scenario, slot, find_slot_owner(scenario, slot)->name.value, to,
-                         slots.at(), plan);
+    add_documented_steps(scenario, slot, scenario.find_owner(slot)->name.value, to, slots.at(),
+                         plan);
   }
   return plan;
 }

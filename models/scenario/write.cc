@@ -396,11 +396,8 @@ std::string format_checks(const Scenario& scenario) {
     }
   }
   for (sim::Modality modality : order) {
-    const char* key = modality == sim::Modality::always              ? "always"
-                      : modality == sim::Modality::eventually_always ? "eventually-always"
-                      : modality == sim::Modality::leads_to          ? "leads-to"
-                                                                     : "sometimes";
-    out += fmt::format("  {}: [{}]\n", key, fmt::join(by_modality[modality], ", "));
+    out += fmt::format("  {}: [{}]\n", sim::modality_name(modality),
+                       fmt::join(by_modality[modality], ", "));
   }
   return out;
 }

@@ -45,24 +45,7 @@ template <class T>
 concept HasMembers = requires(const T& value) { value.members(); };
 
 template <class T>
-void encode(Encoder& out, const T& value);
-
-namespace detail {
-template <class T>
-struct IsArray : std::false_type {};
-template <class T, std::size_t N>
-struct IsArray<std::array<T, N>> : std::true_type {};
-template <class T>
-struct IsTuple : std::false_type {};
-template <class... T>
-struct IsTuple<std::tuple<T...>> : std::true_type {};
-template <class A, class B>
-struct IsTuple<std::pair<A, B>> : std::true_type {};
-template <class T>
-struct IsOptional : std::false_type {};
-template <class T>
-struct IsOptional<std::optional<T>> : std::true_type {};
-}  // namespace detail
+concept HasFixedSize = requires { std::tuple_size<T>::value; };  // a tuple, pair or array
 
 template <class T>
 void encode(Encoder& out, const T& value) {
@@ -70,15 +53,15 @@ void encode(Encoder& out, const T& value) {
     out.number(static_cast<std::underlying_type_t<T>>(value));
   } else if constexpr (std::is_integral_v<T>) {
     out.number(value);
-  } else if constexpr (detail::IsOptional<T>::value) {
+  } else if constexpr (requires { value.has_value(); }) {
     out.number(static_cast<std::uint8_t>(value.has_value()));
     if (value) encode(out, *value);
-  } else if constexpr (detail::IsTuple<T>::value) {
+  } else if constexpr (HasFixedSize<T> && !requires { value.begin(); }) {
     std::apply([&](const auto&... part) { (encode(out, part), ...); }, value);
   } else if constexpr (HasMembers<T>) {
     encode(out, value.members());
   } else {  // a container: array, vector, string, map, set
-    if constexpr (!detail::IsArray<T>::value) {
+    if constexpr (!HasFixedSize<T>) {
       out.number(static_cast<std::uint32_t>(value.size()));
     }
     for (const auto& part : value) {

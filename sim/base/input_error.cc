@@ -1,6 +1,7 @@
 #include "sim/base/input_error.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -109,6 +110,11 @@ std::string did_you_mean(std::string_view input, const std::vector<std::string>&
     }
   }
   return found.empty() ? "" : fmt::format("; did you mean '{}'?", found);
+}
+
+std::string format_name_hint(std::string_view input, const std::vector<std::string>& candidates) {
+  const std::string hint = did_you_mean(input, candidates);
+  return hint.empty() ? fmt::format("; available: {}", fmt::join(candidates, ", ")) : hint;
 }
 
 std::string quote_input(std::string_view text) {

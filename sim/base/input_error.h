@@ -45,6 +45,8 @@ void require_text(std::string_view text, const std::string& file);
 std::string format_alternatives(const std::vector<std::string>& candidates);
 // Returns a hint such as "; did you mean 'cluster'?" if a candidate is close to `input`, else "".
 std::string did_you_mean(std::string_view input, const std::vector<std::string>& candidates);
+// Like did_you_mean(), but returns "; available: a, b, c" if no candidate is close.
+std::string format_name_hint(std::string_view input, const std::vector<std::string>& candidates);
 // Quotes untrusted text for a message. Truncates it to 40 bytes and replaces control characters.
 std::string quote_input(std::string_view text);
 

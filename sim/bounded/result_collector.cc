@@ -26,12 +26,9 @@ Property make_refutable(Property property) {
 
 // Such a budget does not limit retries: it removes the step from the search altogether.
 bool is_zero_budget(const System& system, const std::string& bound) {
-  const SystemSpec& spec = system.spec();
-  const std::vector<Bound> bounds = system.bounds();
-  for (std::size_t i = 0; i < spec.step_budgets.size(); ++i) {
-    if (bounds[spec.faults.size() + i].name == bound) return spec.step_budgets[i].max_count == 0;
-  }
-  return false;
+  return std::ranges::any_of(system.bounds(), [&](const Bound& each) {
+    return each.name == bound && each.budget.max_count == 0;
+  });
 }
 
 struct WorldReplay {

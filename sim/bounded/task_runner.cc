@@ -108,7 +108,7 @@ ReachedLimits TaskRunner::finish() {
   }
   if (options_.communicator == nullptr) return limits_;
   std::vector<ReachedLimits> by_rank(options_.communicator->size(), limits_);
-  exchange(by_rank);
+  share_results(options_.communicator, by_rank);
   for (const ReachedLimits& limits : by_rank) limits_.add(limits);
   return limits_;
 }

@@ -8,6 +8,7 @@
 
 #include "sim/bounded/property_monitor.h"
 #include "sim/bounded/routine_events.h"
+#include "sim/parallel/batch.h"
 #include "sim/parallel/communicator.h"
 #include "sim/parallel/worker_pool.h"
 
@@ -60,7 +61,7 @@ class TaskRunner {
     distribute(count, [&](TaskWorker& worker, std::size_t i) {
       results[i].report = run_task(worker, known, [&] { task(worker, i, results[i]); });
     });
-    exchange(results);
+    share_results(options_.communicator, results);
     return results;
   }
   // Frees the caches that have grown large. This changes no result.
@@ -73,22 +74,6 @@ class TaskRunner {
   TaskReport run_task(TaskWorker& worker, const WorstSeverities& known,
                       const std::function<void()>& task) const;
   void release(std::unique_ptr<TaskWorker>& worker);
-
-  // Copies element i from rank i modulo the number of ranks to all others.
-  template <class Result>
-  void exchange(std::vector<Result>& results) {
-    Communicator* const ranks = options_.communicator;
-    if (ranks == nullptr) return;
-    SendBuffer outgoing;
-    for (std::size_t i = ranks->rank(); i < results.size(); i += ranks->size()) {
-      put_object(outgoing, results[i]);
-    }
-    const std::vector<std::string_view> received = ranks->all_gather(outgoing);
-    std::vector<BufferReader> readers(received.begin(), received.end());
-    for (std::size_t i = 0; i < results.size(); ++i) {
-      take_object(readers[i % ranks->size()], results[i]);
-    }
-  }
 
   const BoundedModel& model_;
   const BoundedOptions& options_;

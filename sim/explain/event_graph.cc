@@ -76,6 +76,13 @@ std::uint32_t EventGraph::find_edge(std::uint32_t state, Action taken) const {
   return kNoGraphIndex;
 }
 
+std::vector<std::uint32_t> EventGraph::find_first_positions(
+    std::span<const std::uint32_t> run) const {
+  std::vector<std::uint32_t> position(event_labels.size(), kNoGraphIndex);
+  for (auto i = static_cast<std::uint32_t>(run.size()); i-- > 0;) position[label[run[i]]] = i;
+  return position;
+}
+
 std::string build_event_graph(const Space& space, const EventGraphOptions& options,
                               EventGraph& graph) {
   std::string error = build_state_graph(space, options.budget, graph);

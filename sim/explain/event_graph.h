@@ -35,6 +35,8 @@ struct EventGraph : StateGraph {
   }
   // Returns the edge that leaves `state` with the given action, or UINT32_MAX.
   std::uint32_t find_edge(std::uint32_t state, Action taken) const;
+  // Returns the position of each label's first occurrence in the run, or kNoGraphIndex if absent.
+  std::vector<std::uint32_t> find_first_positions(std::span<const std::uint32_t> run) const;
 };
 
 struct EventGraphOptions {

@@ -14,16 +14,6 @@ namespace {
 constexpr std::size_t kMaxOrderingPairs = 200'000;  // Above this, `after` candidates are filtered.
 constexpr std::size_t kMaxDecisiveOrderings = 16;   // Limits FaultCase::decisive.
 
-// Returns the position of each label's first occurrence in the run, or kNoGraphIndex if absent.
-std::vector<std::uint32_t> first_positions(const EventGraph& graph,
-                                           const std::vector<std::uint32_t>& run) {
-  std::vector<std::uint32_t> position(graph.event_labels.size(), kNoGraphIndex);
-  for (std::size_t i = run.size(); i-- > 0;) {
-    position[graph.label[run[i]]] = static_cast<std::uint32_t>(i);
-  }
-  return position;
-}
-
 // Explains the violations for one fault set. It first considers only the events up to the point of
 // no return. If those do not separate violating runs from safe ones, it considers complete runs.
 class CaseExplainer {
@@ -42,13 +32,13 @@ class CaseExplainer {
     result_.violating_run = find_cheapest(truncated_.violating);
     result_.safe_run =
         complete_.any_safe ? find_cheapest(complete_.safe) : std::vector<std::uint32_t>{};
-    violating_position_ = first_positions(graph_, find_cheapest(complete_.violating));
+    violating_position_ = graph_.find_first_positions(find_cheapest(complete_.violating));
     for (std::size_t i = 0; i < result_.violating_run.size(); ++i) {
       // Use the position in the run to the point of no return if that is earlier.
       std::uint32_t& position = violating_position_[graph_.label[result_.violating_run[i]]];
       position = std::min(position, static_cast<std::uint32_t>(i));
     }
-    safe_position_ = first_positions(graph_, result_.safe_run);
+    safe_position_ = graph_.find_first_positions(result_.safe_run);
     if (!complete_.any_safe) {
       result_.exact = true;
       return std::move(result_);
@@ -385,7 +375,7 @@ std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions
   find_safe_run(graph, outcome, all, explanation);
   const Outcome truncated = truncate_at_no_return(outcome);
   explanation.unavoidable = find_unavoidable(graph, truncated, all, truncated.violating);
-  const std::vector<std::uint32_t> position = first_positions(graph, explanation.run);
+  const std::vector<std::uint32_t> position = graph.find_first_positions(explanation.run);
   std::sort(
       explanation.unavoidable.begin(), explanation.unavoidable.end(),
       [&](LabelId a, LabelId b) { return std::pair(position[a], a) < std::pair(position[b], b); });

@@ -257,10 +257,7 @@ std::optional<std::vector<Ordering>> find_separating_orderings(
     const auto safe = find_run_satisfying(graph, outcome, allowed, outcome.safe, chosen);
     if (!safe) break;
     if (!can_build_product(graph, chosen.size() + 1)) return std::nullopt;
-    std::vector<std::uint32_t> position(graph.event_labels.size(), kNoGraphIndex);
-    for (std::size_t i = safe->size(); i-- > 0;) {
-      position[graph.label[(*safe)[i]]] = static_cast<std::uint32_t>(i);
-    }
+    const std::vector<std::uint32_t> position = graph.find_first_positions(*safe);
     const auto excludes_run = [&](const Ordering& o) {
       return position[o.before] == kNoGraphIndex ||
              (o.after != kNoLabel && position[o.after] < position[o.before]);

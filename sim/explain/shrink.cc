@@ -3,6 +3,7 @@
 #include "sim/explain/shrink.h"
 
 #include <algorithm>
+#include <set>
 
 #include "sim/explain/event_graph.h"
 #include "sim/search/run_path.h"
@@ -60,24 +61,19 @@ bool consequent_holds(const Space& space, const State& state, std::size_t proper
 // True if each weak-fairness class is taken on the cycle or disabled in one of its states.
 bool is_fair_cycle(const Space& space, const std::vector<State>& states, const Run& run) {
   std::map<std::uint16_t, std::size_t> enabled_count;  // Number of cycle states, per class.
-  std::vector<std::uint16_t> taken;
-  Successors successors;
+  std::set<std::uint16_t> taken;
   for (std::size_t i = run.cycle_start; i < run.actions.size(); ++i) {
-    successors.clear();
-    space.expand(states[i], space.fingerprint(states[i]), successors);
-    std::vector<std::uint16_t> enabled;
-    for (const auto& entry : successors.entries) {
+    std::set<std::uint16_t> enabled;
+    for (const auto& entry : list_successors(space, states[i]).entries) {
       if (entry.fairness == kUnfair) continue;
-      enabled.push_back(entry.fairness);
-      if (entry.action == run.actions[i]) taken.push_back(entry.fairness);
+      enabled.insert(entry.fairness);
+      if (entry.action == run.actions[i]) taken.insert(entry.fairness);
     }
-    std::sort(enabled.begin(), enabled.end());
-    enabled.erase(std::unique(enabled.begin(), enabled.end()), enabled.end());
     for (const std::uint16_t fairness_class : enabled) ++enabled_count[fairness_class];
   }
   const std::size_t length = run.actions.size() - run.cycle_start;
-  return std::all_of(enabled_count.begin(), enabled_count.end(), [&](const auto& each) {
-    return each.second < length || std::find(taken.begin(), taken.end(), each.first) != taken.end();
+  return std::ranges::all_of(enabled_count, [&](const auto& each) {
+    return each.second < length || taken.contains(each.first);
   });
 }
 
@@ -86,9 +82,7 @@ bool is_complete_fair_run(const Space& space, const std::vector<State>& states, 
     return run.cycle_start < run.actions.size() && states.back() == states[run.cycle_start] &&
            is_fair_cycle(space, states, run);
   }
-  Successors successors;
-  space.expand(states.back(), space.fingerprint(states.back()), successors);
-  return successors.entries.empty();
+  return list_successors(space, states.back()).entries.empty();
 }
 
 // True if P holds in some state and Q never holds from that state on. Every state of a cycle

@@ -7,13 +7,26 @@
 #include <set>
 
 #include "sim/base/assert.h"
+#include "sim/base/text.h"
 #include "sim/drive/replay.h"
-#include "sim/export/escape.h"
 #include "sim/system/world.h"
 
 namespace slotlab::sim {
 
 namespace {
+
+// In Mermaid, a semicolon ends a statement and # starts an entity code.
+std::string escape_mermaid(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    if (std::string_view(";#<>{}%").find(c) != std::string_view::npos) {
+      out += fmt::format("#{};", static_cast<int>(c));
+    } else {
+      out += is_control(c) ? ' ' : c;
+    }
+  }
+  return out;
+}
 
 // Participants are numbered like actors. One more, the environment, has the faults that do not
 // have a single target.
@@ -67,7 +80,7 @@ std::string to_mermaid(const std::shared_ptr<const System>& system, const Trace&
                             escape_mermaid(fact.text));
     }
   }
-  std::string text = fmt::format("---\ntitle: {}\n---\nsequenceDiagram\n", quote_json(title));
+  std::string text = fmt::format("---\ntitle: {:?}\n---\nsequenceDiagram\n", title);
   for (const std::size_t i : used) {
     const std::string name = i < system->actor_count() ? system->spec().names[i] : "environment";
     text += fmt::format("  participant p{} as {}\n", i, escape_mermaid(name));

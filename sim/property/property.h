@@ -9,6 +9,7 @@
 // makes it sound to drop inert messages (sim/statespace).
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -19,6 +20,13 @@
 namespace slotlab::sim {
 
 enum class Modality : std::uint8_t { always, eventually_always, leads_to, sometimes };
+
+// User-visible names, indexed by Modality.
+inline constexpr std::array kModalityNames = {"always", "eventually-always", "leads-to",
+                                              "sometimes"};
+constexpr const char* modality_name(Modality modality) {
+  return kModalityNames[static_cast<std::size_t>(modality)];
+}
 
 // The part of a global state that predicates can read.
 class SystemView {

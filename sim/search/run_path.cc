@@ -9,6 +9,12 @@
 
 namespace slotlab::sim {
 
+Successors list_successors(const Space& space, std::span<const std::uint32_t> state) {
+  Successors successors;
+  space.expand(state, space.fingerprint(state), successors);
+  return successors;
+}
+
 std::vector<std::uint32_t> successor_state(const std::vector<std::uint32_t>& from,
                                            const Successors& successors,
                                            const Successors::Entry& entry) {
@@ -22,8 +28,7 @@ std::vector<std::uint32_t> successor_state(const std::vector<std::uint32_t>& fro
 
 std::vector<std::uint32_t> successor(const Space& space, const std::vector<std::uint32_t>& state,
                                      Action action) {
-  Successors all;
-  space.expand(state, space.fingerprint(state), all);
+  const Successors all = list_successors(space, state);
   const auto taken = std::ranges::find(all.entries, action, &Successors::Entry::action);
   SIM_ASSERT(taken != all.entries.end(), "the action is not enabled in this state");
   return successor_state(state, all, *taken);
@@ -36,11 +41,9 @@ std::vector<std::vector<std::uint32_t>> states_along(const Space& space, const R
         "the run starts from initial state {}, but there are {}", run.initial, initial.size()));
   }
   std::vector<std::vector<std::uint32_t>> states = {initial[run.initial]};
-  Successors successors;
   for (const Action action : run.actions) {
     const auto& from = states.back();
-    successors.clear();
-    space.expand(from, space.fingerprint(from), successors);
+    const Successors successors = list_successors(space, from);
     const auto taken = std::ranges::find(successors.entries, action, &Successors::Entry::action);
     if (taken == successors.entries.end()) {
       throw std::invalid_argument(

@@ -22,6 +22,9 @@ struct Run {
 // enabled. The message gives the 1-based step number.
 std::vector<std::vector<std::uint32_t>> states_along(const Space& space, const Run& run);
 
+// Returns all successors of one state. A search reuses its buffers with Space::expand() instead.
+Successors list_successors(const Space& space, std::span<const std::uint32_t> state);
+
 // Returns the state after `action`. REQUIRES: `action` is enabled in `state`.
 std::vector<std::uint32_t> successor(const Space& space, const std::vector<std::uint32_t>& state,
                                      Action action);

@@ -42,8 +42,7 @@ class Concretizer {
   // ends with equal channel states. A message that is at the head of a link in `reduced` stays
   // queued: it may be a no-op now, but the cycle may deliver it later.
   void drain(const Space& space, const State& reduced) {
-    Successors kept;
-    space.expand(reduced, space.fingerprint(reduced), kept);
+    const Successors kept = list_successors(space, reduced);
     const auto is_kept = [&](Action action) {
       return std::any_of(kept.entries.begin(), kept.entries.end(), [&](const auto& entry) {
         return entry.action == action &&
@@ -70,26 +69,19 @@ class Concretizer {
 
  private:
   bool is_enabled(Action action, const EventId& id) {
-    expand();
-    const bool found = std::any_of(successors_.entries.begin(), successors_.entries.end(),
-                                   [&](const auto& entry) { return entry.action == action; });
+    const Successors all = list_successors(full_, state_);
+    const bool found = std::ranges::count(all.entries, action, &Successors::Entry::action) > 0;
     return found && full_.describe(state_, action).id == id;
   }
 
   // Returns a delivery that satisfies `accept` and changes only its own link, if there is one.
   template <class Filter>
   std::optional<Action> find_no_op_delivery(Filter accept) {
-    expand();
-    for (const auto& entry : successors_.entries) {
+    for (const auto& entry : list_successors(full_, state_).entries) {
       if (entry.action.kind() != ActionKind::deliver || entry.change_count != 1) continue;
       if (accept(entry.action)) return entry.action;
     }
     return std::nullopt;
-  }
-
-  void expand() {
-    successors_.clear();
-    full_.expand(state_, full_.fingerprint(state_), successors_);
   }
 
   void step(Action action) {
@@ -101,7 +93,6 @@ class Concretizer {
   Run run_;
   State state_;
   std::map<State, std::size_t> cycle_starts_;
-  Successors successors_;
 };
 
 std::optional<Run> try_concretize(const Space& reduced, const Space& full, const Run& run) {

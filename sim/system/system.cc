@@ -282,8 +282,8 @@ EventLabel System::describe_step(Action action, EventLabel step) const {
 
 std::vector<Bound> System::bounds() const {
   std::vector<Bound> bounds;
-  const auto add_budget = [&](std::uint64_t max_count, const std::string& name) {
-    bounds.push_back({.name = format_bound_name(max_count, name), .is_budget = true});
+  const auto add_budget = [&](std::uint8_t max_count, const std::string& name) {
+    bounds.push_back({.name = format_bound_name(max_count, name), .budget = {name, max_count}});
   };
   for (const FaultRule& rule : spec_.faults) add_budget(rule.max_count, rule.name);
   for (const StepBudget& budget : spec_.step_budgets) add_budget(budget.max_count, budget.name);

@@ -59,7 +59,7 @@ struct SystemSpec {
 struct Bound {
   std::string name;        // "1 crash of B", "1 message in flight per link"
   bool hit = false;        // the bound disabled an action or dropped a message
-  bool is_budget = false;  // true for a fault or step budget, false for a link limit
+  StepBudget budget = {};  // the fault or step budget; its count is 0 for any other bound
 };
 
 using LinkId = std::uint32_t;

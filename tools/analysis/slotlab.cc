@@ -12,7 +12,6 @@
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
-#include "sim/base/suggestion.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/check/verdict_text.h"
 

@@ -10,7 +10,6 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
-#include "sim/base/suggestion.h"
 #include "sim/os/clock.h"
 #include "sim/parallel/budget.h"
 #include "tools/analysis/check/stop_text.h"

@@ -56,12 +56,8 @@ class MigrationComparer {
   MigrationComparer(const scenario::Scenario& scenario, const oper::Plan& plan,
                     const MigrationStep& first)
       : plan_(plan), slot_(first.slot), source_(first.source), destination_(first.destination) {
-    for (const scenario::NodeSpec& node : scenario.nodes) {
-      for (const auto& range : node.slots) {
-        const bool owns = range.value.first <= slot_ && slot_ <= range.value.last;
-        if (owns && source_.empty()) source_ = node.name.value;
-      }
-    }
+    const scenario::NodeSpec* const owner = scenario.find_owner(slot_);
+    if (source_.empty() && owner != nullptr) source_ = owner->name.value;
     for (std::size_t i = plan.size(); i-- > 0;) {
       if (const std::size_t number = find_number(plan[i]); number > 0) indices_[number] = i;
     }

@@ -140,7 +140,7 @@ class RunTableBuilder {
   std::string format_command(std::size_t position) const {
     const sim::EventLabel& label = history_.event(position).label;
     // An event without a receiver is local to the operator. Its checks of a condition get no row.
-    if (label.to.empty()) return label.description.starts_with("checks") ? "" : label.description;
+    if (label.to.empty()) return label.id.args.front() == "poll" ? "" : label.description;
     const std::string replies = format_replies(position);
     const std::string upper = to_upper(label.description);
     const bool only_reads =

@@ -144,12 +144,9 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
     return (check.varies_epochs && each.name == "initial-order") ||
            (check.varies_ids && each.name == "node-ids");
   });
-  const sim::SystemSpec& spec = target.system->spec();
-  for (std::size_t i = 0; i < spec.step_budgets.size(); ++i) {
-    const std::size_t bound = spec.faults.size() + i;  // the order of System::bounds()
-    const bool was_hit = bound < result.bounds.size() && result.bounds[bound].hit;
-    const auto budget = scenario::describe_budget(spec.step_budgets[i]);
-    if (!budget || was_hit) continue;
+  for (const sim::Bound& bound : result.bounds) {
+    const auto budget = scenario::describe_budget(bound.budget);
+    if (!budget || bound.hit) continue;
     std::erase_if(list, [&](const auto& each) { return each.name == budget->name; });
   }
   return list;
@@ -307,11 +304,6 @@ const char* answer_name(Answer answer) {
 const char* verdict_name(sim::Verdict verdict) {
   constexpr std::array kNames = {"holds", "violated", "inconclusive", "bounded"};
   return kNames.at(static_cast<std::size_t>(verdict));
-}
-
-const char* modality_name(sim::Modality modality) {
-  constexpr std::array kNames = {"always", "eventually-always", "leads-to", "sometimes"};
-  return kNames.at(static_cast<std::size_t>(modality));
 }
 
 }  // namespace slotlab

@@ -131,6 +131,4 @@ bool meets_expectation(const CheckTarget& target, const CheckResult& result, std
 const char* answer_name(Answer answer);
 // Returns "holds", "violated", "inconclusive" or "bounded".
 const char* verdict_name(sim::Verdict verdict);
-// Returns "always", "eventually-always", "leads-to" or "sometimes".
-const char* modality_name(sim::Modality modality);
 }  // namespace slotlab

@@ -248,8 +248,7 @@ class StageRunner {
   // The exhaustive search has one run for each violated invariant, and others may be more severe.
   // But none is if every invariant is eventually true forever, and no failover can be undone.
   void prove_recovery() {
-    const auto is_replica = [](const scenario::NodeSpec& node) { return !!node.replica_of; };
-    if (std::ranges::any_of(target_.scenario->nodes, is_replica)) return;
+    if (target_.scenario->has_replicas()) return;
     scenario::Scenario relaxed = *target_.scenario;
     relaxed.checks.clear();
     for (const PropertyEvidence& each : checked()) {

@@ -15,7 +15,6 @@
 #include "models/scenario/write.h"
 #include "models/textbook/textbook.h"
 #include "sim/base/input_error.h"
-#include "sim/base/suggestion.h"
 #include "sim/statespace/system_space.h"
 #include "sim/trace/trace_keywords.h"
 

@@ -8,7 +8,6 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
-#include "sim/base/suggestion.h"
 #include "sim/explain/shrink.h"
 #include "sim/search/run_path.h"
 #include "sim/trace/event_text.h"
@@ -27,9 +26,7 @@ const std::vector<std::string> kTraceDrivers = {
 std::optional<sim::Action> find_action_by_id(const sim::Space& space,
                                              const std::vector<std::uint32_t>& state,
                                              const sim::EventId& id) {
-  sim::Successors successors;
-  space.expand(state, space.fingerprint(state), successors);
-  for (const auto& entry : successors.entries) {
+  for (const auto& entry : sim::list_successors(space, state).entries) {
     if (space.describe(state, entry.action).id == id) return entry.action;
   }
   return std::nullopt;
@@ -37,8 +34,7 @@ std::optional<sim::Action> find_action_by_id(const sim::Space& space,
 
 std::string format_enabled_events(const sim::Space& space,
                                   const std::vector<std::uint32_t>& state) {
-  sim::Successors successors;
-  space.expand(state, space.fingerprint(state), successors);
+  const sim::Successors successors = sim::list_successors(space, state);
   std::string text;
   for (std::size_t i = 0; i < successors.entries.size() && i < kMaxListedEvents; ++i) {
     text += "\n  " + sim::format_event_id(space.describe(state, successors.entries[i].action).id);

@@ -8,13 +8,14 @@
 #include <map>
 
 #include "models/protocol/dialect.h"
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/repetitions.h"
 #include "models/scenario/write.h"
+#include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
-#include "sim/base/suggestion.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/violation.h"
 
@@ -59,8 +60,7 @@ scenario::Scenario make_default_scenario(const Variation& variation) {
   for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
     if (node.replica_of) continue;
     const protocol::SlotRange owned = node.slots.front().value;
-    const bool overlaps = owned.first <= range->last && range->first <= owned.last;
-    (overlaps ? sources : others).push_back(node.name.value);
+    (owned.overlaps(*range) ? sources : others).push_back(node.name.value);
   }
   if (others.empty()) {
     reject_option("--slots", "every master owns some of these slots, so none can receive them");
@@ -97,10 +97,7 @@ void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
                   fmt::format("the scenario has {}; edit the file to remove one", count));
   scenario::Scenario without_slots = scenario;
   for (scenario::NodeSpec& node : without_slots.nodes) node.slots.clear();
-  const auto is_used = [used = scenario::named_slots(without_slots)](protocol::Slot slot) {
-    return std::ranges::any_of(
-        used, [&](auto range) { return range.first <= slot && slot <= range.last; });
-  };
+  const protocol::SlotRanges used = scenario::named_slots(without_slots);
   const bool states_epochs = std::ranges::any_of(
       scenario.nodes, [](const auto& node) { return node.epoch && node.joined; });
   for (; count < wanted; ++count) {
@@ -112,8 +109,8 @@ void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
     for (scenario::NodeSpec& node : scenario.nodes) {
       if (node.epoch) epoch = std::max(epoch, node.epoch->value);
       for (auto& range : node.slots) {
-        const int size = is_used(range.value.last) ? 0 : range.value.last - range.value.first;
-        if (size <= longest_size) continue;
+        const int size = range.value.last - range.value.first;
+        if (size <= longest_size || contains_slot(used, range.value.last)) continue;
         longest = &range.value;
         longest_size = size;
       }

@@ -8,7 +8,7 @@
 #include "models/properties/names.h"
 #include "models/scenario/requests.h"
 #include "sim/base/assert.h"
-#include "sim/base/suggestion.h"
+#include "sim/base/input_error.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/crash_points/tools.h"
 

@@ -6,7 +6,7 @@
 #include <numeric>
 
 #include "sim/base/assert.h"
-#include "sim/base/suggestion.h"
+#include "sim/base/input_error.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/crash_points/tools.h"
 

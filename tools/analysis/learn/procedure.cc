@@ -101,7 +101,7 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
 }
 
 ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scenario,
-                                    const ProcedureStage& stage, const AnalysisContext& context) {
+                                    const ProcedureStage& stage) {
   if (!stage.has_faults) scenario.faults.clear();
   CheckTarget target = make_target(scenario);
   std::vector<sim::Property> checked = {make_level_invariant(level, target, stage.has_faults)};
@@ -112,8 +112,7 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
   set_properties(std::move(checked), target);
   const sim::BoundedOptions options{
       .max_delays = std::min(scenario.max_delays.value_or(1) + stage.extra_delays, sim::kMaxDelays),
-      .max_states = kMaxProcedureStates,
-      .progress = context.on_progress};
+      .max_states = kMaxProcedureStates};
   const sim::ExploreResult found = search(target, BoundedSearch{options}).search;
   ProcedureResult result{.status = Status::passed};
   for (const sim::PropertyResult& property : found.properties) {
@@ -135,13 +134,13 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
 }
 
 // Runs the first `count` stages, up to the first one that does not pass.
-ProcedureResult run_procedure_stages(const Level& level, const std::string& text, std::size_t count,
-                                     const AnalysisContext& context) {
+ProcedureResult run_procedure_stages(const Level& level, const std::string& text,
+                                     std::size_t count) {
   const scenario::Scenario scenario = compile_procedure(level, text);
   ProcedureResult result;
   std::size_t passed = 0;
   for (; passed < count; ++passed) {
-    result = run_procedure_stage(level, scenario, kProcedureStages[passed], context);
+    result = run_procedure_stage(level, scenario, kProcedureStages[passed]);
     if (result.status != Status::passed) break;
   }
   const std::uint32_t delays = scenario.max_delays.value_or(1);
@@ -152,9 +151,9 @@ ProcedureResult run_procedure_stages(const Level& level, const std::string& text
 }
 
 // Like run_procedure_stages(), but an invalid procedure fails instead of throwing.
-ProcedureResult try_procedure_stages(const Level& level, const std::string& text, std::size_t count,
-                                     const AnalysisContext& context) try {
-  return run_procedure_stages(level, text, count, context);
+ProcedureResult try_procedure_stages(const Level& level, const std::string& text,
+                                     std::size_t count) try {
+  return run_procedure_stages(level, text, count);
 } catch (const InputError& error) {
   return {Status::failed, error.message()};
 }
@@ -271,17 +270,15 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
   return scenario;
 }
 
-ProcedureResult check_procedure(const Level& level, const std::string& text,
-                                const AnalysisContext& context) {
-  return run_procedure_stages(level, text, std::size(kProcedureStages), context);
+ProcedureResult check_procedure(const Level& level, const std::string& text) {
+  return run_procedure_stages(level, text, std::size(kProcedureStages));
 }
 
-ProcedureHint find_procedure_hint(const Level& level, const std::string& text,
-                                  const AnalysisContext& context) {
+ProcedureHint find_procedure_hint(const Level& level, const std::string& text) {
   std::vector<std::string> rows;
   for (const std::string_view row : split(text, '\n')) rows.emplace_back(row);
   if (rows.size() > kMaxProcedureRows) throw InputError("expected at most 100 lines");
-  const auto current = try_procedure_stages(level, text, std::size(kProcedureStages), context);
+  const auto current = try_procedure_stages(level, text, std::size(kProcedureStages));
   ProcedureHint hint{current.status, current.reason};
   if (current.status == Status::passed) return hint;
   const auto edits = list_procedure_edits(rows, diff_procedures(rows, level.solution));
@@ -293,7 +290,7 @@ ProcedureHint find_procedure_hint(const Level& level, const std::string& text,
   std::optional<ProcedureResult> best;
   for (std::size_t i = 0; i < std::min(edits.size(), kMaxCheckedEdits); ++i) {
     const std::string procedure = fmt::format("{}", fmt::join(edits[i].rows, "\n"));
-    const auto result = try_procedure_stages(level, procedure, kQuickProcedureStages, context);
+    const auto result = try_procedure_stages(level, procedure, kQuickProcedureStages);
     if (best && rank(result) <= rank(*best)) continue;
     best = result;
     hint.advice = edits[i].advice;

@@ -27,8 +27,7 @@ struct ProcedureResult {
 // without faults must also satisfy the scenario's properties, never redirect clients in a loop,
 // and finish with the level's goals met.
 // ERRORS: as compile_procedure().
-ProcedureResult check_procedure(const Level& level, const std::string& text,
-                                const AnalysisContext& context);
+ProcedureResult check_procedure(const Level& level, const std::string& text);
 
 struct ProcedureHint {
   Status status = Status::inconclusive;  // of the given procedure; an invalid one has failed
@@ -40,7 +39,6 @@ struct ProcedureHint {
 // Suggests a change of one line, unless the procedure passes. Of the changes that lead towards the
 // level's solution, it selects the one that passes the most stages of the check.
 // ERRORS: throws InputError for more than 100 lines.
-ProcedureHint find_procedure_hint(const Level& level, const std::string& text,
-                                  const AnalysisContext& context);
+ProcedureHint find_procedure_hint(const Level& level, const std::string& text);
 
 }  // namespace slotlab::learn

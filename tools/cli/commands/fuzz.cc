@@ -23,6 +23,7 @@
 #include "tools/cli/interrupt.h"
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"
+#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/check_summary.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
@@ -203,10 +204,8 @@ std::string format_sample_scope(const fuzz::FuzzResult& result) {
     checked += fmt::format("; liveness was not checked in {}, because no state repeated",
                            format_count(counts.unsettled_runs, "run"));
   }
-  std::vector<std::string> assumptions;
-  for (const scenario::Assumption& each : result.assumptions) assumptions.push_back(each.text);
   text += wrap_text("Checked:  ", checked);
-  return text + wrap_text("Assumes:  ", fmt::format("{}", fmt::join(assumptions, "; ")));
+  return text + wrap_text("Assumes:  ", join_assumptions(result.assumptions));
 }
 
 Json sample_to_json(const FuzzOptions& options, const fuzz::FuzzResult& result) {

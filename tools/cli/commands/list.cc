@@ -67,7 +67,7 @@ std::string describe_usage(const properties::PropertyInfo& entry) {
   if ((entry.backends & properties::kServerFuzz) != 0) commands.emplace_back("fuzz --server");
   if ((entry.backends & properties::kToolTest) != 0) commands.emplace_back("test");
   if (!entry.has_predicate()) return fmt::format("built into: {}", fmt::join(commands, ", "));
-  return fmt::format("typically checked as: {}; in: {}", modality_name(entry.modality),
+  return fmt::format("typically checked as: {}; in: {}", sim::modality_name(entry.modality),
                      fmt::join(commands, ", "));
 }
 

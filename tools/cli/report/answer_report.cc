@@ -7,6 +7,7 @@
 
 #include "models/properties/violation_text.h"
 #include "models/protocol/rules.h"
+#include "models/scenario/budgets.h"
 #include "models/scenario/default_checks.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -15,6 +16,7 @@
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/analysis/check/violation.h"
+#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/shell_quote.h"
@@ -437,11 +439,10 @@ class AnswerWriter {
   }
 
   std::string format_bounds() const {
-    std::vector<std::string> faults, assumptions;
+    std::vector<std::string> faults;
     for (const sim::Bound& bound : result_.search.bounds) {
-      const bool is_zero = bound.name.starts_with("0 ");  // A name is like "1 crash of B".
-      const bool limits_elections = bound.name.find(" election") != std::string::npos;
-      if (bound.is_budget && !is_zero && !limits_elections) faults.push_back(bound.name);
+      const bool limits_elections = bound.budget.name == scenario::kElectionBudgetName;
+      if (bound.budget.max_count > 0 && !limits_elections) faults.push_back(bound.name);
     }
     const char* const without_budgets = target_.scenario ? "without faults" : "of the model";
     std::string limits = faults.empty() ? without_budgets : "with at most " + join_with_and(faults);
@@ -457,11 +458,8 @@ class AnswerWriter {
       text = fmt::format("{}, {}\n{}", describe_bounded_search(*result_.bounded), limits,
                          explain_delay_bound(delays));
     }
-    for (const scenario::Assumption& each : result_.assumptions) {
-      assumptions.push_back(each.text);
-    }
     return format_answer_line("Checked:", text) +
-           format_answer_line("Assumes:", fmt::format("{}", fmt::join(assumptions, "; ")));
+           format_answer_line("Assumes:", join_assumptions(result_.assumptions));
   }
 
   const CheckTarget& target_;

@@ -5,10 +5,14 @@
 
 namespace slotlab::cli {
 
-std::string format_assumptions(const std::vector<scenario::Assumption>& assumptions) {
+std::string join_assumptions(const std::vector<scenario::Assumption>& assumptions) {
   std::string text;
   for (const auto& assumption : assumptions) text += (text.empty() ? "" : "; ") + assumption.text;
-  return text.empty() ? text : wrap_text("Assumes:    ", text);
+  return text;
+}
+
+std::string format_assumptions(const std::vector<scenario::Assumption>& assumptions) {
+  return assumptions.empty() ? "" : wrap_text("Assumes:    ", join_assumptions(assumptions));
 }
 
 nlohmann::ordered_json assumptions_to_json(const std::vector<scenario::Assumption>& assumptions) {

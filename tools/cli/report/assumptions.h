@@ -9,6 +9,7 @@
 
 namespace slotlab::cli {
 
+std::string join_assumptions(const std::vector<scenario::Assumption>& assumptions);  // with "; "
 // Returns a wrapped, newline-terminated paragraph labelled "Assumes:"; empty for an empty list.
 std::string format_assumptions(const std::vector<scenario::Assumption>& assumptions);
 // Returns an object that maps the name of each assumption to its text.

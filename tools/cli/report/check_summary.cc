@@ -29,7 +29,7 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   const sim::PropertyResult& property = result.search.properties[index];
   Json json;
   json["name"] = property.name;
-  json["modality"] = modality_name(property.modality);
+  json["modality"] = sim::modality_name(property.modality);
   json["verdict"] = verdict_name(property.verdict);
   json["expected"] = target.has_expectations ? Json(verdict_name(target.expected[index])) : Json();
   const bool expects_severity = target.has_expectations && target.expected_severity[index];

@@ -6,10 +6,22 @@
 #include <algorithm>
 #include <cctype>
 
-#include "sim/export/escape.h"
+#include "sim/base/text.h"
 
 namespace slotlab::cli {
 namespace {
+
+// For element text and attribute values. XML 1.0 cannot represent most control characters.
+std::string escape_xml(std::string text) {
+  std::ranges::replace_if(
+      text, [](char c) { return is_control(c) && c != '\n' && c != '\t'; }, '?');
+  replace_all(text, "&", "&amp;");
+  replace_all(text, "<", "&lt;");
+  replace_all(text, ">", "&gt;");
+  replace_all(text, "\"", "&quot;");
+  replace_all(text, "'", "&apos;");
+  return text;
+}
 
 const char* sarif_rule_id(ExitStatus status) {
   if (status == ExitStatus::bad_input) return "bad-input";
@@ -36,14 +48,14 @@ std::string encode_uri(const std::string& path) {
 std::string format_junit_child(const TestReportCase& test_case) {
   if (test_case.status == ExitStatus::success) {
     if (test_case.note.empty()) return "";
-    return "<system-out>" + sim::escape_xml(test_case.note) + "</system-out>";
+    return "<system-out>" + escape_xml(test_case.note) + "</system-out>";
   }
   // Inconclusive is an error: CI systems show a skipped case as a pass.
   const char* element = test_case.status == ExitStatus::failure ? "failure" : "error";
   const std::string type =
       test_case.severity ? fmt::format(" type=\"{}\"", severity_name(*test_case.severity)) : "";
   return fmt::format("<{0}{1} message=\"{2}\">{3}</{0}>", element, type,
-                     sim::escape_xml(test_case.summary), sim::escape_xml(test_case.text));
+                     escape_xml(test_case.summary), escape_xml(test_case.text));
 }
 
 }  // namespace
@@ -60,8 +72,8 @@ std::string format_junit_xml(const std::vector<TestReportCase>& cases) {
       count(ExitStatus::bad_input) + count(ExitStatus::inconclusive));
   for (const TestReportCase& test_case : cases) {
     text += fmt::format("    <testcase classname=\"{}\" name=\"{}\"",
-                        sim::escape_xml(test_case.file + test_case.run),
-                        sim::escape_xml(format_test_case_name(test_case)));
+                        escape_xml(test_case.file + test_case.run),
+                        escape_xml(format_test_case_name(test_case)));
     const std::string child = format_junit_child(test_case);
     text += child.empty() ? "/>\n" : ">\n      " + child + "\n    </testcase>\n";
   }

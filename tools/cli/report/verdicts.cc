@@ -79,7 +79,7 @@ Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts) {
   Json json = Json::array();
   for (const RunVerdict& verdict : verdicts) {
     json.push_back({{"name", verdict.name},
-                    {"modality", modality_name(verdict.modality)},
+                    {"modality", sim::modality_name(verdict.modality)},
                     {"violated", verdict.violated},
                     {"severity", severity_or_null(verdict.severity)},
                     {"event", value_or_null(verdict.event)},

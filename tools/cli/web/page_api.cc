@@ -86,7 +86,7 @@ Json answer_trace(const Json& request) {
 
 Json answer_procedure(const Json& request) {
   const learn::ProcedureResult result =
-      learn::check_procedure(read_page_level(request), request.value("text", ""), /*context=*/{});
+      learn::check_procedure(read_page_level(request), request.value("text", ""));
   return {{"status", result_status_name(result.status)},
           {"reason", result.reason},
           {"extent", result.extent},
@@ -95,8 +95,8 @@ Json answer_procedure(const Json& request) {
 }
 
 Json answer_procedure_hint(const Json& request) {
-  const learn::ProcedureHint hint = learn::find_procedure_hint(
-      read_page_level(request), request.value("text", ""), /*context=*/{});
+  const learn::ProcedureHint hint =
+      learn::find_procedure_hint(read_page_level(request), request.value("text", ""));
   return {{"status", result_status_name(hint.status)},
           {"reason", hint.reason},
           {"advice", hint.advice},

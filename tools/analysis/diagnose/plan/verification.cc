@@ -101,8 +101,7 @@ void search(const SlotContext& context, std::optional<std::uint32_t> delays,
 // Tries an exhaustive search, then the delay bounds 1 and 0, until one is conclusive. Replicas and
 // faults enlarge the state space, so the searches that would likely hit their limit are skipped.
 VerificationResult search_within_budget(const SlotContext& context, VerificationResult out) {
-  const bool has_replicas = std::ranges::any_of(
-      out.scenario.nodes, [](const auto& node) { return node.replica_of.has_value(); });
+  const bool has_replicas = out.scenario.has_replicas();
   const bool has_faults = !out.scenario.faults.empty();
   if (!has_replicas && !has_faults) search(context, /*delays=*/std::nullopt, out);
   if (out.verdict == Verdict::inconclusive && !(has_replicas && has_faults))

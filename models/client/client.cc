@@ -103,9 +103,17 @@ std::uint8_t Clients::target(std::size_t session, const PendingCommand& pending)
 }
 
 const Request* Clients::find_outstanding(std::size_t session) const {
-  const auto at = std::find_if(state_.outstanding.begin(), state_.outstanding.end(),
-                               [&](const Request& request) { return request.session == session; });
+  const auto at = std::ranges::find(state_.outstanding, session, &Request::session);
   return at == state_.outstanding.end() ? nullptr : &*at;
+}
+
+std::optional<Request> Clients::take_outstanding(
+    const std::function<bool(const Request&)>& matches) {
+  const auto at = std::ranges::find_if(state_.outstanding, matches);
+  if (at == state_.outstanding.end()) return std::nullopt;
+  const Request request = *at;
+  state_.outstanding.erase(at);
+  return request;
 }
 
 // The low four bits identify the session. The high four change whenever the connection is dropped.
@@ -123,14 +131,7 @@ void Clients::drop_connection(std::size_t session, std::uint8_t node, sim::Effec
   const auto first = static_cast<std::uint8_t>(spec_->shared_connection ? 0 : session);
   std::uint8_t& generation = state_.generations[{first, node}];
   generation = static_cast<std::uint8_t>((generation + 1) % 16);
-  for (auto at =
-           std::find_if(state_.outstanding.begin(), state_.outstanding.end(), uses_connection);
-       at != state_.outstanding.end();
-       at = std::find_if(state_.outstanding.begin(), state_.outstanding.end(), uses_connection)) {
-    const Request lost = *at;
-    state_.outstanding.erase(at);
-    on_reply_lost(lost, effects);
-  }
+  while (const auto lost = take_outstanding(uses_connection)) on_reply_lost(*lost, effects);
 }
 
 void Clients::enabled_steps(std::vector<sim::EnabledStep>& out) const {

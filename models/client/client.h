@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -124,6 +125,7 @@ class Clients final : public sim::Actor {
   std::uint8_t target(std::size_t session, const PendingCommand& pending) const;
   std::vector<PendingCommand> select_outgoing(std::size_t session) const;
   const Request* find_outstanding(std::size_t session) const;
+  std::optional<Request> take_outstanding(const std::function<bool(const Request&)>& matches);
   std::uint8_t connection_id(std::size_t session, std::uint8_t node) const;
   // Treats the outstanding requests on the connection as lost. Late replies to them are ignored.
   void drop_connection(std::size_t session, std::uint8_t node, sim::Effects& effects);

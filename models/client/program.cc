@@ -38,8 +38,7 @@ const std::vector<Policy>& policies() {
 }  // namespace
 
 std::optional<Policy> find_policy(std::string_view name) {
-  const auto at = std::find_if(policies().begin(), policies().end(),
-                               [&](const Policy& policy) { return policy.name == name; });
+  const auto at = std::ranges::find(policies(), name, &Policy::name);
   if (at == policies().end()) return std::nullopt;
   return *at;
 }

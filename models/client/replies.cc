@@ -16,10 +16,6 @@ namespace {
 using protocol::Reply;
 using Kind = Request::Kind;
 
-bool has_prefix(const std::string& text, std::string_view prefix) {
-  return text.rfind(prefix, 0) == 0;
-}
-
 // Returns the index of the node with this address, or kUnknownNode.
 std::uint8_t find_node_by_address(const std::vector<NodeAddress>& nodes, std::string_view ip,
                                   std::int64_t port) {
@@ -60,23 +56,12 @@ void Clients::receive(sim::ActorId from, std::uint8_t, const sim::Message& messa
            connection_id(request.session, request.node) == reply_message->connection;
   };
   if (reply_message == nullptr) {  // The node closed all its connections.
-    for (auto at = std::find_if(state_.outstanding.begin(), state_.outstanding.end(), matches);
-         at != state_.outstanding.end();
-         at = std::find_if(state_.outstanding.begin(), state_.outstanding.end(), matches)) {
-      const Request request = *at;
-      state_.outstanding.erase(at);
-      on_reply_lost(request, effects);
-    }
-    return;
-  }
-  const auto at = std::find_if(state_.outstanding.begin(), state_.outstanding.end(), matches);
-  if (at == state_.outstanding.end()) {
+    while (const auto lost = take_outstanding(matches)) on_reply_lost(*lost, effects);
+  } else if (const auto request = take_outstanding(matches)) {
+    on_reply(*request, reply_message->reply, effects);
+  } else {
     effects.note("unexpected reply ignored");
-    return;
   }
-  const Request request = *at;
-  state_.outstanding.erase(at);
-  on_reply(request, reply_message->reply, effects);
 }
 
 void Clients::on_call_failed(sim::ActorId to, const sim::Message& message, sim::Effects& effects) {
@@ -91,8 +76,7 @@ void Clients::on_call_failed(sim::ActorId to, const sim::Message& message, sim::
 
 PendingCommand* Clients::find_pending(std::size_t session, std::uint8_t command) {
   std::vector<PendingCommand>& pending = state_.sessions[session].pending;
-  const auto at = std::find_if(pending.begin(), pending.end(),
-                               [&](const PendingCommand& each) { return each.command == command; });
+  const auto at = std::ranges::find(pending, command, &PendingCommand::command);
   return at == pending.end() ? nullptr : &*at;
 }
 
@@ -183,8 +167,8 @@ void Clients::on_error(const Request& request, PendingCommand& pending, const st
   bool retry = false;
   if (const auto redirection = protocol::parse_redirection(error)) {
     retry = follow_redirect(session, pending, *redirection);
-  } else if (has_prefix(error, "TRYAGAIN") || has_prefix(error, "CLUSTERDOWN") ||
-             has_prefix(error, "LOADING") || has_prefix(error, "MASTERDOWN")) {
+  } else if (error.starts_with("TRYAGAIN") || error.starts_with("CLUSTERDOWN") ||
+             error.starts_with("LOADING") || error.starts_with("MASTERDOWN")) {
     prepare_retry(session, pending);
     retry = true;
   }
@@ -239,9 +223,7 @@ void Clients::fail_command(std::size_t session, PendingCommand& pending, const s
 void Clients::finish(std::size_t session, std::uint8_t command) {
   Session& current = state_.sessions[session];
   std::vector<PendingCommand>& pending = current.pending;
-  pending.erase(std::remove_if(pending.begin(), pending.end(),
-                               [&](const PendingCommand& each) { return each.command == command; }),
-                pending.end());
+  std::erase_if(pending, [&](const PendingCommand& each) { return each.command == command; });
   if (!pending.empty()) return;
   ++current.item;
   if (!is_finished(session)) return;

@@ -43,6 +43,7 @@ struct Context {
 
   DurableState& config() { return state.config; }
   VolatileState& memory() { return state.memory; }
+  Connection& connection() { return state.memory.connections[caller]; }
   NodeId me() const { return state.config.me; }
   NodeRecord& my_record() { return state.config.nodes.at(state.config.me); }
   NodeRecord* find(NodeId id) {

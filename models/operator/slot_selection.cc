@@ -110,8 +110,7 @@ std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes,
   }
   if (!unbalanced) return moves;
   distribute_remainder(balances);
-  std::stable_sort(balances.begin(), balances.end(),
-                   [](const Balance& a, const Balance& b) { return a.surplus < b.surplus; });
+  std::ranges::stable_sort(balances, {}, &Balance::surplus);
   std::size_t target = 0, source = balances.size() - 1;
   while (target < source) {
     const std::int64_t count =

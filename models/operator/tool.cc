@@ -42,8 +42,7 @@ void add_slot_column(const Tool& tool, const protocol::SlotColumn& column, NodeS
 // other masters.
 void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& text,
                          std::vector<NodeSnapshot>& snapshots) {
-  const bool first = std::none_of(snapshots.begin(), snapshots.end(),
-                                  [](const NodeSnapshot& each) { return each.replied; });
+  const bool first = std::ranges::none_of(snapshots, &NodeSnapshot::replied);
   for (const std::string_view line : split(text, '\n')) {
     protocol::NodeColumns columns = protocol::split_node_line(line);
     if (columns.link_state.empty()) continue;

@@ -1,41 +1,21 @@
 // Reply constructors and one-line formatting of commands and replies.
 #include "models/protocol/command.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "sim/base/text.h"
 
 namespace slotlab::protocol {
 
-namespace {
-
-Reply make_reply(Reply::Type type) {
-  Reply reply;
-  reply.type = type;
-  return reply;
-}
-
-Reply make_text_reply(Reply::Type type, std::string text) {
-  Reply reply = make_reply(type);
-  reply.text = std::move(text);
-  return reply;
-}
-
-}  // namespace
-
-Reply Reply::status(std::string text) { return make_text_reply(Type::status, std::move(text)); }
-Reply Reply::error(std::string text) { return make_text_reply(Type::error, std::move(text)); }
-Reply Reply::bulk(std::string text) { return make_text_reply(Type::bulk, std::move(text)); }
-Reply Reply::nil() { return make_reply(Type::nil); }
-Reply Reply::integer(std::int64_t n) {
-  Reply reply = make_reply(Type::integer);
-  reply.number = n;
-  return reply;
-}
+Reply Reply::status(std::string text) { return {.type = Type::status, .text = std::move(text)}; }
+Reply Reply::error(std::string text) { return {.type = Type::error, .text = std::move(text)}; }
+Reply Reply::bulk(std::string text) { return {.type = Type::bulk, .text = std::move(text)}; }
+Reply Reply::nil() { return {.type = Type::nil}; }
+Reply Reply::integer(std::int64_t n) { return {.type = Type::integer, .number = n}; }
 Reply Reply::array(std::vector<Reply> items) {
-  Reply reply = make_reply(Type::array);
-  reply.items = std::move(items);
-  return reply;
+  return {.type = Type::array, .items = std::move(items)};
 }
 
 std::string to_text(const Reply& reply) {
@@ -64,10 +44,8 @@ std::string to_text(const Reply& reply) {
 namespace {
 
 bool is_multiline(const Reply& reply) {
-  for (const Reply& item : reply.items) {
-    if (is_multiline(item)) return true;
-  }
-  return reply.text.find('\n') != std::string::npos;
+  return reply.text.find('\n') != std::string::npos ||
+         std::ranges::any_of(reply.items, is_multiline);
 }
 
 }  // namespace

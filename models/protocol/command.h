@@ -36,9 +36,9 @@ struct Reply {
     null_array,  // nil that replaces an array; distinct from a null bulk string only in RESP2
   };
   Type type = Type::status;
-  std::string text;          // status, error (with its prefix: "ERR ...", "MOVED ..."), bulk
-  std::int64_t number = 0;   // integer
-  std::vector<Reply> items;  // array
+  std::string text = {};          // status, error (with its prefix: "ERR ...", "MOVED ..."), bulk
+  std::int64_t number = 0;        // integer
+  std::vector<Reply> items = {};  // array
   WireType wire_type = WireType::plain;
 
   auto members() const { return std::tie(type, text, number, items); }

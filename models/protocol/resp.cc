@@ -16,13 +16,6 @@ constexpr std::size_t kMaxRetainedBytes = std::size_t{64} << 10;  // capacity of
 
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 
-std::optional<int> hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return std::nullopt;
-}
-
 constexpr std::pair<char, char> kEscapes[] = {
     {'n', '\n'}, {'r', '\r'}, {'t', '\t'}, {'b', '\b'}, {'a', '\a'}};
 
@@ -30,10 +23,9 @@ constexpr std::pair<char, char> kEscapes[] = {
 char decode_escape(std::string_view line, std::size_t& pos) {
   const char c = line[pos++];
   if (c == 'x' && pos + 1 < line.size()) {
-    const auto high = hex_digit(line[pos]), low = hex_digit(line[pos + 1]);
-    if (high && low) {
+    if (const auto byte = read_digits<std::uint8_t>(line.substr(pos, 2), /*base=*/16)) {
       pos += 2;
-      return static_cast<char>(*high * 16 + *low);
+      return static_cast<char>(*byte);
     }
   }
   for (const auto& [name, decoded] : kEscapes) {

@@ -256,8 +256,7 @@ std::string_view rule_description(Rule rule) { return row(rule).description; }
 bool rule_affects_ownership(Rule rule) { return row(rule).category == RuleCategory::owner; }
 
 std::optional<Rule> find_rule(std::string_view name) {
-  const auto it = std::find_if(kRuleRows.begin(), kRuleRows.end(),
-                               [&](const RuleRow& each) { return each.name == name; });
+  const auto it = std::ranges::find(kRuleRows, name, &RuleRow::name);
   return it == kRuleRows.end() ? std::nullopt : std::optional<Rule>(it->rule);
 }
 

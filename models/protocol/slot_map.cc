@@ -57,6 +57,13 @@ void SlotMap::replace(NodeId from, NodeId to) {
   runs_.erase(std::unique(runs_.begin(), runs_.end(), same), runs_.end());
 }
 
+void SlotMap::encode(sim::Encoder& out) const {
+  out.number(static_cast<std::uint32_t>(size_));
+  for (std::size_t i = 0; i < runs_.size(); ++i) {
+    for (std::size_t n = end_of(i) - runs_[i].first; n > 0; --n) sim::encode(out, runs_[i].node);
+  }
+}
+
 bool SlotMap::has(NodeId node) const {
   return std::ranges::any_of(runs_, [&](const Run& run) { return run.node == node; });
 }

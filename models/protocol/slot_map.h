@@ -5,12 +5,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <iterator>
 #include <utility>
 #include <vector>
 
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
+#include "sim/base/encoder.h"
 
 namespace slotlab::protocol {
 
@@ -37,31 +37,6 @@ class SlotMap {
     SlotMap& map_;
     std::size_t slot_;
   };
-  class const_iterator {
-   public:
-    using iterator_category = std::input_iterator_tag;
-    using value_type = NodeId;
-    using difference_type = std::ptrdiff_t;
-    using pointer = const NodeId*;
-    using reference = NodeId;
-    const_iterator() = default;
-    const_iterator(const SlotMap& map, std::size_t slot) : map_(&map), slot_(slot) {}
-    NodeId operator*() const { return map_->runs_[run_].node; }
-    const_iterator& operator++() {
-      if (++slot_ == map_->end_of(run_)) ++run_;
-      return *this;
-    }
-    const_iterator operator++(int) {
-      const const_iterator before = *this;
-      ++*this;
-      return before;
-    }
-    bool operator==(const const_iterator& other) const { return slot_ == other.slot_; }
-
-   private:
-    const SlotMap* map_ = nullptr;
-    std::size_t slot_ = 0, run_ = 0;
-  };
 
   void assign(std::size_t classes, NodeId node);
   std::size_t size() const { return size_; }
@@ -69,8 +44,6 @@ class SlotMap {
   Reference operator[](std::size_t slot) { return {*this, slot}; }
   void set(std::size_t slot, NodeId node);
   void replace(NodeId from, NodeId to);
-  const_iterator begin() const { return {*this, 0}; }
-  const_iterator end() const { return {*this, size_}; }
 
   const std::vector<Run>& runs() const { return runs_; }
   std::size_t end_of(std::size_t run) const {
@@ -83,6 +56,7 @@ class SlotMap {
   bool has(NodeId node) const;
   SlotSet slots_of(NodeId node) const;
   bool has_exact_slots(NodeId node, const SlotSet& slots) const;  // slots_of(node) == slots
+  void encode(sim::Encoder& out) const;  // like a vector with the node of each slot
   bool operator==(const SlotMap&) const = default;
 
  private:

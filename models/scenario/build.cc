@@ -93,8 +93,7 @@ sim::Window make_window(const SystemLayout& layout, const WindowSpec& spec) {
   });
   SIM_ASSERT(op != operators.end());
   const auto number = [&](const Sourced<std::string>& label) {
-    const auto it = std::find_if(op->steps.begin(), op->steps.end(),
-                                 [&](const oper::Step& step) { return step.label == label; });
+    const auto it = std::ranges::find(op->steps, label, &oper::Step::label);
     SIM_ASSERT(it != op->steps.end());
     return static_cast<std::uint32_t>(it - op->steps.begin());
   };

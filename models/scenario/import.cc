@@ -131,8 +131,7 @@ class DumpImporter {
   }
 
   void note_handshakes(const Dump& dump) {
-    const auto count = std::count_if(dump.text.nodes.begin(), dump.text.nodes.end(),
-                                     [](const NodeLine& line) { return line.handshake; });
+    const auto count = std::ranges::count_if(dump.text.nodes, &NodeLine::handshake);
     if (count > 0)
       add_note(fmt::format("{}: {} skipped.", dump.file,
                            format_count(static_cast<std::uint64_t>(count), "handshake line")));

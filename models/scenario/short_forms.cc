@@ -24,18 +24,7 @@ constexpr std::size_t kMaxSizedMasters = 25, kMaxSizedReplicas = 3;
 constexpr std::size_t kMaxSelectableSlots = 64;
 
 Tree make_scalar(std::string text, Position at) {
-  Tree tree;
-  tree.kind = Tree::Kind::scalar;
-  tree.at = at;
-  tree.text = std::move(text);
-  return tree;
-}
-
-Tree make_container(Tree::Kind kind, Position at) {
-  Tree tree;
-  tree.kind = kind;
-  tree.at = at;
-  return tree;
+  return {.kind = Tree::Kind::scalar, .at = at, .text = std::move(text)};
 }
 
 void add_entry(Tree& map, std::string key, Tree value) {
@@ -116,7 +105,7 @@ Tree read_sized_keys(const MapReader& top, const MapReader& cluster, std::size_t
     }
     return keys->tree();
   }
-  Tree keys = make_container(Tree::Kind::map, cluster.at());
+  Tree keys = {.kind = Tree::Kind::map, .at = cluster.at()};
   NamedSlots slots = find_class_starts(list_slot_arguments(top));
   visit_operator_entries(top, [&](const std::string& key, const Tree&) {
     // The reshard tool moves the lowest slots of its sources.
@@ -265,25 +254,25 @@ std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& clus
   const auto name = [](std::size_t master) {
     return std::string(1, static_cast<char>('A' + master));
   };
-  Tree nodes = make_container(Tree::Kind::map, at);
+  Tree nodes = {.kind = Tree::Kind::map, .at = at};
   for (std::size_t master = 0; master < masters; ++master) {
     const SlotRange share = compute_share(master, masters);
-    Tree slots = make_container(Tree::Kind::list, at);
+    Tree slots = {.kind = Tree::Kind::list, .at = at};
     slots.items.push_back(make_scalar(fmt::format("{}-{}", share.first, share.last), at));
-    Tree own_keys = make_container(Tree::Kind::map, at);
+    Tree own_keys = {.kind = Tree::Kind::map, .at = at};
     for (std::size_t i = 0; i < keys.keys.size(); ++i) {
       const Slot slot = *protocol::parse_slot(keys.keys[i].text);
       if (slot < share.first || slot > share.last) continue;
       add_entry(own_keys, keys.keys[i].text, keys.items[i]);
     }
-    Tree node = make_container(Tree::Kind::map, at);
+    Tree node = {.kind = Tree::Kind::map, .at = at};
     add_entry(node, "slots", std::move(slots));
     add_entry(node, "keys", std::move(own_keys));
     add_entry(nodes, name(master), std::move(node));
   }
   for (std::size_t i = 1; replicas && i <= replicas->number(0, kMaxSizedReplicas); ++i) {
     for (std::size_t master = 0; master < masters; ++master) {
-      Tree node = make_container(Tree::Kind::map, at);
+      Tree node = {.kind = Tree::Kind::map, .at = at};
       add_entry(node, "replica-of", make_scalar(name(master), at));
       add_entry(nodes, name(master) + std::to_string(i), std::move(node));
     }

@@ -26,10 +26,10 @@ struct Tree {
   enum class Kind { null, scalar, list, map };
   Kind kind = Kind::null;
   Position at;
-  std::string text;         // scalar
-  bool is_quoted = false;   // scalar written in quotes or as a block
-  std::vector<Key> keys;    // map: the key of each item
-  std::vector<Tree> items;  // list, map
+  std::string text = {};         // scalar
+  bool is_quoted = false;        // scalar written in quotes or as a block
+  std::vector<Key> keys = {};    // map: the key of each item
+  std::vector<Tree> items = {};  // list, map
 };
 
 // The characters that escape sequences may produce. `any` allows control characters such as "\x1b",

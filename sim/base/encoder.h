@@ -8,6 +8,7 @@
 //     bool operator==(const Assignment&) const = default;
 //   };
 //
+// A class with a compressed representation defines encode(Encoder&) instead.
 // Integers are little-endian and full width. Variable-size containers are prefixed with their size.
 #pragma once
 
@@ -60,6 +61,8 @@ void encode(Encoder& out, const T& value) {
     std::apply([&](const auto&... part) { (encode(out, part), ...); }, value);
   } else if constexpr (HasMembers<T>) {
     encode(out, value.members());
+  } else if constexpr (requires { value.encode(out); }) {
+    value.encode(out);
   } else {  // a container: array, vector, string, map, set
     if constexpr (!HasFixedSize<T>) {
       out.number(static_cast<std::uint32_t>(value.size()));

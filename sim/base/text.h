@@ -12,13 +12,13 @@
 
 namespace slotlab {
 
-// Parses all of `text` as a decimal integer. Accepts leading zeros, and a minus sign if Number is
+// Parses all of `text` as an integer. Accepts leading zeros, and a minus sign if Number is
 // signed. Returns nullopt if the text is malformed or the value is out of range.
 template <std::integral Number>
-std::optional<Number> read_digits(std::string_view text) {
+std::optional<Number> read_digits(std::string_view text, int base = 10) {
   Number value = 0;
   const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, value);
+  const auto [stop, error] = std::from_chars(text.data(), end, value, base);
   if (error != std::errc() || stop != end) return std::nullopt;
   return value;
 }

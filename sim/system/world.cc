@@ -100,8 +100,7 @@ void World::append_steps(ActorId id, std::vector<Action>& out) const {
 bool World::is_step_enabled(ActorId id, StepCode code, bool drop_reply) const {
   if (!system_->is_up(environment_, id)) return false;
   const std::vector<EnabledStep>& all = enabled_steps(id);
-  const auto enabled = std::find_if(all.begin(), all.end(),
-                                    [&](const EnabledStep& step) { return step.code == code; });
+  const auto enabled = std::ranges::find(all, code, &EnabledStep::code);
   if (enabled == all.end() || !system_->permits_step(environment_, id, *enabled) ||
       !has_capacity(id, *enabled)) {
     return false;

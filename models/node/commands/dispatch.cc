@@ -37,10 +37,6 @@ Reply unknown_command(const Context& context, const Args& args) {
   return err(format_dialect_text(context, ServerString::unknown_command, {name, quoted_args}));
 }
 
-Connection& current_connection(Context& context) {
-  return context.memory().connections[context.caller];
-}
-
 void end_transaction(Connection& connection) {
   connection.in_multi = connection.dirty_exec = connection.dirty_cas = false;
   connection.queue.clear();
@@ -156,24 +152,24 @@ std::optional<Reply> run_queue(Context& context, const std::vector<Args>& queue,
 }
 
 Reply asking(Context& context, const Args&) {
-  current_connection(context).asking = true;
+  context.connection().asking = true;
   return Reply::ok();
 }
 
 Reply set_readonly(Context& context, const Args& args) {
-  current_connection(context).readonly = equals_ignore_case(args[0], "READONLY");
+  context.connection().readonly = equals_ignore_case(args[0], "READONLY");
   return Reply::ok();
 }
 
 Reply multi(Context& context, const Args&) {
-  Connection& connection = current_connection(context);
+  Connection& connection = context.connection();
   if (connection.in_multi) return err("MULTI calls can not be nested");
   connection.in_multi = true;
   return Reply::ok();
 }
 
 Reply exec(Context& context, const Args&) {
-  Connection& connection = current_connection(context);
+  Connection& connection = context.connection();
   if (!connection.in_multi) return err("EXEC without MULTI");
   const Connection before = connection;
   end_transaction(connection);
@@ -185,28 +181,28 @@ Reply exec(Context& context, const Args&) {
 }
 
 Reply discard(Context& context, const Args&) {
-  Connection& connection = current_connection(context);
+  Connection& connection = context.connection();
   if (!connection.in_multi) return err("DISCARD without MULTI");
   end_transaction(connection);
   return Reply::ok();
 }
 
 Reply watch(Context& context, const Args& args) {
-  Connection& connection = current_connection(context);
+  Connection& connection = context.connection();
   if (connection.in_multi) return err("WATCH inside MULTI is not allowed");
   connection.watched.insert(args.begin() + 1, args.end());
   return Reply::ok();
 }
 
 Reply unwatch(Context& context, const Args&) {
-  Connection& connection = current_connection(context);
+  Connection& connection = context.connection();
   connection.watched.clear();
   connection.dirty_cas = false;
   return Reply::ok();
 }
 
 Reply reset_connection(Context& context, const Args&) {
-  current_connection(context) = {};
+  context.connection() = {};
   return Reply::status("RESET");
 }
 
@@ -274,7 +270,7 @@ std::optional<Reply> resume_transaction(Context& context, Migration ended, Reply
   context.reply_later = false;
   ended.replies.push_back(std::move(reply));
   auto rest = run_queue(context, ended.remaining_commands, std::move(ended.replies));
-  clear_asking(nullptr, current_connection(context));
+  clear_asking(nullptr, context.connection());
   erase_default_connection(context);
   return rest;
 }
@@ -347,7 +343,7 @@ Reply serve(Context& context, const Args& args) {
     context.effects.note("empty command: a real server sends no reply");
     return err("empty command");
   }
-  Connection& connection = current_connection(context);
+  Connection& connection = context.connection();
   const CommandSpec* spec = find_command(context, args[0]);
   const std::size_t waiting = context.memory().waiting.size();
   const std::uint64_t offset = context.memory().offset;

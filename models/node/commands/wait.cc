@@ -54,7 +54,7 @@ Reply wait_for_replicas(Context& context, const Args& args) {
   if (!needed) return not_an_integer();
   std::uint64_t timeout_ms = 0;
   if (auto rejection = read_timeout_ms(args[2], timeout_ms)) return *std::move(rejection);
-  const std::uint64_t offset = context.memory().connections[context.caller].write_offset;
+  const std::uint64_t offset = context.connection().write_offset;
   const std::int64_t count = count_replicas(context, offset);
   if (count >= *needed || context.in_exec) return Reply::integer(count);
   return block_client(context, {.caller = context.caller,

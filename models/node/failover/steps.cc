@@ -46,11 +46,7 @@ Duration rejoin_delay(const NodeSettings& settings) {
 }
 
 EnabledStep timer(sim::StepCode code, Duration min_delay, Duration max_delay) {
-  EnabledStep enabled;
-  enabled.code = code;
-  enabled.delay_min = min_delay;
-  enabled.delay_max = max_delay;
-  return enabled;
+  return {.code = code, .delay_min = min_delay, .delay_max = max_delay};
 }
 EnabledStep timer(sim::StepCode code, Duration delay) { return timer(code, delay, delay + kCron); }
 

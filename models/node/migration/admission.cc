@@ -13,8 +13,7 @@ std::string check_import(const Context& context, const SlotSet& slots, NodeId so
   if (state.config.nodes.at(context.me()).replica) {
     return "Slot migration can only be used on primary nodes.";
   }
-  const auto is_open = [](NodeId node) { return node != kNoNode; };
-  if (std::ranges::any_of(state.config.importing_from, is_open)) {
+  if (!state.config.importing_from.is_all(kNoNode)) {
     return "Slots are being manually imported";
   }
   if (any_slot_open(state)) return "Slots are being manually migrated";

@@ -127,8 +127,7 @@ std::optional<Reply> check_migration_allowed(const Context& context) {
   if (state.config.nodes.at(context.me()).replica) {
     return err("Slot migration can only be used on primary nodes.");
   }
-  const auto is_open = [](NodeId node) { return node != kNoNode; };
-  if (std::ranges::any_of(state.config.importing_from, is_open)) {
+  if (!state.config.importing_from.is_all(kNoNode)) {
     return err("Slots are being manually imported");
   }
   if (any_slot_open(state)) return err("Slots are being manually migrated");

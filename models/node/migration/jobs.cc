@@ -74,9 +74,7 @@ NodeId find_common_owner(const NodeState& state, const SlotSet& slots) {
 }
 
 bool any_slot_open(const NodeState& state) {
-  const auto is_open = [](NodeId node) { return node != kNoNode; };
-  return std::ranges::any_of(state.config.migrating_to, is_open) ||
-         std::ranges::any_of(state.config.importing_from, is_open);
+  return !state.config.migrating_to.is_all(kNoNode) || !state.config.importing_from.is_all(kNoNode);
 }
 
 SlotSet to_slot_classes(const Context& context, const std::vector<protocol::SlotRange>& ranges) {

@@ -126,7 +126,7 @@ Reply update_subscriptions(Context& context, const Args& args) {
       std::ranges::find_if(kSubscriptionCommands, [&](const SubscriptionCommands& each) {
         return each.subscribe == name || each.unsubscribe == name;
       });
-  Connection& connection = context.memory().connections[context.caller];
+  Connection& connection = context.connection();
   std::vector<std::string> channels(args.begin() + 1, args.end());
   if (channels.empty()) {
     for (const Subscription& each : connection.subscriptions) {

@@ -12,14 +12,10 @@
 namespace slotlab::node {
 namespace {
 
-Connection& current_session(Context& context) {
-  return context.memory().connections[context.caller];
-}
-
 // A RESP2 subscriber receives the reply in Pub/Sub message format.
 Reply ping(Context& context, const Args& args) {
   if (args.size() > 2) return wrong_number_of_arguments(to_lower(args[0]));
-  const Connection& connection = current_session(context);
+  const Connection& connection = context.connection();
   if (connection.protocol == 2 && !connection.subscriptions.empty()) {
     return Reply::array({Reply::bulk("pong"), Reply::bulk(args.size() == 2 ? args[1] : "")});
   }
@@ -41,7 +37,7 @@ Reply authenticate(Context& context, std::string_view user, std::string_view pas
   if (user != "default" || (is_protected && password != context.settings.served->password)) {
     return Reply::error("WRONGPASS invalid username-password pair or user is disabled.");
   }
-  if (is_protected) current_session(context).auth = Connection::Auth::done;
+  if (is_protected) context.connection().auth = Connection::Auth::done;
   return Reply::ok();
 }
 
@@ -67,7 +63,7 @@ Reply set_name(Context& context, const std::string& name) {
   if (!printable) {
     return err("Client names cannot contain spaces, newlines or special characters.");
   }
-  current_session(context).name = name;
+  context.connection().name = name;
   return Reply::ok();
 }
 
@@ -77,7 +73,7 @@ Reply make_hello_reply(Context& context) {
   };
   return Reply::array({Reply::bulk("server"), text(protocol::ServerString::server),
                        Reply::bulk("version"), text(protocol::ServerString::server_version),
-                       Reply::bulk("proto"), Reply::integer(current_session(context).protocol),
+                       Reply::bulk("proto"), Reply::integer(context.connection().protocol),
                        Reply::bulk("id"), Reply::integer(context.caller.connection),
                        Reply::bulk("mode"), Reply::bulk("cluster"), Reply::bulk("role"),
                        Reply::bulk(context.my_record().replica ? "replica" : "master"),
@@ -86,7 +82,7 @@ Reply make_hello_reply(Context& context) {
 }
 
 Reply hello(Context& context, const Args& args) {
-  std::optional<std::int64_t> version = current_session(context).protocol;
+  std::optional<std::int64_t> version = context.connection().protocol;
   if (args.size() > 1) version = read_number<std::int64_t>(args[1]);
   if (!version) return err("Protocol version is not an integer or out of range");
   if (*version != 2 && *version != 3) {
@@ -104,20 +100,20 @@ Reply hello(Context& context, const Args& args) {
       return err(fmt::format("Syntax error in HELLO option '{}'", args[i]));
     }
   }
-  if (current_session(context).auth == Connection::Auth::pending) {
+  if (context.connection().auth == Connection::Auth::pending) {
     return Reply::error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
         "AUTH <user> <pass> option can be used to authenticate the client and select the RESP "
         "protocol version at the same time");
   }
-  current_session(context).protocol = static_cast<std::uint8_t>(*version);
+  context.connection().protocol = static_cast<std::uint8_t>(*version);
   return make_hello_reply(context);
 }
 
 Reply client_set_name(Context& context, const Args& args) { return set_name(context, args[2]); }
 
 Reply client_get_name(Context& context, const Args&) {
-  const std::string& name = current_session(context).name;
+  const std::string& name = context.connection().name;
   return name.empty() ? Reply::nil() : Reply::bulk(name);
 }
 

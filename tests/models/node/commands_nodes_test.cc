@@ -137,7 +137,7 @@ TEST(Reset, SoftKeepsIdAndEpochs) {
   EXPECT_EQ(a.myself().config_epoch, 1u);
   EXPECT_EQ(a.config().current_epoch, 3u);
   EXPECT_EQ(a.config().last_vote_epoch, 2u);
-  for (const NodeId owner : a.config().owner) EXPECT_EQ(owner, kNoNode);
+  EXPECT_TRUE(a.config().owner.is_all(kNoNode));
   EXPECT_EQ(a.config().migrating_to[kSlot7], kNoNode);
   EXPECT_EQ(a.config().importing_from[kSlot8], kNoNode);
   EXPECT_TRUE(a.todo.fsync);

@@ -129,7 +129,7 @@ RC_GTEST_PROP(SlotMap, MatchesVectorAndIsCanonical, ()) {
     map.replace(from, to);
     std::replace(table.begin(), table.end(), from, to);
   }
-  RC_ASSERT(std::vector<NodeId>(map.begin(), map.end()) == table);
+  RC_ASSERT(sim::canonical_bytes(map) == sim::canonical_bytes(table));
   SlotMap rebuilt;
   rebuilt.assign(12, table[0]);
   for (std::size_t slot = 0; slot < 12; ++slot) {

@@ -47,9 +47,8 @@ Line parse_redis_command(const std::string& target, std::string_view text,
                                  to_upper(name)));
   }
   // Reuse the parser of scenario files. Its errors are rethrown without their file position.
-  scenario::Tree tree;
-  tree.kind = scenario::Tree::Kind::scalar;
-  tree.text = text;
+  const scenario::Tree tree{
+      .kind = scenario::Tree::Kind::scalar, .at = {}, .text = std::string(text)};
   const std::string file;
   try {
     return {fmt::format("{}> {}", target, text),

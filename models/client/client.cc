@@ -11,7 +11,6 @@
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "sim/base/assert.h"
-#include "sim/base/text.h"
 
 namespace slotlab::client {
 

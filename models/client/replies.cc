@@ -1,12 +1,10 @@
 // Reply handling for client sessions: results, redirections, errors and lost replies.
-#include <fmt/format.h>
 
 #include <algorithm>
 
 #include "models/client/client.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/server_text.h"
-#include "sim/base/assert.h"
 #include "sim/base/text.h"
 
 namespace slotlab::client {

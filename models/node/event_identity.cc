@@ -1,6 +1,5 @@
 #include "models/node/event_identity.h"
 
-#include <algorithm>
 #include <iterator>
 
 #include "models/node/step_codes.h"

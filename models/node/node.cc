@@ -2,7 +2,6 @@
 // deferred work.
 #include "models/node/node.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "models/node/before_sleep.h"

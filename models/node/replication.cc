@@ -11,11 +11,9 @@
 #include "models/node/blocked_clients.h"
 #include "models/node/handover_hooks.h"
 #include "models/node/replication_history.h"
-#include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/rules.h"
-#include "sim/base/assert.h"
 
 namespace slotlab::node {
 namespace {

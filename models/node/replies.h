@@ -3,10 +3,8 @@
 
 #include <cstdint>
 #include <initializer_list>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "models/node/context.h"
 #include "models/protocol/command.h"

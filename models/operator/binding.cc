@@ -3,7 +3,6 @@
 #include <stdexcept>
 
 #include "models/protocol/node_names.h"
-#include "sim/base/text.h"
 
 namespace slotlab::oper {
 

@@ -1,7 +1,6 @@
 // Tables of per-release rule changes, intermediate versions and version-specific strings.
 #include "models/protocol/dialect.h"
 
-#include <algorithm>
 #include <initializer_list>
 
 #include "models/protocol/rules.h"

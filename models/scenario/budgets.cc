@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/scenario/build_parts.h"
 #include "sim/base/quantities.h"
 

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "models/node/modules.h"
 #include "models/protocol/key_slot.h"

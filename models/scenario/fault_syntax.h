@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "models/scenario/scenario.h"
 #include "sim/system/fault.h"

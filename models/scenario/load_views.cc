@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "models/scenario/build.h"
-#include "models/scenario/command_parser.h"
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
 

@@ -5,7 +5,6 @@
 
 #include "models/protocol/rules.h"
 #include "models/scenario/build_parts.h"
-#include "sim/base/text.h"
 
 namespace slotlab::scenario {
 namespace {

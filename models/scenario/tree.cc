@@ -14,7 +14,6 @@
 #include <sstream>
 
 #include "models/scenario/builtin.h"
-#include "sim/base/assert.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {

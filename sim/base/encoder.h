@@ -12,11 +12,7 @@
 // Integers are little-endian and full width. Variable-size containers are prefixed with their size.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <map>
-#include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <tuple>

@@ -1,7 +1,5 @@
 #include "sim/bounded/result_collector.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <bit>
 

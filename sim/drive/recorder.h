@@ -2,7 +2,6 @@
 // the stop condition, so that the drivers report runs consistently.
 #pragma once
 
-#include <optional>
 #include <utility>
 
 #include "sim/drive/run.h"

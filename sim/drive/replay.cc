@@ -1,9 +1,6 @@
 #include "sim/drive/replay.h"
 
-#include <fmt/format.h>
-
 #include "sim/system/fault_kinds.h"
-#include "sim/trace/event_text.h"
 
 namespace slotlab::sim {
 namespace {

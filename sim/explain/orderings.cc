@@ -3,7 +3,6 @@
 #include "sim/explain/orderings.h"
 
 #include <algorithm>
-#include <array>
 
 #include "sim/base/assert.h"
 

@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <string>
 
 #include "sim/explorer.h"
 #include "sim/search/space.h"

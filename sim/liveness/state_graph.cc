@@ -3,7 +3,6 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
-#include "sim/base/assert.h"
 #include "sim/liveness/blocked_runs.h"
 #include "sim/search/packed_states.h"
 

@@ -16,7 +16,6 @@
 
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
-#include "sim/os/descriptors.h"
 
 namespace slotlab::os {
 namespace {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <csignal>
 #include <future>
-#include <thread>
 #include <vector>
 
 namespace slotlab::os {

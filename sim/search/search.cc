@@ -11,7 +11,6 @@
 #include "sim/search/search.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "sim/base/assert.h"
 

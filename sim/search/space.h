@@ -8,9 +8,7 @@
 // interning order. They are the same in every run and build, and at any number of threads.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <string>
 #include <string_view>

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "sim/system/fault_kinds.h"
 

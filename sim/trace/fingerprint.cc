@@ -7,9 +7,6 @@
 
 #include <charconv>
 
-#include "sim/base/text.h"
-#include "sim/trace/event_text.h"
-
 namespace slotlab::sim {
 
 std::uint64_t xxhash64(std::string_view text, std::uint64_t seed) {

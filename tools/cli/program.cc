@@ -8,7 +8,6 @@
 #include <csignal>
 #include <new>
 
-#include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/os/clock.h"
 #include "sim/parallel/budget.h"

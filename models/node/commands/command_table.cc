@@ -1,8 +1,6 @@
 // Command lookup and argument validation.
 #include "models/node/commands/command_table.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "models/node/handover_hooks.h"

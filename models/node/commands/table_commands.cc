@@ -1,7 +1,6 @@
 // COMMAND: lists the commands and their key positions. ACL categories, tips and documentation are
 // omitted.
 // SOURCE: Redis 7.0.15, commandCommand and addReplyCommandInfo in src/server.c.
-#include <algorithm>
 
 #include "models/node/commands/command_table.h"
 #include "models/node/modules.h"

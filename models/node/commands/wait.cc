@@ -8,7 +8,6 @@
 #include <cstdlib>
 
 #include "models/node/blocked_clients.h"
-#include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 

@@ -1,8 +1,6 @@
 // Handshakes, FORGET and node discovery by gossip.
 #include "models/node/failover/membership.h"
 
-#include <vector>
-
 #include "models/node/failover/peer_state.h"
 #include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"

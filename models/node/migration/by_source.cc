@@ -9,7 +9,6 @@
 
 #include "models/node/migration/admission.h"
 #include "models/node/migration/commands.h"
-#include "models/node/migration/exchange.h"
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 

@@ -3,7 +3,6 @@
 // src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
 #include "models/node/migration/reconcile.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 

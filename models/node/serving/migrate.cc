@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -16,7 +15,6 @@
 #include "models/node/step_codes.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/rules.h"
-#include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 
 namespace slotlab::node {

@@ -1,5 +1,4 @@
 // String commands. Values are stored as bytes and parsed as integers on demand.
-#include <fmt/format.h>
 
 #include <limits>
 

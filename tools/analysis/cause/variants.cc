@@ -8,7 +8,6 @@
 #include "models/properties/names.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/default_checks.h"
-#include "sim/base/text.h"
 #include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/check/brief_answer.h"

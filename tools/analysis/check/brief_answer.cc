@@ -1,7 +1,5 @@
 #include "tools/analysis/check/brief_answer.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <tuple>
 

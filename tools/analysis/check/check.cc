@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <utility>
 
 #include "models/scenario/budgets.h"
 #include "sim/base/input_error.h"

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <stdexcept>
 
 #include "models/properties/goal.h"
 #include "models/protocol/dialect.h"

@@ -6,13 +6,11 @@
 #include <fstream>
 #include <map>
 
-#include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/explain/shrink.h"
 #include "sim/search/run_path.h"
 #include "sim/trace/event_text.h"
 #include "sim/trace/trace_keywords.h"
-#include "tools/analysis/check/timeline.h"
 
 namespace slotlab {
 namespace {

@@ -1,9 +1,7 @@
 // Loads trace files and maps their events to the actions of a state space.
 #pragma once
 
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "sim/explorer.h"
 #include "sim/trace/trace.h"

@@ -3,8 +3,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
-#include <vector>
 
 #include "tools/analysis/check/target.h"
 #include "tools/analysis/check/timeline.h"

@@ -1,8 +1,5 @@
 #include "tools/analysis/check/violation.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <map>
 #include <set>

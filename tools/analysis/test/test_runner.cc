@@ -5,7 +5,6 @@
 #include "sim/base/quantities.h"
 #include "tools/analysis/test/causes.h"
 #include "tools/analysis/test/placeholders.h"
-#include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::test {
 namespace {

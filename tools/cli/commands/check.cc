@@ -13,7 +13,6 @@
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/scenario_files.h"
 #include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/check/violation.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_check.h"

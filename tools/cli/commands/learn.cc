@@ -6,7 +6,6 @@
 
 #include "tools/analysis/learn/level.h"
 #include "tools/cli/commands/command.h"
-#include "tools/cli/commands/options.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/web/browser.h"
 #include "tools/cli/web/page_server.h"

@@ -5,7 +5,6 @@
 #include "models/scenario/build.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/check/violation.h"
 #include "tools/analysis/learn/crash_map.h"
 #include "tools/analysis/learn/level.h"
 #include "tools/analysis/learn/procedure.h"

@@ -10,7 +10,6 @@ namespace {
 
 using node::Node;
 using node::NodeRecord;
-using protocol::NodeId;
 
 bool is_live(const sim::World& world, sim::ActorId actor) {
   return world.system().is_up(world.environment(), actor);

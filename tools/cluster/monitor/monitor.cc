@@ -15,7 +15,6 @@
 
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
-#include "models/scenario/script.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 

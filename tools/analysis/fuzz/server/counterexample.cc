@@ -10,7 +10,6 @@
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/violation.h"
 #include "tools/analysis/replay/confirmation.h"
 #include "tools/analysis/replay/probes.h"
 

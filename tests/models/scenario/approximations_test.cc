@@ -31,9 +31,11 @@ BystanderReduction reduce_four_masters(int first_epoch, const std::string& rest)
   return reduce_bystanders(load_with_invariant(text + rest, "unique-epochs"), "redis-7.0").value();
 }
 
-TEST(Bystanders, KeepCollisionBetweenExplicitAndDefaultEpoch) {
-  // D is the fourth master, so its default epoch is 4.
-  EXPECT_EQ(compute_verdict(reduce_four_masters(4, "").scenario), sim::Verdict::violated);
+TEST(Bystanders, CollideOnlyIfBothEpochsAreStated) {
+  // D is the fourth master, so its default epoch would be 4.
+  EXPECT_EQ(compute_verdict(reduce_four_masters(4, "").scenario), sim::Verdict::holds);
+  EXPECT_EQ(compute_verdict(reduce_four_masters(4, "  E: {slots: [anchor], epoch: 4}\n").scenario),
+            sim::Verdict::violated);
 }
 
 const std::string kPingBystanders = R"(operators:

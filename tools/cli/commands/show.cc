@@ -9,6 +9,7 @@
 #include "sim/base/quantities.h"
 #include "sim/export/mermaid.h"
 #include "sim/time/time_text.h"
+#include "sim/trace/fingerprint.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/trace_replay.h"
@@ -25,7 +26,6 @@
 #include "tools/cli/web/browser.h"
 #include "tools/cli/web/render_page.h"
 #include "tools/cluster/serve/session.h"
-#include "sim/trace/fingerprint.h"
 
 namespace slotlab::cli {
 namespace {

@@ -252,7 +252,9 @@ std::string choose_owner(const SlotContext& context) {
   for (const std::string& node : holders) {
     if (refers_to(status.views, node)) return node;  // some master still lists it as the owner
   }
-  if (!holders.empty()) return holders.front();
+  for (const std::string& node : holders) {
+    if (context.topology.is_running_master(node)) return node;
+  }
   for (const auto& [node, source] : status.importing) {
     if (context.topology.is_running_master(node)) return node;
   }

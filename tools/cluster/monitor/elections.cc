@@ -17,12 +17,14 @@ void Elections::record(const NodeEvent& event, Cluster& cluster) {
   if (!view || !candidacies_.contains(event.node)) return;
   const protocol::Epoch epoch = candidacies_.at(event.node);
   const std::string& id = view->myself().id;
-  const auto [winner, is_first] = winners_.try_emplace(epoch, Winner{event.node, id});
   const auto can_vote = [](const auto& line) { return line.master && !line.slots.empty(); };
   const auto masters = static_cast<std::size_t>(std::ranges::count_if(view->nodes, can_vote));
   const std::size_t votes = voters_[{epoch, id}].size();
-  // The earlier winner counts only if this node knows it: separate clusters have their own epochs.
-  if (!is_first && view->find_node(winner->second.id) != nullptr) {
+  // An earlier winner counts only if this node knows it: separate clusters have their own epochs.
+  const auto winner = std::ranges::find_if(winners_, [&](const auto& earlier) {
+    return earlier.first == epoch && view->find_node(earlier.second.id) != nullptr;
+  });
+  if (winner != winners_.end()) {
     violation_ = properties::Violation{.property = properties::kValidElections,
                                        .kind = properties::Violation::Kind::second_winner,
                                        .nodes = {event.node, winner->second.name},
@@ -34,6 +36,7 @@ void Elections::record(const NodeEvent& event, Cluster& cluster) {
         .epoch = epoch,
         .values = {format_count(votes, "vote"), format_count(masters, "master")}};
   }
+  winners_.emplace(epoch, Winner{event.node, id});
 }
 
 }  // namespace slotlab::cluster

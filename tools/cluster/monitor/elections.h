@@ -26,7 +26,7 @@ class Elections {
   std::map<std::string, protocol::Epoch> candidacies_;  // the latest of each node
   // The names of the voters, by the epoch and the ID of the candidate.
   std::map<std::pair<protocol::Epoch, std::string>, std::set<std::string>> voters_;
-  std::map<protocol::Epoch, Winner> winners_;
+  std::multimap<protocol::Epoch, Winner> winners_;
   std::optional<properties::Violation> violation_;
 };
 

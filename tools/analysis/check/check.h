@@ -64,8 +64,11 @@ struct ProcedureStop {
   bool is_certain = false;  // No run was found in which the procedure finishes.
 };
 
+// The result is summarized in three ways. `verdict` combines the verdicts of the properties.
+// `answer` is the first word of the report. `status` gives the exit status, and also considers the
+// scenario's `expect`: an expected violation passes.
 struct CheckResult {
-  // The verdicts. The counts are those of the exhaustive search if it is complete or no level is.
+  // A verdict per property. The state counts are from the search that finished, if any.
   sim::ExploreResult search;
   // The requested delay bound. A delay is one deviation from the default schedule, and level N has
   // the runs with up to N delays.
@@ -73,7 +76,7 @@ struct CheckResult {
   std::optional<sim::BoundedSummary> bounded;  // Set if delay-bounded levels were searched.
   sim::WalkStatistics walks;                   // The random walks of a BoundedSearch.
   sim::SearchCoverage coverage;                // Of the complete levels or exhaustive search.
-  std::vector<RunOrigin> origins;              // Per property; empty without stages.
+  std::vector<RunOrigin> origins;              // Per property; only stages.h sets them.
   bool always_recovers = false;  // The exhaustive search has shown that every violation ends.
   bool varies_epochs = false, varies_ids = false;  // Whether all their orders were searched.
   std::optional<ProcedureStop> stop;               // Searched only with the default properties.
@@ -88,7 +91,7 @@ struct CheckResult {
   Status status = Status::inconclusive;
   std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
   std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
-  std::vector<std::optional<ViolationSummary>> violations;  // Per property: set with a severity.
+  std::vector<std::optional<ViolationSummary>> violations;  // Per property, if a run violates it.
   // Violations that are too mild to fail the check. A scenario without a `check` key has the
   // default properties, which fail only on a permanent violation. In `search`, a property listed
   // here has the verdict of the search for a permanent violation.

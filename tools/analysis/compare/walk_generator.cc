@@ -158,7 +158,7 @@ std::string classify_event(const sim::EventId& id) {
 }
 
 // Selects a kind of event by weight, then an event of that kind. Each walk has its own weights, as
-// in swarm testing. sim::KindChooser would spend most of a short walk on heartbeats.
+// in swarm testing. A uniform choice would spend most of a short walk on heartbeats.
 // SOURCE: Groce et al., Swarm Testing, ISSTA 2012.
 class SwarmChooser final : public sim::Chooser {
  public:

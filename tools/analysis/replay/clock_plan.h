@@ -8,6 +8,9 @@
 //
 // Example: a 5000 ms timer starts while the clock shows 2000, and the model fires it next. Its
 // input is delivered with the clock set back to -2999, so that the deadline is 2001.
+//
+// The node timeout governs many timers at once. It is therefore a day long, and is made very short
+// only for an activation in which one of those timers must fire.
 #pragma once
 
 #include <map>
@@ -29,8 +32,9 @@ inline constexpr WallTime kLongTimeout{86'400'000};
 inline constexpr sim::StepCode kManualFailoverTimer =
     node::make_step(node::StepKind::manual_failover_timeout);
 
-// The clock readings of one activation: before <= now <= end. `start` equals `now`, unless it was
-// moved in either direction to place a deadline.
+// The clock readings of one activation. The clock goes from `before` to `now` to `end`, where the
+// node's next activation finds it. It shows `start` only while the input is delivered. In the
+// example above, `start` is -2999, and the other three are 2000.
 struct Timing {
   WallTime before{};              // the clock when the activation begins
   WallTime now{};                 // `before` plus the time that must pass, as for a timer
@@ -55,9 +59,9 @@ class ClockPlan {
   // Adds the next activation of the run. This may change the `start` of earlier ones.
   // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than kLongTimeout.
   void append(const Activation& activation);
-  // Lengthens the rejoin delays and SETSLOT timeouts that became too short when append() postponed
-  // a `start`. The rejoin delay is the time for which a master stays in cluster state FAIL after it
-  // has regained the majority. Call this once, after the run's last activation.
+  // A `start` in the future can expire a waiting SETSLOT, so this lengthens its TIMEOUT. A master
+  // in a minority remembers that reading, and counts its rejoin delay from there, so this also
+  // moves the `end` at which it rejoins. Call this once, after the run's last activation.
   void resolve_conflicts();
   std::size_t size() const { return entries_.size(); }
   // REQUIRES: the activation has been appended.

@@ -170,7 +170,8 @@ bool History::is_healthy_owner(const std::string& name, const std::string& key) 
   return !cluster_.is_partitioned(name) || std::ranges::none_of(nodes_, is_rival);
 }
 
-// Dismisses the risks that have passed, so that they cannot excuse the next command or fault.
+// Dismisses the risks that have passed, so that they cannot excuse the next command or fault. A
+// risk passes when an owner that has the content is seen to be healthy, so only those are read.
 void History::observe_keys_at_risk() {
   for (const auto& [name, record] : nodes_) {
     std::vector<std::string> keys;
@@ -267,7 +268,8 @@ void History::record_failover(const std::string& name, const std::string& succes
       if (!promoted.holds(key, content)) add_risk(key, content, facts);
     }
   }
-  // A partition keeps the master from learning of even a coordinated failover.
+  // A partition keeps the master from learning of even a coordinated failover. That excuses only
+  // its later writes: the successor had to catch up with the earlier ones.
   if (cluster_.is_partitioned(name)) facts.holder_failed = true;
   master.replacement =
       Replacement{.facts = facts, .slot = slot, .was_master_of_successor = was_its_master};
@@ -351,7 +353,7 @@ void History::record_write(const std::string& name, const std::string& key,
   const properties::LossFacts& facts = record.replacement->facts;
   add_risk(key, content, facts);
   if (content && !nodes_.at(facts.successor).holds(key, kKeyExists)) {
-    add_risk(key, kKeyExists, facts);
+    add_risk(key, kKeyExists, facts);  // the whole key can be lost, not only this value
   }
 }
 

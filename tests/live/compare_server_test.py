@@ -144,8 +144,21 @@ def test_command_accepts_no_second_change_in_the_same_run(slotlab, tmp_path):
     (change,) = slotlab.json("compare", intended, *args, status=1)["findings"]
     args += ["--accept", change["name"]]
     slotlab.expect(0, "SAME", "compare", intended, *args)
-    (bug,) = slotlab.json("compare", with_bug, *args, status=1)["findings"]
-    assert bug["example"]["new"] == "+NoKEY"
+    bug = slotlab.json("compare", with_bug, *args, status=1)["findings"][0]
+    assert bug["example"]["new"] == "+NoKEY" and not bug["accepted"]
+
+
+def test_command_shows_each_difference_that_its_names_accept(slotlab, tmp_path):
+    first = patch_server("redis-server", "+NOKEY", "+NoKEY", tmp_path / "1")
+    both = patch_server(first, *EARLY_CHANGE, tmp_path / "2")
+    text = slotlab.output("compare", both, "--against", "redis-server", *MIGRATE_OPTIONS, status=1)
+    assert "+NoKEY" in text and EARLY_CHANGE[1] in " ".join(text.split())
+
+
+def test_command_rejects_a_file_with_the_name_of_a_dialect(slotlab, tmp_path):
+    (tmp_path / "valkey-9").touch()
+    result = slotlab.run("compare", "valkey-9", "--against", "valkey-9", cwd=tmp_path)
+    assert result.returncode == 2 and "./valkey-9" in result.stderr
 
 
 def test_command_accepts_no_other_value_of_the_same_kind(slotlab, tmp_path):

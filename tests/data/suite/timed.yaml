@@ -79,9 +79,10 @@ macros:
     redis.call('xadd', KEYS[5], i .. '-1', 'f', 'v') end" 5
   fill: >-
     A: EXPIRE {b}1 9000; A: <add-elements> <small> 2; A: <add-elements> <large> 600;
-    A: HEXPIRE {b}HASH 9000 FIELDS 1 1; A: XGROUP CREATE {b}STREAM g 0
+    A: HEXPIRE {b}HASH 9000 FIELDS 1 1; A: XGROUP CREATE {b}STREAM g 0;
+    A: XREADGROUP GROUP g c COUNT 1 STREAMS {b}STREAM >
   digests: DEBUG DIGEST-VALUE <small> <large>
-  read-collections: "B: <digests>; B: HPERSIST {b}HASH FIELDS 1 1; B: XGROUP DESTROY {b}STREAM g"
+  read-collections: "B: <digests>; B: HPERSIST {b}HASH FIELDS 1 1; B: XPENDING {b}STREAM g"
 
 runs:
   # Timers.
@@ -350,7 +351,32 @@ runs:
   flush-during-atomic-migration: >-
     <import>; pause B; <export>; sleep 100; A: FLUSHALL; resume B; sleep 2500; A: GET {b}1;
     B: GET {b}1; look
-  # The delay keeps the migration in progress while the case runs.
+  atomic-migration-with:
+    events: >-
+      <case>; <move>; B: FCALL f 1 {b}1; A: INFO keyspace; B: DBSIZE; B: DEL {b}1; <move-back>; look A B
+    cases:
+      active-trim: "A/2: CLIENT TRACKING on; A: DEBUG ASM-TRIM-METHOD active 0"
+      function: "A: FUNCTION LOAD \"#!lua name=l\nredis.register_function('f', function() return 1 end)\""
+      array: >-
+        A: EVAL "for i = 1, 600 do redis.pcall('arset', KEYS[1], i, i) end" 1 {b}A
+      password: "B: ACL SETUSER u on >secret ~* +@all; A: CONFIG SET masteruser u masterauth secret"
+  # The case runs while the source sends its snapshot, and buffers new writes. {f} is in slot 3168.
+  during-snapshot:
+    events: >-
+      A: CONFIG SET rdb-key-save-delay 900000; B: CLUSTER MIGRATION IMPORT 3168 3168 3300 3301;
+      A: CLUSTER MIGRATESLOTS SLOTSRANGE 3168 3168 3300 3301 NODE @B; sleep 480; A: SET {f}1 x;
+      A: SET {b}2 x EX 9000; <case>; sleep 2500; A: DBSIZE; B: DBSIZE; B: GET {b}1; look A B
+    cases:
+      writes: >-
+        A: APPEND {b}1 y; A: MULTI; A: DEL {b}2; A: INCR {b}3; A: EXEC; A: SET {j}1 x;
+        A: SET {b}4 x PX 20; A: EVAL "redis.call('set', KEYS[1], 1)" 1 {b}5
+      target-is-full: "B: CONFIG SET maxmemory 1"
+      source-evicts: "A: CONFIG SET maxmemory-policy volatile-lru; A: CONFIG SET maxmemory 1"
+      buffer-limit: >-
+        A: CONFIG SET client-output-buffer-limit "replica 1 1 0"; A: SETRANGE {b}3 2000000 x
+      source-is-flushed: "A: FLUSHALL"
+      link-is-reset: reset A B
+  # With this delay, the case runs before Redis's snapshot, and near the end of Valkey's migration.
   during-atomic-migration:
     events: >-
       A: SET {b}2 x EX 9000; delay B A 150; <import>; <export>; sleep 480; <case>; delay B A 0;
@@ -377,6 +403,13 @@ runs:
       A: SELECT 1; B: SELECT 1; A: SET {b}2 x; <move>; B: GET {b}2; A: DBSIZE; <move-back>; <open>;
       A: SELECT 0; <migrate> KEYS {b}1; A: CLUSTER SETSLOT 3300 NODE @B; A: SELECT 1;
       A: CLUSTER GETKEYSINSLOT 3300 9; A: MIGRATE %B.ip %B.port {b}2 1 1000; <assign>; B: GET {b}2; look
+  new-database:
+    needs-valkey-9: true
+    cluster: <databases>
+    events: >-
+      A: SELECT 2; A: SET {b}2 x; A: DEBUG SLOTMIGRATION PREVENT-PAUSE 1; <export>; sleep 500;
+      B: SELECT 2; B: DBSIZE; B: SCAN 0; B: RANDOMKEY; A: SET {b}3 x; A: MOVE {b}2 1;
+      A: DEBUG SLOTMIGRATION PREVENT-PAUSE 0; sleep 500; B: INFO keyspace; B1: INFO keyspace
   other-database:
     needs-valkey-9: true
     cluster: <databases>

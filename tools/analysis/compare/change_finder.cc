@@ -373,6 +373,11 @@ void ChangeFinder::describe_example(ChangeGroup& group, ClusterCache& cache) con
     const bool is_new = symptoms.insert(each.mismatch.symptom()).second;
     if (is_new) change.variants.emplace_back(each.run->name, each.mismatch);
   }
+  std::ranges::stable_sort(change.effects, {}, [](const auto& effect) {
+    return std::pair(effect.second.subject() != "keys", effect.second.rank());
+  });
+  std::erase_if(change.effects,
+                [&](const auto& effect) { return symptoms.contains(effect.second.symptom()); });
   change.cluster = describe_cluster(*run);
   change.old_log = list_own_log_lines(mismatch, old_record, new_record);
   change.new_log = list_own_log_lines(mismatch, new_record, old_record);

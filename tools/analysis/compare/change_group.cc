@@ -37,6 +37,7 @@ void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
   hash_ += compute_crc(fmt::format("{} {} {} {} {}", run->name, mismatch.event, mismatch.node,
                                    mismatch.field, values));
   const bool is_new_symptom = all_symptoms_.insert(symptom).second;
+  if (is_new_symptom && origin != Origin::primary) change.effects.emplace_back(run->name, mismatch);
   if (origin != Origin::later_effect) first_symptoms_.insert(symptom);
   // Few bits must be set, so only the first new symptom of each event enters the filter.
   const std::string kind = mismatch.name() + symptom;

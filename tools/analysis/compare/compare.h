@@ -58,6 +58,8 @@ struct Change {
   std::size_t runs = 0;             // that show the change; 0 if only the probe of `rule` shows it
   // The other ways in which it first shows, each with the name of a run.
   std::vector<std::pair<std::string, Mismatch>> variants = {};
+  // One of each kind of mismatch that follows those. Accepting the change accepts them too.
+  std::vector<std::pair<std::string, Mismatch>> effects = {};
   // The remaining members describe the example: the shortest of these runs, shrunk.
   std::string run = {};
   Mismatch mismatch = {};

@@ -205,7 +205,11 @@ std::size_t Mismatch::rank() const {
   return row;
 }
 
-bool Mismatch::is_derived() const { return kSubjects[rank()].is_derived; }
+bool Mismatch::is_derived() const {
+  const auto is_error = [](const std::string& value) { return value.find("ERR ") != value.npos; };
+  // A command that both sides refuse changes the state of neither, whatever the text of the error.
+  return kSubjects[rank()].is_derived || (is_error(old_value) && is_error(new_value));
+}
 
 std::string Mismatch::query() const {
   const SubjectRow& row = kSubjects[rank()];

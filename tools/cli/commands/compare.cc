@@ -54,12 +54,17 @@ bool names_transcripts(const std::string& path) {
 
 // Interprets an argument as "model", a dialect, transcripts or a binary, in this order.
 compare::Side load_side(const std::string& name) {
+  std::error_code error;
+  const bool is_model = name == kMeasuredModel || protocol::find_dialect(name);
+  if (is_model && std::filesystem::is_regular_file(name, error)) {
+    throw InputError(
+        fmt::format("compare: {0} is both a model and a file; for the file, use ./{0}", name));
+  }
   if (name == kMeasuredModel) return {};  // A default Side is the model without a dialect.
   if (protocol::find_dialect(name)) return {.dialect = name};
   if (names_transcripts(name)) return load_recordings({name});
   const std::size_t dash = name.find('-');
   const bool has_version = dash != name.npos && name.find_first_of("0123456789") == dash + 1;
-  std::error_code error;
   const bool is_file = name.find('/') != name.npos || std::filesystem::exists(name, error);
   if (has_version && !is_file) require_dialect(name);  // Reports a misspelled dialect as such.
   return {.binary = cluster::identify_server(name)};

@@ -27,7 +27,7 @@ using replay::RuleEvidence;
 using replay::RuleMeasurement;
 
 constexpr std::size_t kChangesWithRuns = 3;  // later ones show only the differing event
-constexpr std::size_t kMaxListedVariants = 8;
+constexpr std::size_t kMaxListedMismatches = 8;
 constexpr int kDevelopmentPatch = 255;  // the patch level of an unreleased server
 
 const char* rule_evidence_name(RuleEvidence evidence) {
@@ -136,9 +136,10 @@ std::vector<ListedStep> list_steps(const Change& change) {
   return steps;
 }
 
-std::vector<std::string> describe_variants(const Change& change) {
+std::vector<std::string> describe_mismatches(
+    const std::vector<std::pair<std::string, compare::Mismatch>>& mismatches) {
   std::vector<std::string> lines;
-  for (const auto& [run, mismatch] : change.variants) {
+  for (const auto& [run, mismatch] : mismatches) {
     lines.push_back(fmt::format("{}: on {}, {} (old: {}; new: {})", run, mismatch.node,
                                 mismatch.field, mismatch.old_value, mismatch.new_value));
   }
@@ -177,11 +178,14 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
   add("  new:", mismatch.new_value);
   for (const std::string& line : change.old_log) add("Old log:", line);
   for (const std::string& line : change.new_log) add("New log:", line);
-  const std::vector<std::string> variants = describe_variants(change);
-  const std::size_t listed = std::min(variants.size(), kMaxListedVariants);
-  for (std::size_t i = 0; i < listed; ++i) add("Also in:", variants[i]);
-  if (listed < variants.size())
-    add("", fmt::format("and {} more; see --json", variants.size() - listed));
+  const auto add_list = [&](const char* each_label, const std::vector<std::string>& lines) {
+    const std::size_t listed = std::min(lines.size(), kMaxListedMismatches);
+    for (std::size_t i = 0; i < listed; ++i) add(each_label, lines[i]);
+    if (listed < lines.size())
+      add("", fmt::format("and {} more; see --json", lines.size() - listed));
+  };
+  add_list("Also in:", describe_mismatches(change.variants));
+  add_list("Then:", describe_mismatches(change.effects));
   const std::string command = format_compare_command(invocation, change);
   text += fmt::format("   Repeat:   {}\n", command);
   if (shows_run && has_new_binary) text += fmt::format("   With gdb: {} --debug\n", command);
@@ -262,7 +266,8 @@ Json change_to_json(const Change& change, const CompareInvocation& invocation) {
                {"is_rule", change.rule.has_value()},
                {"accepted", change.is_accepted},
                {"runs", change.runs},
-               {"also_in", describe_variants(change)},
+               {"also_in", describe_mismatches(change.variants)},
+               {"effects", describe_mismatches(change.effects)},
                {"example", Json()}};
   if (change.runs == 0) return json;
   Json events = Json::array();

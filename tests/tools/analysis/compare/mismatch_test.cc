@@ -16,6 +16,14 @@ Record make_crash(std::size_t event, const std::string& text) {
   return record;
 }
 
+TEST(Mismatch, OfTwoErrorTextsCannotCauseALaterOne) {
+  Mismatch mismatch{
+      .node = "A", .field = "reply to SET", .old_value = "ERR a", .new_value = "ERR b"};
+  EXPECT_TRUE(mismatch.is_derived());
+  mismatch.new_value = "OK";
+  EXPECT_FALSE(mismatch.is_derived());
+}
+
 TEST(CompareRecords, ReportsEachChangeOfAFieldThatDiffers) {
   const std::vector<Mismatch> found =
       compare_records(make_record({{0, "A", "current epoch", "1"}}),

@@ -41,7 +41,7 @@ void add_value_checks(Scenario& scenario) {
       return client_keys.contains(arg.text);
     };
     if (may_write_keys(name) && std::ranges::any_of(args, is_shared)) return;
-    has_values = has_values || name == "SET" || name == "MSET";
+    has_values = has_values || (may_write_keys(name) && args.size() > 1);
   }
   if (has_values) add_check(scenario, sim::Modality::always, properties::kNoLostWrites);
   if (!client_keys.empty()) add_check(scenario, sim::Modality::always, properties::kLinearizable);

@@ -88,7 +88,7 @@ struct StepWriter {
 bool may_write_keys(const std::string& command) {
   const std::string name = to_upper(command);
   return name != "GET" && name != "MGET" && name != "EXISTS" && name != "MIGRATE" &&
-         name != "CLUSTER";
+         name != "CLUSTER" && name != "CLIENT" && name != "CONFIG" && name != "INFO";
 }
 
 std::set<std::string> list_client_keys(const Scenario& scenario) {

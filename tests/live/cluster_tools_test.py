@@ -19,7 +19,7 @@ cluster:
   A: {slots: [2-5460]}
   B: {slots: [5461-10922]}
   C: {slots: [10923-16383]}
-  D: {slots: [0-1]}
+  D: {slots: [0-1], keys: {0: 1}}
 """
 
 
@@ -104,7 +104,7 @@ def test_all_faults_in_a_reshard(expect, live_options):
     elif live_options.dialect.startswith("valkey"):
         expect(1, "exited with status 0 although", THREE_NODES, command)
     else:
-        expect(0, " 0 permanent", THREE_NODES, command)
+        expect(3, " 0 permanent", THREE_NODES, command)  # the slot of B has no keys
 
 
 @pytest.mark.parametrize(

@@ -249,9 +249,10 @@ def test_documented_loss_names_its_excuse(on_server, write_file, steps, persists
     assert violation["severity"] == "documented" and excuse in violation["outcome"]
 
 
-def test_traffic_needs_keys_in_the_slots_that_move(slotlab):
+@pytest.mark.parametrize("traffic", [[], ["--traffic"]])
+def test_tool_needs_keys_in_the_slots_that_move(slotlab, traffic):
     script = setslot("B importing {A.id}", "B node {B.id}").replace("3300", "1")
-    options = ["--traffic", "--seeds", 1, "--faults", 0, "--timeout", "500s"]
+    options = [*traffic, "--seeds", 1, "--faults", 0, "--timeout", "500s"]
     slotlab.expect(3, "no slot with keys", "test", THREE_NODES, *options, "--", "sh", "-c", script)
 
 

@@ -90,6 +90,69 @@ def test_accepted_failover_must_happen(answer):
     assert text.startswith("INCONCLUSIVE") and "B1 logs: Manual failover timed out" in text
 
 
+def test_accepted_assignment_must_last(answer):
+    """A bumps its epoch only at the end of an import."""
+    claim = "to: A, send: CLUSTER SETSLOT 6000 NODE A"
+    assert "B still owns slot 6000" in answer(script(claim), 3)
+    answer(script(claim, "to: A, send: CLUSTER SETSLOT 6000 NODE B"), 0)
+    move = ["to: A, send: CLUSTER SETSLOT 6000 IMPORTING B", claim]
+    answer(script(*move), 0)
+    answer(script(*move, "migrate: 6000, to: B, after: 3s"), 0)
+
+
+@pytest.mark.parametrize("procedure", [script, operator])
+def test_accepted_meet_must_join_a_node(answer, procedure):
+    text = procedure("to: A, send: CLUSTER MEET %s", cluster=CLUSTER + "  D: {joined: false}\n")
+    assert "joined" in answer(text % "127.0.0.1 9999", 3)
+    answer(text % "D", 0)
+
+
+def test_met_node_may_leave_again(answer):
+    steps = ["to: [A, D], send: CLUSTER MEET D", "cli: del-node A <D.id>, after: 5s"]
+    answer(script(*steps, cluster=CLUSTER + "  D: {joined: false}\n"), 0)
+
+
+def test_condition_that_skips_the_move_in_every_run(answer):
+    step = "to: B, send: CLUSTER SETSLOT 7 %s, if: 1 contains cluster_state:ok"
+    text = operator("to: A, send: CLUSTER INFO", step % "IMPORTING A", step % "NODE B")
+    answer(text, 0)
+    assert "moved the slot in step 3" in answer(text.replace(":ok", ":OK"), 3)
+
+
+@pytest.mark.parametrize(
+    "commands, is_lost",
+    [
+        (["HSET c x 1"], True),
+        (["SET c 1 EX 86400"], True),
+        (["MULTI", "INCR c", "EXEC"], True),
+        (["SET c 1 PX 100", "PERSIST c"], True),
+        (["SET c 1 EX 86400", "PEXPIRE c 100"], False),
+        (["LPUSH c x", "LPOP c"], False),
+    ],
+)
+def test_any_key_of_the_script_must_survive(answer, commands, is_lost):
+    """The key c is in slot 7365."""
+    cluster = "title: t\ncluster: {masters: 3}\n"
+    writes = [f"to: B, send: {command}" for command in commands]
+    steal = [f"to: A, send: CLUSTER SETSLOT 7365 {each}" for each in ("IMPORTING B", "NODE A")]
+    answer(script(*writes, *steal, cluster=cluster), int(is_lost))
+    assert answer(script(*writes, "migrate: 7365, to: A", cluster=cluster), 0).startswith(NONE)
+
+
+def test_failover_excuses_an_unreplicated_hash(answer):
+    steps = ["partition: [B, B1]", "to: B, send: HSET c x 1 y 2", "crash: B", "sleep: 10s"]
+    assert answer(script(*steps, cluster=REPLICATED), 0).startswith("DOCUMENTED LOSS")
+
+
+@pytest.mark.parametrize("stop", ["terminate: B", "to: B, send: SHUTDOWN, on-error: continue"])
+def test_shutdown_is_no_excuse(answer, stop):
+    steps = ["to: B, send: PING", stop]
+    assert answer(script(*steps), 1).startswith("FAIL")
+    assert answer(script(*steps, cluster=REPLICATED), 0).startswith(NONE)
+    crash = script(*steps, "restart: B, after: 1s", "crash: B, after: 3s")
+    assert answer(crash, 0).startswith("DOCUMENTED LOSS")
+
+
 def test_script_that_stops_in_some_runs(answer):
     race = ["to: A, send: SET f 1, background: true", "to: A, send: RENAME f f"]
     text = answer(script(*race), 0, runs=16)

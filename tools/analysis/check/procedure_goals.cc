@@ -70,17 +70,13 @@ void add_effect_goals(const CheckTarget& target, sim::ActorId id, const oper::Pl
   if (step.error_policy.on_error == oper::OnError::proceed && !is_reply_used)
     add("fails in every run, and the procedure ignores the error", nullptr);
   if (!step.send) return;
-  const std::string action = scenario::find_command_action(*step.send);
-  const auto named = std::ranges::find_if(step.send->args, &oper::CommandArg::is_node);
-  const std::string peer = named == step.send->args.end() ? step.to.value : named->text;
-  if (action == "MEET") {
+  if (scenario::find_command_action(*step.send) == "MEET") {
     const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
     const auto knows =
         std::bind_front(knows_met_node, binding.nodes, binding.resolve(step.send->args));
     add("joins the nodes in no run", test_shard(target, step.to.value, knows));
   }
-  const bool is_move = action == "NODE" || action == "IMPORT" || action == "MIGRATESLOTS";
-  if (is_move && step.only_if && !step.send->slots.empty()) {
+  if (const std::string peer = find_conditional_destination(step); !peer.empty()) {
     const auto slot = target.roles->slots.find_class(step.send->slots.front().first);
     add("moves the slot in no run", test_shard(target, peer, [slot](const auto& config) {
           return slot && properties::claims(config, *slot);
@@ -123,6 +119,14 @@ std::vector<sim::Property> make_procedure_goals(const CheckTarget& original,
     goals.back().holds = [](const sim::SystemView&) { return false; };
   }
   return goals;
+}
+
+std::string find_conditional_destination(const oper::Step& step) {
+  if (!step.send || !step.only_if || step.send->slots.empty()) return "";
+  const std::string action = scenario::find_command_action(*step.send);
+  if (action != "NODE" && action != "IMPORT" && action != "MIGRATESLOTS") return "";
+  const auto named = std::ranges::find_if(step.send->args, &oper::CommandArg::is_node);
+  return named == step.send->args.end() ? step.to.value : named->text;
 }
 
 std::string describe_untracked_write(const scenario::Scenario& scenario) {

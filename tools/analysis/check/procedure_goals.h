@@ -17,6 +17,9 @@ inline constexpr std::size_t kRefusedGoal = 0, kDoneGoal = 1, kFirstEffectGoal =
 std::vector<sim::Property> make_procedure_goals(const CheckTarget& original,
                                                 const CheckTarget& searched);
 
+// If the step moves a slot, and an `if` may skip it, returns the destination. Otherwise returns "".
+std::string find_conditional_destination(const oper::Step& step);
+
 // Describes a step that stores a key, whose loss no property would notice, or returns "".
 std::string describe_untracked_write(const scenario::Scenario& scenario);
 

@@ -226,8 +226,8 @@ Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& membe
   return read;
 }
 
-// Marks the run as inconclusive if only slots without keys moved, as the clients then test nothing.
-void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
+// Marks the run as inconclusive if only slots without keys moved, as no key can then be lost.
+void RunChecks::check_key_coverage(const ClusterSnapshot& snapshot) {
   const auto find_claimant = [](const ClusterSnapshot& state, protocol::Slot slot) {
     for (const NodeSnapshot& node : state.nodes) {
       if (node.view && node.view->find_owner(slot) == &node.view->myself()) return node.name;
@@ -235,9 +235,10 @@ void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
     return std::string();
   };
   const auto has_moved = [&](protocol::Slot slot) {
-    const std::string from = find_claimant(initial_, slot), to = find_claimant(snapshot, slot);
+    std::string from = find_claimant(initial_, slot);
+    const std::string to = find_claimant(snapshot, slot);
     for (const cluster::Failover& failover : monitor_.history().failovers()) {
-      if (failover.master == from && failover.successor == to) return false;
+      if (from != to && failover.master == from) from = failover.successor;
     }
     return !from.empty() && !to.empty() && from != to;
   };
@@ -245,7 +246,7 @@ void RunChecks::check_traffic_coverage(const ClusterSnapshot& snapshot) {
   for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot) {
     if (!has_moved(slot)) continue;
     return run_.outcome.add_inconclusive(fmt::format(
-        "--traffic checks nothing: slot {} has moved, but no slot with keys; add 'keys' for it to "
+        "key loss is not checked: slot {} has moved, but no slot with keys; add 'keys' for it to "
         "the scenario",
         slot));
   }
@@ -307,7 +308,7 @@ void RunChecks::check_end_state(bool must_be_complete) {
     if (reason == cluster::kUnservedKey && outcome.severity() > sim::Severity::transient) continue;
     outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
   }
-  if (options_.traffic && baseline_ == nullptr) check_traffic_coverage(snapshot);
+  if (baseline_ == nullptr) check_key_coverage(snapshot);
   run_.resolved = invariants_.resolved();
   run_.final_masters = list_masters(snapshot);
   run_.outcome.client_writes = traffic_.acknowledged_writes();

@@ -67,7 +67,7 @@ class RunChecks final : private cluster::Participants {
   TestViolation attribute(properties::Violation violation) const;
   properties::Violation interpret_read(properties::Violation read,
                                        const ClusterSnapshot& members) const;
-  void check_traffic_coverage(const ClusterSnapshot& snapshot);
+  void check_key_coverage(const ClusterSnapshot& snapshot);
 
   const ToolTestOptions& options_;
   serve::ClusterServer& server_;

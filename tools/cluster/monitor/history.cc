@@ -312,6 +312,7 @@ void History::on_event(const NodeEvent& event) {
   using Kind = NodeEvent::Kind;
   if (!nodes_.contains(event.node)) return;
   if (event.kind == Kind::start) {
+    shut_down_.erase(event.node);
     nodes_.at(event.node).is_forcing_failover = false;
     nodes_.at(event.node).saved_at_shutdown = false;
     observe(event.node, keys_);
@@ -357,6 +358,11 @@ void History::record_write(const std::string& name, const std::string& key,
   }
 }
 
+void History::record_key(const std::string& node, const std::string& key) {
+  if (read_commands_.try_emplace(key, protocol::Args{"GET", key}).second) keys_.push_back(key);
+  if (!nodes_.at(node).holds(key, kKeyExists)) record_write(node, key, kKeyExists);
+}
+
 void History::record_reply(const Exchange& exchange) {
   const protocol::Args& args = exchange.args;
   if (!exchange.succeeded()) return;
@@ -394,7 +400,7 @@ properties::Rating History::rate_loss(const std::string& key, const KeyContent& 
     return is_gone(entry.first) || !entry.second.holds(key, content);
   });
   for (const auto& [name, record] : nodes_) {
-    if (!is_gone(name) || !record.is_master || record.is_stale()) continue;
+    if (!is_gone(name) || is_shut_down(name) || !record.is_master || record.is_stale()) continue;
     if (std::ranges::count(record.list_contents(key), content) == 0) continue;
     return properties::classify({.key = key,
                                  .holder = name,

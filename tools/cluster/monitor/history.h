@@ -40,6 +40,11 @@ class History final : private ClusterListener {
   void record_command(const std::string& node, const protocol::Args& args);
   // Call as soon as a client has received a reply.
   void record_reply(const Exchange& exchange);
+  // Call when a command, which record_reply() may not know, has written `key`.
+  void record_key(const std::string& node, const std::string& key);
+  // Call when an operator has stopped a node. That is no fault, so its absence excuses nothing.
+  void record_shutdown(const std::string& node) { shut_down_.insert(node); }
+  bool is_shut_down(const std::string& node) const { return shut_down_.contains(node); }
   // Call when the files of a node that is down are deleted.
   void record_deletion(const std::string& node);
   // Reads the keys of all nodes. Call before sending commands that bypass record_command().
@@ -124,6 +129,7 @@ class History final : private ClusterListener {
   std::map<std::string, std::map<KeyContent, properties::LossFacts>> risks_;
   std::vector<Failover> failovers_;
   std::optional<properties::Violation> undone_failover_;  // the first that an old master undid
+  std::set<std::string> shut_down_;                       // and not started since
   Elections elections_;
   bool was_disrupted_ = false;
 };

@@ -385,6 +385,7 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
   std::map<protocol::Slot, properties::Rating> excuses;  // by the first slot of each lost master
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !node.view) continue;
+    if (history_.is_shut_down(node.name)) continue;
     const SlotRanges owned = list_lost_slots(node, members);
     const properties::Rating rating =
         properties::classify({.holder = node.name,

@@ -23,10 +23,9 @@ DirectWrites::Digests DirectWrites::read_digests(const std::string& node,
   const std::string command = to_upper(args[0]);
   const bool may_write_any_key =
       command == "EXEC" || command.starts_with("EVAL") || command.starts_with("FCALL");
-  std::vector<std::string> keys;
-  for (const std::string& key : known_keys_) {
-    if (may_write_any_key || std::count(args.begin() + 1, args.end(), key) > 0) keys.push_back(key);
-  }
+  std::vector<std::string> keys(args.begin() + 1, args.end());  // any argument may be a key
+  if (may_write_any_key) keys.insert(keys.end(), known_keys_.begin(), known_keys_.end());
+  std::erase_if(keys, [&](const std::string& key) { return client_keys_.contains(key); });
   const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node, keys);
   Digests digests;
   for (const std::string& key : keys) {
@@ -78,6 +77,8 @@ void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_p
 // Records that a command other than SET or MSET has deleted or changed a key, or may have.
 void DirectWrites::record_change(const cluster::Exchange& exchange, const std::string& key,
                                  bool exists) {
+  if (exchange.reply && exists) known_keys_.insert(key);
+  if (!known_keys_.contains(key)) return;
   if (exchange.reply && !exists) {
     // The key stays required if it is an initial one, or if only a second copy was deleted.
     if (initial_keys_.contains(key) || is_spare_copy(exchange.node, key)) return;
@@ -85,14 +86,29 @@ void DirectWrites::record_change(const cluster::Exchange& exchange, const std::s
     unknown_values_.erase(key);
     return;
   }
-  cluster_.query(exchange.node, {"ASKING"});
-  const std::optional<protocol::Reply> ttl = cluster_.query(exchange.node, {"PTTL", key});
-  values_.registers.erase(key);  // the value is unknown; a key without a TTL must still exist
-  const bool has_no_ttl = ttl && ttl->number == -1;
-  if (exchange.reply && has_no_ttl) values_.registers.try_emplace(key, cluster::kKeyExists);
+  values_.registers.erase(key);  // the value is unknown, but the key must still exist
+  if (exchange.reply) values_.registers.try_emplace(key, cluster::kKeyExists);
   if (exchange.reply && !unknown_values_.contains(key)) written_.push_back(key);
   if (initial_keys_.contains(key)) values_.ttl_suspects.insert(key);
   unknown_values_[key] = to_upper(exchange.args[0]);
+}
+
+// A digest does not show the length of a TTL, so this follows every command that may have set one.
+void DirectWrites::update_expiry(const cluster::Exchange& exchange, const std::string& key) {
+  static const std::set<std::string> kFieldExpiries = {"HEXPIRE",    "HEXPIREAT", "HPEXPIRE",
+                                                       "HPEXPIREAT", "HGETEX",    "HSETEX"};
+  if (kFieldExpiries.contains(to_upper(exchange.args[0]))) expiring_hashes_.insert(key);
+  cluster_.query(exchange.node, {"ASKING"});
+  const std::optional<protocol::Reply> ttl = cluster_.query(exchange.node, {"PTTL", key});
+  if (!ttl || ttl->is_error()) return;
+  const auto ms = static_cast<std::uint64_t>(std::clamp<std::int64_t>(ttl->number, 0, INT32_MAX));
+  expiries_[key] = cluster_.now() + sim::milliseconds(ms);
+  if (ttl->number == -1) expiries_.erase(key);  // no TTL
+}
+
+bool DirectWrites::may_have_expired(const std::string& key) const {
+  const bool is_due = expiries_.contains(key) && expiries_.at(key) <= cluster_.now();
+  return unknown_values_.contains(key) && (is_due || expiring_hashes_.contains(key));
 }
 
 std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exchange,
@@ -103,11 +119,13 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
   if (equals_ignore_case(args[0], "SELECT")) session.has_selected = true;
   if (reply && reply->text == "QUEUED") {
     session.queued.push_back(args);
+    known_keys_.insert(args.begin() + 1, args.end());
     return {};
   }
   const std::vector<protocol::Args> queued = std::exchange(session.queued, {});
   // Keep the keys whose digest has changed. Without a reply, keep all: the command may still run.
-  Digests changed = read_digests(node, args);
+  const Digests after = read_digests(node, args);
+  Digests changed = after;
   std::erase_if(changed, [&](const auto& entry) {
     const auto old = before.find(entry.first);
     return exchange.reply && (old == before.end() || old->second == entry.second);
@@ -120,6 +138,9 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     }
   }
   for (const auto& [key, digest] : changed) record_change(exchange, key, !digest.empty());
+  for (const auto& [key, digest] : after) {
+    if (!digest.empty() && unknown_values_.contains(key)) update_expiry(exchange, key);
+  }
   return std::exchange(written_, {});
 }
 

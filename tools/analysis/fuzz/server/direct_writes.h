@@ -14,11 +14,11 @@
 namespace slotlab::fuzz::server {
 
 // Tracks what each known key must contain at the end. A key is known if it is an initial one or was
-// written by a plain SET or MSET in database 0, and no client of the scenario uses it.
+// written in database 0 by a command that names it, and no client of the scenario uses it.
 //   SET k v      k must have the value v.
-//   APPEND k x   k must exist. Other commands are not interpreted, so its value is unknown.
+//   HSET k f v   k must exist. Other commands are not interpreted, so its value is unknown.
 //   DEL k        k must be absent. For an initial key, this is a loss instead.
-//   EXPIRE k 9   k is no longer checked. For an initial key, this too is a loss.
+//   EXPIRE k 9   k must exist for 9 s. For an initial key, this too is a loss.
 class DirectWrites {
  public:
   using Digests = std::map<std::string, std::string>;  // of values, by key; "" if absent
@@ -35,6 +35,7 @@ class DirectWrites {
 
   // The keys whose value is not known, each with the name of the command that changed it.
   const std::map<std::string, std::string>& unknown_values() const { return unknown_values_; }
+  bool may_have_expired(const std::string& key) const;
 
  private:
   struct Session {
@@ -46,17 +47,20 @@ class DirectWrites {
   // only if a GET finds it in database 0: it may have gone to another one, or been overwritten.
   void record_values(const cluster::Exchange& exchange, bool needs_proof, Digests& changed);
   void record_change(const cluster::Exchange& exchange, const std::string& key, bool exists);
+  void update_expiry(const cluster::Exchange& exchange, const std::string& key);
   bool has_value(const std::string& node, const std::string& key, const std::string& value) const;
   bool is_spare_copy(const std::string& node, const std::string& key) const;
 
   cluster::Cluster& cluster_;
   cluster::Values& values_;
-  std::set<std::string> client_keys_;
+  std::set<std::string> client_keys_;  // their own histories check them
   std::set<std::string> initial_keys_;
-  std::set<std::string> known_keys_;  // excludes `client_keys_`, which their own histories check
+  std::set<std::string> known_keys_;  // and the arguments of queued commands
   std::map<std::pair<std::string, std::uint32_t>, Session> sessions_;  // by node and connection
   std::map<std::string, std::string> unknown_values_;
-  std::vector<std::string> written_;  // by the current command
+  std::map<std::string, sim::Instant> expiries_;  // of the keys in `unknown_values_`
+  std::set<std::string> expiring_hashes_;  // their fields have TTLs, and they end with the last
+  std::vector<std::string> written_;       // by the current command
 };
 
 }  // namespace slotlab::fuzz::server

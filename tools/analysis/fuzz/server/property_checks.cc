@@ -342,7 +342,11 @@ void PropertyChecks::check_end_state() {
     for (const NodeSnapshot& node : monitor_.take_members().nodes)
       context_.loop.foreign_nodes.erase(node.name);
   }
-  const cluster::FinalJudgement result = monitor_.finish();
+  cluster::FinalJudgement result = monitor_.finish();
+  std::erase_if(result.violations, [&](const Violation& each) {
+    return each.row() == properties::kNoLostWrites &&
+           context_.direct_writes.may_have_expired(each.key);
+  });
   record_coverage(result);
   record_unchecked(result);
   report_worst(result);

@@ -4,7 +4,10 @@
 
 #include "models/operator/operator.h"
 #include "models/properties/names.h"
+#include "models/scenario/default_checks.h"
+#include "models/scenario/involvement.h"
 #include "models/scenario/server_options.h"
+#include "tools/analysis/check/procedure_goals.h"
 #include "tools/analysis/check/target.h"
 #include "tools/analysis/fuzz/server/property_checks.h"
 #include "tools/analysis/fuzz/server/random_faults.h"
@@ -36,6 +39,30 @@ scenario::Scenario make_initial_state(scenario::Scenario scenario) {
 }
 
 std::string make_operator_goal(const std::string& name) { return "finished the steps of " + name; }
+
+// Returns the goal of an operator's step that can silently do nothing (procedure_goals.h), or "".
+std::string make_effect_goal(const oper::Step& step) {
+  if (!find_conditional_destination(step).empty())
+    return "moved the slot in step " + step.label.value;
+  const bool is_meet = step.send && scenario::find_command_action(*step.send) == "MEET";
+  return is_meet ? "joined the nodes in step " + step.label.value : "";
+}
+
+bool has_reached_effect_goal(const RunContext& context, const oper::Step& step) {
+  const Timeline& timeline = context.timeline;
+  const Timeline::Node* const destination = timeline.find_node(find_conditional_destination(step));
+  if (destination == nullptr) {
+    const protocol::Args args = context.binding.resolve(step.send->args);
+    return is_call_of(args, "CLUSTER MEET", 2) && timeline.has_met(step.to.value, args);
+  }
+  const protocol::Slot slot = step.send->slots.front().first;
+  const auto is_move = [&](const Change& change) {
+    return change.takes_slot(slot) &&
+           (change.node == destination->name || change.shard == destination->shard);
+  };
+  const bool is_rollback = cause::is_claimed(destination->first_view, slot);
+  return is_rollback || std::ranges::any_of(timeline.changes(), is_move);
+}
 
 // Most races need a fast network, and some need outliers, so the profile varies between runs.
 sim::process::LatencyProfile sample_latency(sim::Random& random) {
@@ -148,6 +175,11 @@ class Execution {
     for (const sim::ActorId id : context_.compiled.roles->operators) {
       const auto& actor = dynamic_cast<const oper::Operator&>(actors_.actor(id));
       const std::string& name = context_.compiled.system->name(id);
+      for (const oper::Step& step : actor.plan()) {
+        const std::string goal = make_effect_goal(step);
+        if (!goal.empty() && has_reached_effect_goal(context_, step))
+          context_.outcome.covered.insert(goal);
+      }
       if (actor.is_done()) context_.outcome.covered.insert(make_operator_goal(name));
       if (actor.is_done() || actor.is_aborted()) continue;
       std::string text = name + (actor.is_running() ? " keeps waiting" : " stopped");
@@ -186,7 +218,12 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
                                              bool is_generated) {
   std::vector<std::string> goals;
   if (scenario.script) goals.emplace_back(kScriptGoal);
-  for (const auto& spec : scenario.operators) goals.push_back(make_operator_goal(spec.name.value));
+  for (const scenario::OperatorSpec& spec : scenario.operators) {
+    goals.push_back(make_operator_goal(spec.name.value));
+    if (scenario.script || scenario::has_default_checks(scenario))
+      std::ranges::transform(spec.steps, std::back_inserter(goals), make_effect_goal);
+  }
+  std::erase(goals, "");
   for (const auto& rule : list_fault_rules(scenario)) goals.push_back(make_fault_goal(rule));
   for (const scenario::CheckSpec& check : scenario.checks) {
     goals.push_back(make_check_goal(check.name()));

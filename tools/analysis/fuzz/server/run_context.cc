@@ -111,6 +111,13 @@ void RunContext::explain_violations() {
   for (RunViolation& violation : outcome.violations) {
     if (!violation.key.empty()) timeline.record_other_databases(violation.key);
     violation.cause = find_server_cause(timeline, violation);
+    for (const Timeline::Node& node : timeline.nodes()) {
+      const bool is_owner = violation.slots && cause::is_claimed(node.view, violation.slots->first);
+      if (!violation.cause.text.empty() || violation.row() != properties::kSlotHasOwner) break;
+      if (!is_owner || !monitor.history().is_shut_down(node.name)) continue;
+      violation.cause = {"The script shuts down " + node.name + ", which still has slots.",
+                         "An owner is shut down"};
+    }
     violation.cause.text = printable(binding.replace_ids_with_names(violation.cause.text));
     if (!request.records || violation.kind != RunViolation::Kind::lost_element) continue;
     if (const auto write = timeline.find_write(violation.key, violation.values[0])) {
@@ -134,6 +141,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
   const bool may_write = scenario::may_write_keys(args[0]);
   const std::int64_t keys_before =
       may_write && loop.foreign_nodes.contains(node) ? count_keys(node) : 0;
+  const bool is_shutdown = equals_ignore_case(args[0], "SHUTDOWN") && is_up(node);
   const auto on_result = [=, this](const std::optional<protocol::Reply>& reply) {
     if (request.records) {
       const std::string text = reply ? summarize(protocol::to_text(*reply)) : "no reply";
@@ -142,11 +150,13 @@ void RunContext::call(const std::string& caller, const std::string& node,
     }
     const bool is_refused = reply && reply->is_error();  // without a reply, it may have executed
     if (!is_refused) observe_command(node, args);
+    if (is_shutdown && !reply) monitor.history().record_shutdown(node);
     timeline.record_reply(node, args, is_refused);
     if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
     observe_reply({node, args, reply});
     if (may_write && is_member(node)) {
       for (const auto& key : direct_writes.record_reply({node, args, reply}, connection, digests)) {
+        monitor.history().record_key(node, key);
         timeline.record_write(node, key, /*element=*/"");
       }
     } else if (may_write) {

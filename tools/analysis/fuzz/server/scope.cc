@@ -27,9 +27,7 @@ void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::
   if (has(properties::kNoKeyLoss) && !has_keys)
     list.push_back({"no-keys", "no-key-loss covers only the initial keys, and there are none"});
   if (options.scenario->script) {
-    const char* const scope =
-        "no-lost-writes covers a new key of the script only after a plain SET or MSET in "
-        "database 0";
+    const char* const scope = "no-lost-writes covers the keys that the script names in database 0";
     list.push_back({"untracked-writes",
                     has(properties::kNoLostWrites) ? scope : "no-lost-writes is not checked"});
   }

@@ -44,6 +44,7 @@ void ScriptRunner::wait_for_exit(Task& task, const scenario::FaultAction& action
                                   [this, &task, &action] { wait_for_exit(task, action); });
   }
   context_.record_exit(action.fault.actor);
+  if (!action.duration) context_.monitor.history().record_shutdown(action.fault.actor);
   schedule_recovery(task, action);
 }
 

@@ -210,14 +210,19 @@ void ScriptRunner::note_accepted_command(const Task& task, const std::string& no
   const std::string command = to_upper(join_with_spaces(args));
   if (command.starts_with("CLUSTER FAILOVER")) operations_.push_back({&task, node});
   if (args.size() < 4) return;
+  if (command.starts_with("CLUSTER MEET") && !node.empty())
+    meetings_.push_back({&task, node, args});
   if (command.starts_with("CLUSTER MIGRATESLOTS") ||
       command.starts_with("CLUSTER MIGRATION IMPORT")) {
     if (const auto slot = protocol::parse_slot(args[3])) operations_.push_back({&task, node, slot});
   }
   // A script that takes over an interrupted migration must close the slot.
   const auto slot = protocol::parse_slot(args[2]);
-  if (slot && command.starts_with("CLUSTER SETSLOT"))
-    context_.interrupted_slots = subtract_ranges(context_.interrupted_slots, {{*slot, *slot}});
+  if (!slot || !command.starts_with("CLUSTER SETSLOT")) return;
+  context_.interrupted_slots = subtract_ranges(context_.interrupted_slots, {{*slot, *slot}});
+  if (args.size() < 5 || !equals_ignore_case(args[3], "NODE")) return;
+  if (const auto* named = context_.timeline.find_node(context_.timeline.find_name(args[4])))
+    assignments_[*slot] = {&task, named->shard};
 }
 
 void ScriptRunner::note_call(Task& task, const protocol::Args& command) {
@@ -283,7 +288,30 @@ void ScriptRunner::await_operations() {
   }
 }
 
+// Another shard may own the slot in the end only if a later operation has moved it there.
+void ScriptRunner::check_assignment(protocol::Slot slot, const Assignment& assignment) {
+  const auto is_later_move = [&](const Change& change) {
+    return change.time >= assignment.task->start && change.kind == Change::Kind::gain &&
+           change.shard != assignment.shard && contains_slot(change.slots, slot);
+  };
+  if (std::ranges::any_of(context_.timeline.changes(), is_later_move)) return;
+  std::string owner;
+  for (const Timeline::Node* node : context_.timeline.list_running()) {
+    if (!cause::is_claimed(node->view, slot)) continue;
+    if (node->shard == assignment.shard) return;
+    owner = node->name;
+  }
+  if (owner.empty()) return;  // slot-has-owner reports that
+  note_error(*assignment.task,
+             fmt::format("SETSLOT NODE was accepted, but {} still owns slot {}", owner, slot));
+}
+
 void ScriptRunner::note_operations() {
+  for (const auto& [slot, assignment] : assignments_) check_assignment(slot, assignment);
+  for (const auto& [task, node, args] : meetings_) {
+    if (!context_.timeline.has_met(node, args, task->start))
+      note_error(*task, "MEET was accepted, but joined no node to " + node);
+  }
   for (const Operation& operation : operations_) {
     const auto& [task, node, slot] = operation;
     if (has_taken_effect(operation)) {
@@ -393,6 +421,7 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   } else {
     context_.monitor.history().observe_all();  // the monitor does not see the tool's commands
   }
+  if (subcommand == "fix") assignments_.clear();  // it chooses the owners
   if (moves_slots(subcommand)) {
     for (const RunContext::LeftOpenSlot& open : list_open_slots()) {
       if (subcommand != "fix") task.already_open.insert(open.slot);  // `fix` must close all

@@ -22,7 +22,7 @@ class ScriptRunner {
   // Advances time until the atomic migrations and manual failovers of the steps have ended. If one
   // still runs after 70 s, the script does not count as completed.
   void await_operations();
-  // Call at the end. A step whose migration or failover never took effect then counts as failed.
+  // Call at the end. A step whose accepted command never took effect then counts as failed.
   void note_operations();
 
  private:
@@ -48,6 +48,16 @@ class ScriptRunner {
     const Task* task = nullptr;
     std::string node;                         // empty if a tool has sent the command to all nodes
     std::optional<protocol::Slot> slot = {};  // the first one of a migration
+  };
+
+  struct Meeting {  // an accepted CLUSTER MEET
+    const Task* task = nullptr;
+    std::string node;
+    protocol::Args args;
+  };
+  struct Assignment {  // an accepted SETSLOT NODE
+    const Task* task = nullptr;
+    unsigned shard = 0;  // of the node that it names; see Change::shard
   };
 
   void schedule_step(std::size_t index);
@@ -85,6 +95,7 @@ class ScriptRunner {
                 const std::optional<protocol::Reply>& reply);
   void note_accepted_command(const Task& task, const std::string& node, const protocol::Args& args);
   bool has_taken_effect(const Operation& operation) const;
+  void check_assignment(protocol::Slot slot, const Assignment& assignment);
   bool is_pending(const Operation& operation) const;
   // Nullopt unless a node lists the slot's newest migration in `state`; else its errors, or "".
   std::optional<std::string> find_migration(protocol::Slot slot, const char* state) const;
@@ -111,6 +122,8 @@ class ScriptRunner {
   std::map<std::size_t, std::map<std::string, std::size_t>> log_positions_;
   oper::ReportedEpochs epochs_;  // from earlier replies, for assertions about epochs
   std::vector<Operation> operations_;
+  std::vector<Meeting> meetings_;
+  std::map<protocol::Slot, Assignment> assignments_;  // the last one of each slot
   std::size_t active_steps_ = 0;
   bool has_stopped_ = false;
 };

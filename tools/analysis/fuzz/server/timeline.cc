@@ -12,6 +12,10 @@
 namespace slotlab::fuzz::server {
 namespace {
 
+std::string format_line_address(const protocol::NodeLine& line) {
+  return line.ip + ":" + std::to_string(line.port);
+}
+
 bool has_owners(const properties::LocalView& view) {
   return std::ranges::any_of(view.nodes, [](const auto& line) { return !line.slots.empty(); });
 }
@@ -83,6 +87,16 @@ bool Timeline::has_address(const Node& node, const protocol::NodeLine& line) con
   const auto endpoint =
       std::ranges::find(cluster_.endpoints(), node.name, &cluster::Endpoint::name);
   return line.ip == endpoint->ip && line.port == endpoint->port;
+}
+
+bool Timeline::has_met(const std::string& node, const protocol::Args& meet,
+                       sim::Instant since) const {
+  const std::string address = meet[2] + ":" + meet[3];
+  const cause::SharedView& view = find_node(node)->view;  // nodes.conf omits pending handshakes
+  if (view && std::ranges::count(view->nodes, address, format_line_address) > 0) return true;
+  const auto listed = last_listed_.find({node, address});
+  return cluster_.find_name(address) == node ||
+         (listed != last_listed_.end() && listed->second > since);
 }
 
 void Timeline::update() {
@@ -268,6 +282,8 @@ void Timeline::compare_views(Node& node) {
   const cause::SharedView view = read_view(node);
   const cause::SharedView before = view ? set_view(node, view) : nullptr;
   if (!before) return;
+  for (const auto& line : before->nodes)
+    last_listed_[{node.name, format_line_address(line)}] = now();
   Server& server = get_server(node);
   const protocol::NodeLine &old = before->myself(), &myself = view->myself();
   if (old.id != myself.id) {

@@ -42,6 +42,10 @@ class Timeline : public cause::History {
                          const std::vector<std::string>& nodes);
   void record_tool_end(const std::string& tool, const std::string& subcommand, bool has_sent_meet);
 
+  // Whether `node` has known a peer at the address in `CLUSTER MEET host port`, at `since` or
+  // later.
+  bool has_met(const std::string& node, const protocol::Args& meet, sim::Instant since = {}) const;
+
   // False, because the files are only sampled: a change that is undone at once can be missed.
   bool is_complete() const override { return false; }
   const std::vector<std::string>& keys() const override { return keys_; }
@@ -91,6 +95,8 @@ class Timeline : public cause::History {
   std::vector<Server> servers_;  // in the order of nodes()
   // The nodes of each meeting, by the text of the MEET or the name of the tool.
   std::multimap<std::string, std::vector<std::string>> meetings_;
+  // When a node last replaced a view that listed an address, by node and address.
+  std::map<std::pair<std::string, std::string>, sim::Instant> last_listed_;
   sim::Duration handshake_timeout_;  // how long after a meeting its handshake may still complete
   sim::Instant last_meeting_ = {};   // when the last meeting ended without being refused
 };

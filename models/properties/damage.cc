@@ -143,8 +143,15 @@ void DamageMonitor::observe_failover(NodeHistory& master, const NodeHistory& suc
   for (const auto& [key, values] : master.values) {
     const auto copy = successor.values.find(key);
     const Value replicated = copy == successor.values.end() ? Value() : copy->second.back();
-    for (auto value = values.rbegin(); value != values.rend() && *value != replicated; ++value) {
-      add_unreplicated_write(master, key, *value);
+    // If the master has migrated a key that its replica never had, both lack it without a sync.
+    const auto has_key = [&written = key](const NodeHistory& node) {
+      return node.values.contains(written) && node.values.at(written).back().has_value();
+    };
+    const bool has_missed_all =
+        copy == successor.values.end() && std::ranges::any_of(nodes_, has_key);
+    for (auto value = values.rbegin(); value != values.rend(); ++value) {
+      if (*value == replicated && !has_missed_all) break;
+      if (*value != replicated) add_unreplicated_write(master, key, *value);
     }
   }
 }

@@ -142,7 +142,7 @@ void add_limits_of_checks(const Scenario& scenario, std::vector<Assumption>& lis
   }
   if ((checks_keys || checks_writes || scenario.has_check(properties::kNoOrphanedKeys)) &&
       !uses_keys(scenario)) {
-    list.push_back({"no-keys", "no keys exist"});
+    list.push_back({"no-keys", "no initial keys"});
   }
   const bool checks_clients = scenario.has_check(properties::kLinearizable) ||
                               scenario.has_check(properties::kBoundedRedirects) ||

@@ -184,6 +184,8 @@ std::set<std::string> list_final_shards(const Scenario& scenario, const Operator
     const auto named = std::ranges::find_if(step.send->args, &oper::CommandArg::is_node);
     if (names_owner && named == step.send->args.end()) continue;
     const std::string shard = names_owner ? find_initial_shard(scenario, named->text) : receiver;
+    const bool informs_bystander = receiver != shard && !passed.contains(receiver);
+    if (informs_bystander && !last.empty()) continue;  // That cannot move the slot again.
     if (last.empty()) last = passed;
     if (!step.only_if) last.clear();
     last.insert(shard);

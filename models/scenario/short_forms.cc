@@ -107,7 +107,13 @@ Tree read_sized_keys(const MapReader& top, const MapReader& cluster, std::size_t
   }
   Tree keys = {.kind = Tree::Kind::map, .at = cluster.at()};
   NamedSlots slots = find_class_starts(list_slot_arguments(top));
-  visit_operator_entries(top, [&](const std::string& key, const Tree&) {
+  visit_operator_entries(top, [&](const std::string& key, const Tree& value) {
+    const auto words = split_whitespace(value.text);
+    const bool is_atomic =
+        key == "send" && words.size() > 3 &&
+        (equals_ignore_case(words[2], "IMPORT") || equals_ignore_case(words[2], "SLOTSRANGE"));
+    if (const auto slot = is_atomic ? protocol::parse_slot(words[3]) : std::nullopt)
+      slots.insert(*slot);
     // The reshard tool moves the lowest slots of its sources.
     for (std::size_t i = 0; key == "slots" && i < masters; ++i) {
       slots.insert(compute_share(i, masters).first);

@@ -15,3 +15,5 @@ operators:
     steps:
     - {step: n1, to: A, send: CLUSTER SETSLOT 7 STABLE}
     - {step: n2, to: B, send: CLUSTER SETSLOT 7 STABLE}
+# A stated client replaces the default one, whose write this procedure loses.
+clients: {sessions: {c: {program: [GET foo]}}}

@@ -71,8 +71,11 @@ def test_failure_without_a_fault_is_preferred(slotlab):
 
 
 @pytest.mark.parametrize("options", ((), ("--search", "full")))
-def test_small_scenario_with_a_transient_violation_is_proved(slotlab, options):
-    text = slotlab.output("check", "tests/data/field/own-id.yaml", *options)
+def test_small_scenario_with_a_transient_violation_is_proved(slotlab, write_file, options):
+    path = ROOT / "tests/data/field/own-id.yaml"
+    slotlab.expect(1, "names the node itself", "check", path, *options)  # with the default client
+    harmless_client = 'clients: {sessions: {c: {program: ["GET missing{b}"]}}}\n'
+    text = slotlab.output("check", write_file(path.read_text() + harmless_client), *options)
     assert text.startswith("PASS") and "(transient)" in text
 
 

@@ -11,6 +11,7 @@
 #include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/check/brief_answer.h"
+#include "tools/analysis/check/client_probes.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/stages.h"
 #include "tools/analysis/check/violation.h"
@@ -55,13 +56,8 @@ scenario::Scenario make_fault_free(scenario::Scenario scenario) {
     if (!scenario.clients.sessions.empty()) break;
     if (node.keys.empty() || node.keys.front().names.empty()) continue;
     const std::string& key = node.keys.front().names.front().value;
-    scenario::SessionSpec& reader = scenario.clients.sessions.emplace_back();
-    reader.name.value = "c";
-    reader.policy.max_attempts = 0;  // unlimited
-    reader.map = {{node.keys.front().slot.value, node.name.value}};
-    for (const std::string& each : {key, fmt::format("new{{{}}}", protocol::hash_tag(key))}) {
-      reader.program.push_back({.commands = {{"GET", each}}});
-    }
+    const std::string missing = fmt::format("new{{{}}}", protocol::hash_tag(key));
+    add_client(scenario, {{"GET", key}, {"GET", missing}}, /*max_attempts=*/0);
     scenario.clients.max_redirects = 4;  // More than any chain without a loop has.
   }
   scenario.checks = scenario::make_default_checks(scenario);
@@ -141,6 +137,7 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
   const bool needs_fault = reported && count_faults(*result.search.properties[*reported].run) > 0;
   if (reported && !result.origins.empty()) {
     scenario::Scenario checked = documented;
+    checked.clients = find_run_target(target, result, *reported).scenario->clients;  // a probe
     if (!needs_fault) checked.faults.clear();
     keep_only_check(result.search.properties[*reported].name, checked);
     const CheckResult found =

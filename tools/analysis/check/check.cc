@@ -139,6 +139,7 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
   const sim::ExploreResult& result = check.search;
   std::vector<scenario::Assumption> list = target.assumptions;
   if (!target.system) return list;
+  list.insert(list.end(), check.assumptions.begin(), check.assumptions.end());  // of the stages
   std::erase_if(list, [&](const scenario::Assumption& each) {
     return (check.varies_epochs && each.name == "initial-order") ||
            (check.varies_ids && each.name == "node-ids");

@@ -13,6 +13,7 @@
 #include "models/scenario/default_checks.h"
 #include "sim/os/memory.h"
 #include "tools/analysis/check/classifier.h"
+#include "tools/analysis/check/client_probes.h"
 #include "tools/analysis/check/initial_orders.h"
 #include "tools/analysis/check/procedure_goals.h"
 #include "tools/analysis/check/search.h"
@@ -40,6 +41,8 @@ constexpr std::uint64_t kMinWalkWorkWithFailover = 2'000'000;  // per order
 constexpr std::uint64_t kMinFollowUpWork = 20'000, kMaxFollowUpWork = 2'000'000;
 // The search for a procedure that waits in vain, beyond the minimum level without faults.
 constexpr std::uint64_t kMaxWaitWork = 200'000;
+// The probes with faults get this fraction of the work so far, and at least the minimum.
+constexpr std::uint64_t kProbeWorkDivisor = 5, kMinProbeWork = 400'000;
 // The highest level that is searched unless the user asks for more.
 constexpr std::uint32_t kMaxDefaultDelays = 2;
 
@@ -116,10 +119,49 @@ class StageRunner {
       search_named_properties();
     }
     simplify_failures();
+    if (std::optional<CheckResult> failure = search_probes()) return std::move(*failure);
     return finish();
   }
 
  private:
+  // Returns a permanent failure that one client command adds to a scenario without clients.
+  std::optional<CheckResult> search_probes() {
+    if (!has_default_checks_ || has_failed() || !target_.scenario->clients.sessions.empty())
+      return std::nullopt;
+    const ClientProbes probes = list_client_probes(*target_.scenario);
+    for (const client::Args& command : probes.all) {
+      if (auto failure = search_probe(command, /*faults=*/0, /*delays=*/0, budget_)) return failure;
+    }
+    const std::uint32_t delays = std::min(result_.max_delays.value_or(kMinDelays), kMinDelays);
+    const std::uint64_t work = std::max(work_ / kProbeWorkDivisor, delays * kMinProbeWork);
+    for (const client::Args& command : probes.moving_writes) {
+      const std::uint64_t share = work / probes.moving_writes.size();
+      if (auto failure = search_probe(command, UINT32_MAX, delays, share)) return failure;
+    }
+    const char* const sample = "no clients, except for one GET or SET in a sample of the runs";
+    result_.assumptions.push_back({"no-clients", probes.all.empty() ? "no clients exist" : sample});
+    return std::nullopt;
+  }
+
+  // The properties stay those of target_, since no-lost-writes also judges the client's reply.
+  std::optional<CheckResult> search_probe(const client::Args& command, std::uint32_t faults,
+                                          std::uint32_t delays, std::uint64_t max_work) {
+    if (cancelled_by_) return std::nullopt;
+    scenario::Scenario probed = *target_.scenario;
+    add_client(probed, {command}, /*max_attempts=*/2);  // enough for one redirection
+    CheckTarget target = make_target(probed, target_.dialect);
+    if (target_.reduced) prune_bystanders(target);
+    target.has_bystanders = target_.has_bystanders;
+    StageRunner runner(target, options_, context_);
+    runner.has_default_checks_ = runner.is_silent_ = true;
+    runner.max_faults_ = faults;
+    runner.search_levels(delays, max_work);
+    cancelled_by_ = runner.cancelled_by_;
+    if (!runner.has_failed()) return std::nullopt;
+    runner.result_.coverage.add(result_.coverage);  // It may have injected no fault itself.
+    return runner.finish();
+  }
+
   // The first permanent violation ends the search, so the simplest runs come first.
   void search_default_properties() {
     search_levels(kMinDelays, kMinLevelsFactor * budget_);
@@ -269,7 +311,8 @@ class StageRunner {
 
   // Returns a request for the undecided properties, with neither a level nor walks selected.
   BoundedSearch make_request() const {
-    BoundedSearch request{.options = {.max_depth = exhaustive_options_.max_depth,
+    BoundedSearch request{.options = {.max_faults = max_faults_,
+                                      .max_depth = exhaustive_options_.max_depth,
                                       .shrinks_counterexamples = false,  // check_target() does
                                       .threads = exhaustive_options_.threads,
                                       .budget = options_.budget,
@@ -542,7 +585,7 @@ class StageRunner {
   const SearchOptions& options_;
   const AnalysisContext& context_;
   const sim::ExploreOptions exhaustive_options_;
-  const bool has_default_checks_;
+  bool has_default_checks_;
   const bool has_failover_;               // see has_deep_failover()
   bool is_silent_ = has_default_checks_;  // Violations are not announced during the search.
   const os::Stopwatch stopwatch_;
@@ -550,6 +593,7 @@ class StageRunner {
   const std::size_t epoch_orders_ = orders_.size();  // before any search has added orders of IDs
   std::uint64_t budget_;                             // of work
   std::uint64_t work_ = 0, last_level_work_ = 0;
+  std::uint32_t max_faults_ = UINT32_MAX;  // per run of a level
 
   std::vector<PropertyEvidence> evidence_;  // The target's properties, then the procedure's goals.
   std::vector<std::optional<sim::Severity>> announced_;  // by property

@@ -136,6 +136,10 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
 }
 
 void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options) {
+  command.footer(
+      "The whole table takes minutes; --delays 0 or --process shortens that.\n"
+      "Exit status: 1 if a cell fails, else 3 if one is inconclusive, else 0.\n\n" +
+      command.get_footer());
   command.add_option("FILE", options.file,
                      "Scenario with an operator, or a tool: reshard, fix, rebalance. Default: the "
                      "documented migration, as for check");

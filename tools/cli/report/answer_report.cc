@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/properties/names.h"
 #include "models/properties/violation_text.h"
 #include "models/protocol/rules.h"
 #include "models/scenario/budgets.h"
@@ -222,6 +223,11 @@ class AnswerWriter {
   std::string format_procedure_notes() const {
     std::string text =
         result_.stop ? "\n" + make_sentence(format_procedure_stop(*result_.stop)) : "";
+    for (const properties::Violation& each : result_.tolerated) {
+      if (each.row() != properties::kSlotsMoved) continue;
+      text += "\nAfter a fault, the procedure can end without an error although " +
+              properties::format_violation(each) + ".";
+    }
     return parts_.comparison.effect.empty() ? text : text + "\n" + parts_.comparison.effect;
   }
 
@@ -432,7 +438,10 @@ class AnswerWriter {
       }
     }
     for (const properties::Violation& violation : result_.tolerated) {
-      if (shown == nullptr && !violation.is_documented_loss())
+      const bool is_in_banner =
+          violation.is_documented_loss() ||
+          (violation.row() == properties::kSlotsMoved && result_.status != Status::inconclusive);
+      if (shown == nullptr && !is_in_banner)
         add(format_headline(violation), severity_name(violation.severity));
     }
     return format_answer_line("Also:", fmt::format("{}", fmt::join(lines, "\n")));

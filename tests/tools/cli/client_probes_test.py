@@ -1,0 +1,86 @@
+"""Scenarios without clients, or without keys in the slot at risk, that must not pass."""
+
+import pytest
+
+IMPORTING = "to: B, send: CLUSTER SETSLOT 7 IMPORTING A"
+MIGRATING = "to: A, send: CLUSTER SETSLOT 7 MIGRATING B"
+MIGRATE = "migrate-keys: 7, from: A, to: B"
+ASSIGN = [f"to: {node}, send: CLUSTER SETSLOT 7 NODE B" for node in "BAC"]
+CLOSE = [f"to: {node}, send: CLUSTER SETSLOT 7 STABLE" for node in "AB"]
+STEAL = [f"to: B, send: CLUSTER {each}" for each in ("DELSLOTS 7", "ADDSLOTS 7", "BUMPEPOCH")]
+DOCUMENTED = [IMPORTING, MIGRATING, MIGRATE, *ASSIGN]
+
+
+def make_scenario(steps, cluster="{masters: 3}"):
+    lines = "".join(f"    - {{step: {i}, {step}}}\n" for i, step in enumerate(steps, 1))
+    return f"title: t\ndialect: redis-8\ncluster: {cluster}\noperator:\n  steps:\n{lines}"
+
+
+# Each failure in this file is confirmed with --server on Redis 8.8.0 or Valkey 9.1.0.
+@pytest.mark.parametrize(
+    "text",
+    (
+        make_scenario([IMPORTING, MIGRATING, *CLOSE]),
+        make_scenario([IMPORTING, MIGRATE, *ASSIGN]),
+        make_scenario([*DOCUMENTED, "to: A, send: FLUSHALL"]),
+        make_scenario([IMPORTING, MIGRATING, *ASSIGN], "{masters: 3, keys: {12182: [foo]}}"),
+        make_scenario(STEAL),
+    ),
+    ids=("cancel", "no MIGRATING", "flush", "keys elsewhere", "steal"),
+)
+def test_procedure_loses_a_key_that_the_file_does_not_state(slotlab, write_file, tmp_path, text):
+    path, trace = write_file(text), tmp_path / "run.trace"
+    assert slotlab.json("check", path, status=1)["answer"] == "FAIL"
+    slotlab.expect(1, "(permanent, Redis 8)", "check", path, "--verbose", "--trace", trace)
+    assert "clients:" in trace.read_text()
+    slotlab.expect(1, "FAIL", "check", trace, "--explain")
+
+
+@pytest.mark.parametrize(
+    "question", ("--dialect valkey-9 --partition A,B", "--pause B --replicas 0")
+)
+def test_atomic_migration_loses_a_write_after_a_fault(slotlab, question):
+    args = ("check", "--atomic", *question.split(), "--delays", 1)
+    slotlab.expect(1, "B takes the slot without later writes", *args)
+
+
+def test_documented_steps_pass_and_state_the_assumption(slotlab, write_file):
+    report = slotlab.json("check", write_file(make_scenario(DOCUMENTED)))
+    assert report["answer"] == "PASS"
+    assert "no-clients" in report["assumptions"]
+
+
+def test_success_without_a_move_is_in_the_first_lines(slotlab, write_file):
+    poll = "to: B, send: CLUSTER MIGRATION STATUS ALL, until: lacks running, retries: unlimited"
+    text = make_scenario(["to: B, send: CLUSTER MIGRATION IMPORT 7 7", poll])
+    text += "faults: [{crash: B}]\nclients: {sessions: {c: {program: [GET foo]}}}\n"
+    output = slotlab.output("check", write_file(text), "--delays", 1)
+    assert "A still owns slot 7" in " ".join(output.split("\n\n")[0].split())
+
+
+@pytest.mark.parametrize(
+    "step, dialect",
+    (
+        ("to: B, send: CLUSTER MIGRATION IMPORT 7 7", "redis-8"),
+        ("to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B", "valkey-9"),
+    ),
+)
+def test_slot_of_an_atomic_migration_has_a_key(slotlab, write_file, step, dialect):
+    args = (write_file(make_scenario([step])), "--dialect", dialect, "--delays", 0)
+    assert "no-keys" not in slotlab.json("check", *args)["assumptions"]
+
+
+def test_command_to_a_bystander_does_not_change_the_destination(slotlab, write_file):
+    text = make_scenario([*DOCUMENTED[:-1], "to: C, send: CLUSTER SETSLOT 7 NODE A"])
+    assert "B still owns" not in slotlab.output("check", write_file(text))
+
+
+def test_write_that_was_handed_over_but_never_replicated_is_a_documented_loss(slotlab, write_file):
+    start = "to: A, send: CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B"
+    poll = "to: B, send: CLUSTER NODES, until: owner 7 B, retries: unlimited"
+    masters = "A: {slots: [7, anchor]}, B: {slots: [anchor]}, C: {slots: [anchor]}"
+    text = make_scenario([start, poll], f"{{{masters}, A1: {{replica-of: A}}}}")
+    text += 'clients: {sessions: {c: {program: ["SET n{41432} 1"], map: {7: A}}}}\n'
+    text += "faults: [{crash: A, restart: never}]\ncheck: {always: [no-lost-writes]}\n"
+    args = ("check", write_file(text), "--dialect", "handover", "--delays", 1)
+    slotlab.expect(1, "(documented risk", *args)

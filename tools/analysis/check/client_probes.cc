@@ -1,0 +1,77 @@
+#include "tools/analysis/check/client_probes.h"
+
+#include <algorithm>
+#include <set>
+
+#include "models/protocol/key_slot.h"
+#include "models/scenario/build.h"
+#include "models/scenario/involvement.h"
+
+namespace slotlab {
+namespace {
+
+client::Args make_new_key_write(protocol::Slot slot) {
+  unsigned tag = 0;
+  while (protocol::key_slot(std::to_string(tag)) != slot) ++tag;
+  return {"SET", "new{" + std::to_string(tag) + "}", "1"};
+}
+
+bool sends_any(const scenario::Scenario& scenario, const auto& matches) {
+  const auto sends = [&](const oper::Step& step) { return step.send && matches(*step.send); };
+  return std::ranges::any_of(scenario.operators,
+                             [&](const auto& op) { return std::ranges::any_of(op.steps, sends); });
+}
+
+// The client history does not know what an operator does to a key, as with EXPIRE.
+bool is_used_by_operator(const scenario::Scenario& scenario, const std::string& key) {
+  return sends_any(scenario, [&](const oper::Command& command) {
+    return command.args.size() > 1 && command.args[1].text == key;
+  });
+}
+
+bool can_affect_every_slot(const oper::Command& command) {  // such as FLUSHALL
+  return command.slots.empty() && !scenario::is_query(command);
+}
+
+}  // namespace
+
+ClientProbes list_client_probes(const scenario::Scenario& scenario) {
+  scenario::Scenario without_nodes = scenario;
+  without_nodes.nodes.clear();
+  std::set<protocol::Slot> moving, lowest;
+  for (const protocol::SlotRange range : named_slots(without_nodes)) moving.insert(range.first);
+  ClientProbes probes;
+  const std::vector<scenario::Involvement> involvement = find_involvement(scenario);
+  for (std::size_t i = 0; i < involvement.size(); ++i) {
+    const scenario::NodeSpec& node = scenario.nodes[i];
+    if (involvement[i] < scenario::Involvement::source || node.slots.empty()) continue;
+    for (const scenario::KeysInSlot& keys : node.keys) {
+      if (keys.names.empty() || is_used_by_operator(scenario, keys.names.front().value)) continue;
+      probes.all.push_back({"GET", keys.names.front().value});
+    }
+    lowest.insert(node.slots.front().value.first);
+    if (sends_any(scenario, can_affect_every_slot))
+      probes.all.push_back(make_new_key_write(node.slots.back().value.last));
+  }
+  // A failover names no slot. Nor does a tool that selects them, which takes the lowest.
+  for (const protocol::Slot slot : moving.empty() ? lowest : moving)
+    probes.moving_writes.push_back(make_new_key_write(slot));
+  probes.all.insert(probes.all.begin(), probes.moving_writes.begin(), probes.moving_writes.end());
+  return probes;
+}
+
+void add_client(scenario::Scenario& scenario, const std::vector<client::Args>& commands,
+                std::uint8_t max_attempts) {
+  scenario::SessionSpec& session = scenario.clients.sessions.emplace_back();
+  session.name.value = "c";
+  while (scenario.node(session.name.value) != nullptr ||
+         std::ranges::count(scenario.operators, session.name, &scenario::OperatorSpec::name) > 0) {
+    session.name.value += "1";
+  }
+  session.policy.max_attempts = max_attempts;
+  for (const client::Args& command : commands) session.program.push_back({.commands = {command}});
+  const protocol::Slot slot = protocol::key_slot(commands.front().at(1));
+  if (const auto* owner = scenario.find_owner(slot)) session.map = {{slot, owner->name.value}};
+}
+
+}  // namespace slotlab

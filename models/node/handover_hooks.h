@@ -1,6 +1,6 @@
 // The calls from the shared handlers into handover/, which implements a proposal that no server
 // has. SOURCE: docs/handover.md.
-// REQUIRES (all but the first two): Context::uses_handover().
+// REQUIRES (all but the first five): Context::uses_handover().
 #pragma once
 
 #include <optional>
@@ -8,6 +8,7 @@
 
 #include "models/node/context.h"
 #include "models/node/ownership/setslot.h"
+#include "models/protocol/packet.h"
 
 namespace slotlab::node::handover {
 
@@ -15,6 +16,11 @@ namespace slotlab::node::handover {
 protocol::HandoverState make_state(const DurableState& config, const SlotMap& owners);
 // Returns 40 hexadecimal digits: for the first shard that a node creates, the ID of that node.
 std::string format_shard_id(const protocol::Directory& directory, protocol::ShardId shard);
+// Sends an entry of the replication stream, or its acknowledgement. Under `handover`, a receiver
+// with another replication ID ignores it, as if its connection had been closed.
+void send_in_stream(Context& context, NodeId to, sim::MessagePtr message);
+const sim::Message& get_body(const sim::Message& sent);  // `message`, or else `sent` itself
+bool is_outdated(const NodeState& state, const sim::Message& sent);
 
 // Continues the commands that wait for the shard. Then derives the owners, open slots and roles of
 // the node table from the records and terms, which overrides any other change to them.
@@ -22,7 +28,7 @@ void reconcile(Context& context);
 
 // The cluster bus. `sender` is a known node.
 protocol::HandoverGossip make_gossip(const NodeState& state);
-void receive_gossip(Context& context, NodeId sender, const protocol::HandoverGossip& gossip);
+void process_packet(Context& context, NodeId sender, const protocol::Packet& packet);
 
 // Replication.
 protocol::ShardUpdate make_snapshot(const NodeState& state);
@@ -36,6 +42,8 @@ void fail_wait(Context& context, const PendingSetslot& pending);
 bool is_electable(const NodeState& state, const NodeSettings& settings);
 // False for a member of this shard, and for a master that a known node may have to replace.
 bool can_forget(const NodeState& state, NodeId node);
+// Call after a node is removed. It may have sent the others something since they acknowledged.
+void restart_waits(Context& context);
 // Call after CLUSTER RESET. Makes this node the only member of a shard.
 void reset_shard(Context& context);
 

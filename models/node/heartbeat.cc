@@ -18,11 +18,6 @@ using protocol::Packet;
 using protocol::PacketType;
 using protocol::Rule;
 
-bool has_gossip(PacketType type) {
-  return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
-         type == PacketType::heartbeat;
-}
-
 // Returns 0 unless the receiver uses the offset, because each distinct value adds states.
 std::uint64_t advertised_offset(const Context& context, bool paused) {
   if (!paused && !context.settings.timed_guards) return 0;
@@ -80,7 +75,7 @@ void choose_successors(NodeId from, std::size_t wanted, const Context& context, 
 // Merged heartbeats list the failing nodes, or all nodes if membership is partial. Other heartbeats
 // list the failing nodes plus as many nodes as a server samples randomly. The model picks the
 // sender's successors in the table and the receiver's successor. Every node is thus gossiped to its
-// predecessor, which gossips it to all peers.
+// predecessor, which gossips it to all peers. Under `handover`, both kinds list all nodes.
 std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   const auto& nodes = context.state.config.nodes;
   const bool merged = context.settings.heartbeats == Heartbeats::merged;
@@ -91,7 +86,7 @@ std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   for (const auto& [id, record] : nodes) {
     if (record.pfail || record.fail) chosen.insert(id);
   }
-  if (merged && context.settings.partial_membership) {
+  if (context.uses_handover() || (merged && context.settings.partial_membership)) {
     choose_successors(context.state.config.me, nodes.size(), context, to, chosen);
   } else if (!merged) {
     const std::size_t wanted = std::max<std::size_t>(3, nodes.size() / 10);
@@ -118,11 +113,16 @@ void set_receiver_fields(const Context& context, Packet& packet, NodeId to) {
 
 }  // namespace
 
+bool is_heartbeat(PacketType type) {
+  return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
+         type == PacketType::heartbeat;
+}
+
 Packet build_packet(const Context& context, PacketType type, NodeId to) {
   Packet packet;
   packet.header = build_header(context, type);
   if (context.uses_handover()) packet.handover = handover::make_gossip(context.state);
-  if (!has_gossip(type)) return packet;
+  if (!is_heartbeat(type)) return packet;
   set_receiver_fields(context, packet, to);
   const DurableState& config = context.state.config;
   if (context.rule(Rule::shard_ids) && !context.uses_handover())

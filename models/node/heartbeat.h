@@ -7,6 +7,7 @@
 
 namespace slotlab::node {
 
+bool is_heartbeat(protocol::PacketType type);  // only these packets have gossip
 // Builds a packet from the current state. The gossip section of a PING, PONG or MEET depends on the
 // receiver `to`.
 // SOURCE: Redis 7.0.15, clusterBuildMessageHdr in src/cluster.c.

@@ -160,7 +160,9 @@ void write_data(FactWriter& out) {
   }
   if (!state.memory.waits.empty()) out.plain("waiting for replicas: WAIT");
   for (const PendingSetslot& pending : state.memory.pending) {
-    out.plain("waiting for replicas: " + join_with_spaces(pending.args));
+    const bool needs_all = pending.purpose == PendingSetslot::Purpose::reassign;
+    out.plain((needs_all ? "waiting for all nodes: " : "waiting for replicas: ") +
+              join_with_spaces(pending.args));
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include "models/node/before_sleep.h"
 #include "models/node/commands/dispatch.h"
+#include "models/node/handover_hooks.h"
 #include "models/node/heartbeat_timers.h"
 #include "models/node/local_view.h"
 #include "models/node/migration/reconcile.h"
@@ -107,8 +108,10 @@ void Node::take(sim::StepCode code, sim::Effects& effects) {
 
 void Node::receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                    sim::Effects& effects) {
+  if (handover::is_outdated(state_, message)) return effects.note("ignored: an earlier stream");
+  const sim::Message& body = handover::get_body(message);
   Context ctx = context(effects);
-  find_handler(message).receive(ctx, {from, stream}, message);
+  find_handler(body).receive(ctx, {from, stream}, body);
   finish_event(ctx);
 }
 
@@ -148,11 +151,13 @@ bool Node::accepts_while_blocked(sim::ActorId, std::uint8_t stream) const {
 }
 
 std::vector<std::string> Node::identify_message(const sim::Message& message) const {
-  return find_handler(message).identify(*settings_, message);
+  const sim::Message& body = handover::get_body(message);
+  return find_handler(body).identify(*settings_, body);
 }
 
 std::string Node::describe_message(const sim::Message& message) const {
-  return find_handler(message).text(*settings_, message);
+  const sim::Message& body = handover::get_body(message);
+  return find_handler(body).text(*settings_, body);
 }
 
 std::vector<sim::Fact> Node::local_view() const { return node::local_view(state_, *settings_); }

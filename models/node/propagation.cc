@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "models/node/handover_hooks.h"
 #include "models/node/replication.h"
 #include "models/node/replication_history.h"
 #include "models/protocol/packet.h"
@@ -56,9 +57,7 @@ void propagate(Context& context, Message command) {
   command.offset = ++memory.offset;
   const auto message = std::make_shared<const Message>(std::move(command));
   append_to_backlog(context, message);
-  for (const NodeId replica : memory.attached) {
-    context.effects.send(context.actor_of(replica), protocol::kReplication, message);
-  }
+  for (const NodeId replica : memory.attached) handover::send_in_stream(context, replica, message);
 }
 
 // Keeps an import that is retried indefinitely from making the backlog, and a search, infinite.

@@ -35,11 +35,6 @@ struct IncomingPacket {
   NodeRecord& record() const { return *context.find(sender); }
 };
 
-bool is_heartbeat(PacketType type) {
-  return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
-         type == PacketType::heartbeat;
-}
-
 // With a single stream, only the packet type identifies a reply. With merged heartbeats both sides
 // of a handshake may keep sending MEET, so a MEET from a recorded node also counts.
 bool is_reply_packet(Context& context, const Packet& packet, std::uint8_t stream) {
@@ -380,7 +375,7 @@ void receive_packet(Context& context, Sender from, const Packet& packet) {
       update_peer_state(context, in.sender, [](PeerState& memory) { memory.no_link = true; });
     }
     apply_header(in);
-    if (context.uses_handover()) handover::receive_gossip(context, in.sender, *packet.handover);
+    if (context.uses_handover()) handover::process_packet(context, in.sender, packet);
   }
   is_heartbeat(packet.header.type) ? apply_heartbeat(in) : apply_other(in);
 }

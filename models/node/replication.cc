@@ -423,12 +423,13 @@ ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand
 // Supersedes any earlier acknowledgement of the same event.
 void acknowledge(Context& context, NodeId master, std::uint64_t offset) {
   std::erase_if(context.effects.outputs, [](const sim::Output& output) {
-    return dynamic_cast<const protocol::ReplicationAck*>(output.message.get()) != nullptr;
+    return dynamic_cast<const protocol::ReplicationAck*>(&handover::get_body(*output.message)) !=
+           nullptr;
   });
   auto ack = std::make_shared<protocol::ReplicationAck>();
   ack->replica = context.me();
   ack->offset = offset;
-  context.effects.send(context.actor_of(master), protocol::kReplication, std::move(ack));
+  handover::send_in_stream(context, master, std::move(ack));
 }
 
 }  // namespace slotlab::node

@@ -69,7 +69,7 @@ class ScenarioGenerator {
     return text +
            fmt::format(
                "servers: {{failure-detection: true, replica-validity-factor: 0, max-elections: "
-               "254, max-migrate-timeouts: 254, max-false-suspicions: 4, blacklist-ttl-ms: "
+               "254, max-migrate-timeouts: 254, max-false-suspicions: 12, blacklist-ttl-ms: "
                "unlimited, partial-resync: {}}}\n",
                !one_in(4)) +
            "check: {always: [slot-has-owner, views-agree, no-key-loss, no-lost-writes]}\n";
@@ -527,7 +527,20 @@ class Run {
     return take_any([](Action each) { return each.kind() == ActionKind::recovery; });
   }
 
-  // Breaks the assumption about FORGET: `heir` declares a running shard lost and takes its slot.
+  void forget_running_shard(ActorId at, NodeId master) {
+    take_any([&](Action each) {
+      return each.kind() == ActionKind::step && each.a() == index(at) &&
+             node::step_kind(each.b()) == node::StepKind::suspect &&
+             node::step_node(each.b()) == master;
+    });
+    for (const ActorId id : nodes_) {
+      if (self(id).shard == self(actor_of(master)).shard)
+        send(at, {"CLUSTER", "FORGET", identity(id).id});
+    }
+    send(at, {"CLUSTER", "FORGET", identity(actor_of(master)).id});  // after its replicas
+  }
+
+  // Breaks the assumption about FORGET: all forget a running shard, and `heir` takes its slot.
   // Replicas tend to hear of that before their masters.
   void seize_slot(ActorId heir, SlotClass slot) {
     const NodeId owner = state(heir).config.owner[slot];
@@ -541,17 +554,13 @@ class Run {
       if (link.from != heir || index(link.to) >= nodes_.size()) continue;
       held_[i] = random_.bernoulli(self(link.to).replica ? 1 : 7, 8);
     }
-    take_any([&](Action each) {
-      return each.kind() == ActionKind::step && each.a() == index(heir) &&
-             node::step_kind(each.b()) == node::StepKind::suspect &&
-             node::step_node(each.b()) == owner;
-    });
     for (const ActorId id : nodes_) {
-      if (self(id).shard == shard) send(heir, {"CLUSTER", "FORGET", identity(id).id});
+      if (self(id).shard != shard) forget_running_shard(id, owner);
     }
-    send(heir, {"CLUSTER", "FORGET", identity(actor_of(owner)).id});  // after its replicas
-    send(heir, {"CLUSTER", "ADDSLOTS", std::to_string(slot)});
-    may_seize_slot_ = console().reply.is_error();
+    forget_gone_nodes(heir);
+    send_and_wait(heir, {"CLUSTER", "ADDSLOTS", std::to_string(slot)});
+    outcome_.has_taken_seized_slot |= properties::claims(state(heir).config, slot);
+    may_seize_slot_ = !outcome_.has_taken_seized_slot;
   }
 
   void make_random_move() {
@@ -595,6 +604,15 @@ class Run {
     log(fmt::format("{}> {}", identity(to).name, fmt::join(command->args, " ")));
     for (const sim::LinkId link : world_.call(console_, to, command).sent_on) busy_.push_back(link);
     observe(to);
+  }
+  // For a command that needs a heartbeat from every node.
+  void send_and_wait(ActorId to, std::vector<std::string> args) {
+    send(to, std::move(args));
+    for (const Action action : list_timers(Timers::heartbeats)) {
+      if (actor_of(node::step_node(action.b())) == to && world_.is_enabled(action)) take(action);
+    }
+    while (!state(to).memory.pending.empty() && deliver()) {
+    }
   }
   Console& console() {
     return const_cast<Console&>(static_cast<const Console&>(world_.process(console_)));
@@ -702,12 +720,12 @@ class Run {
       const std::string number = std::to_string(compiled_.roles->slots.range(slot).first);
       for (const ActorId id : masters) {
         if (state(id).config.owner[slot] == kNoNode)
-          send(id, {"CLUSTER", "SETSLOT", number, "STABLE"});
+          send_and_wait(id, {"CLUSTER", "SETSLOT", number, "STABLE"});
       }
       run_promptly();
       const ActorId heir = pick(random_, masters);
       if (state(heir).config.owner[slot] != kNoNode) continue;
-      send(heir, {"CLUSTER", "ADDSLOTS", number});
+      send_and_wait(heir, {"CLUSTER", "ADDSLOTS", number});
       if (slot >= kSlots || random_.bernoulli(1, 2)) continue;
       const std::string& next = identity(pick(random_, masters)).id;
       for (const char* action : {"MIGRATING", "NODE"}) {

@@ -26,6 +26,7 @@ struct HandoverOutcome {
   bool has_dissolved_shard = false;  // its last member left
   bool has_lost_shard = false;   // all of its members failed, and the operator reassigned its slots
   bool has_seized_slot = false;  // FORGET named a running owner, so only the keys were checked
+  bool has_taken_seized_slot = false;  // and ADDSLOTS succeeded
   std::size_t refined_changes = 0;
 };
 

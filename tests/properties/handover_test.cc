@@ -26,7 +26,7 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
   sim::Random seeds(get_parameters().seed);
   HandoverOptions options{.dialect = "handover", .checks_refinement = true};
   int cases = 0, discarded = 0, overlaps = 0, migrations = 0, member_changes = 0;
-  int dissolved_shards = 0, lost_shards = 0, seizures = 0;
+  int dissolved_shards = 0, lost_shards = 0, seizures = 0, taken_slots = 0;
   std::size_t refined_changes = 0;
   while (cases < get_parameters().maxSuccess) {
     const std::uint64_t seed = seeds.bits();
@@ -41,6 +41,7 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
       FAIL() << "case " << seed << " fails; its scenario and events are in " << kFailureFile;
     }
     seizures += outcome.has_seized_slot;
+    taken_slots += outcome.has_taken_seized_slot;
     if (outcome.has_seized_slot) continue;
     ++cases;
     overlaps += outcome.has_overlap;
@@ -56,15 +57,16 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
       "In {}, a shard was dissolved. In {}, one was lost, and only its own keys with it.\n"
       "The abstract model permits {} changes of nodes during the faults, and rejects none.\n"
       "{} more cases sent FORGET and ADDSLOTS for a running shard, and deleted no key.\n"
+      "In {} of them, ADDSLOTS took the slot.\n"
       "{} more cases were discarded, because a shard had no electable member left.\n",
       cases, overlaps, migrations, member_changes, dissolved_shards, lost_shards, refined_changes,
-      seizures, discarded);
+      seizures, taken_slots, discarded);
   if (cases < 200) return;
   EXPECT_GT(overlaps, cases / 20);
   EXPECT_GT(migrations, cases / 10);
   EXPECT_GT(dissolved_shards, 0);
   EXPECT_GT(lost_shards, 0);
-  EXPECT_GT(seizures, 0);
+  EXPECT_GT(taken_slots, 0);
 }
 
 bool is_refuted(const HandoverOptions& options, const std::set<Verdict>& verdicts) {

@@ -102,6 +102,7 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
 void forget_node(Context& context, NodeId node) {
   context.memory().blacklist.insert(node);
   remove_node(context, node);
+  if (context.uses_handover()) handover::restart_waits(context);
   context.todo.update_state = true;
   context.todo.save = true;
 }

@@ -27,14 +27,22 @@ std::string_view check_setslot(Context& context, const SetslotRequest& request, 
   if (slot.source != kNoShard && has_keys(context.state, request.slot)) {
     return "Keys have been imported; complete the migration";
   }
-  if (shard == slot.target || is_forgotten(context.state, slot.target)) return "";
+  if (shard == slot.target || slot.target == kNoShard) return "";
+  if (request.action == stable && is_forgotten(context.state, slot.target)) return "";
   return "The slot is migrating; complete that migration first";
 }
 
-Reply block_caller(Context& context, Purpose purpose, SlotClass slot, std::uint64_t timeout_ms) {
-  wait_for_shard(context, purpose, make_set(slot), timeout_ms, context.caller);
+Reply block_caller(Context& context, Purpose purpose, const SlotSet& slots,
+                   std::uint64_t timeout_ms) {
+  wait_for_shard(context, purpose, slots, timeout_ms, context.caller);
   context.reply_later = true;
   return Reply::nil();
+}
+
+// Takes the slots of a lost shard once no node can have, or still receive, a newer record of them.
+Reply reassign_slots(Context& context, const SlotSet& slots) {
+  if (context.in_exec) return err("ADDSLOTS cannot wait for the other nodes in a transaction");
+  return block_caller(context, Purpose::reassign, slots, context.settings.node_timeout.us / 1000);
 }
 
 std::optional<Reply> forget_member(Context& context, NodeId node) {
@@ -74,6 +82,7 @@ Reply set_slot(Context& context, const SetslotRequest& request) {
   using enum SetslotRequest::Action;
   SlotState& slot = own(context).slots[request.slot];
   const ShardId shard = request.action == stable ? kNoShard : context.find(request.node)->shard;
+  const SlotSet slots = make_set(request.slot);
   const bool is_owner = is_ours(context, request.slot);
   if (request.action == node && !context.rule(Rule::source_hands_over)) {
     if (!is_owner && request.node == context.me()) create_record(context, request.slot, shard);
@@ -92,14 +101,14 @@ Reply set_slot(Context& context, const SetslotRequest& request) {
   }
   // An earlier master may have handed the slot to the lost destination already.
   const bool cancels = is_owner && slot.target != kNoShard && shard != slot.target;
-  if (cancels && context.rule(Rule::target_pinned)) create_assignment(context, request.slot);
+  if (cancels && context.rule(Rule::target_pinned)) return reassign_slots(context, slots);
   // Imported keys are from the shard of the record, whichever node the command names.
   const bool has_imported = slot.source != kNoShard && has_keys(context.state, request.slot);
   if (request.action == importing) slot.source = has_imported ? slot.record.shard : shard;
   if (request.action == migrating) slot.target = shard;
   if (request.action == stable) slot = {.record = slot.record};
-  replicate(context, make_set(request.slot));
-  return block_caller(context, hands_over ? Purpose::hand_over : Purpose::setslot, request.slot,
+  replicate(context, slots);
+  return block_caller(context, hands_over ? Purpose::hand_over : Purpose::setslot, slots,
                       request.timeout_ms);
 }
 
@@ -109,6 +118,10 @@ Reply assign_slots(Context& context, const SlotSet& slots) {
     if (is_forgotten(context.state, own(context).slots[slot].record.shard)) continue;
     return err("The slot belongs to a shard; forget all of its nodes first");
   }
+  const auto had_owner = [&](SlotClass slot) {
+    return own(context).slots[slot].record.version > 0;
+  };
+  if (std::ranges::any_of(to_list(slots), had_owner)) return reassign_slots(context, slots);
   for (const SlotClass slot : to_list(slots)) create_assignment(context, slot);
   return Reply::ok();
 }
@@ -144,7 +157,8 @@ Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const A
     replicate(context, make_set(slot));
   }
   const Reply reply = restore(context, args);
-  return reply.is_error() ? reply : block_caller(context, Purpose::restore, slot, kWaitMs);
+  return reply.is_error() ? reply
+                          : block_caller(context, Purpose::restore, make_set(slot), kWaitMs);
 }
 
 std::optional<Reply> intercept(Context& context, std::string_view subcommand, const Args& args) {

@@ -161,6 +161,7 @@ void remove_member(Context& context, NodeId node) {
   if (context.memory().manual.replica == node) reset_manual_failover(context);
   save(context);
   if (is_master(context.state)) replicate(context, {});
+  restart_waits(context);
 }
 
 ShardId find_unused_shard(Context& context) {

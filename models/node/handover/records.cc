@@ -89,12 +89,19 @@ void resolve_foreign_keys(Context& context, const HandoverGossip& gossip) {
   }
 }
 
+// True if a dissolved destination has returned the slot to a source that was removed meanwhile.
+bool has_returned_to_gone_shard(const NodeState& state, const SlotRecord& record) {
+  const bool has_returned = record.version > 1 && record.is_handover && record.previous == kNoShard;
+  return has_returned && is_gone(state, record.shard);
+}
+
 // Returns the owner of the lowest slot that has one, or else the master of the lowest known shard.
 NodeId find_heir(Context& context) {
   for (const SlotState& slot : own(context).slots) {
     const ShardId shard = slot.record.shard;
     if (shard == kNoShard || is_dissolved(context.state, shard)) continue;
-    return find_master(context.state, shard);
+    if (!has_returned_to_gone_shard(context.state, slot.record))
+      return find_master(context.state, shard);
   }
   if (context.config().nodes.size() == 1) return kNoNode;  // after CLUSTER RESET
   for (const auto& [shard, term] : own(context).terms) {
@@ -140,7 +147,10 @@ bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   expire_forget(context, newest.shard);
   save(context);
   if (!is_master(context.state)) return record == newest;
-  for (PendingSetslot& pending : context.memory().pending) pending.slots.remove(slot);
+  for (PendingSetslot& pending : context.memory().pending) {
+    if (pending.purpose == Purpose::reassign && pending.slots.has(slot)) pending.slots = {};
+    pending.slots.remove(slot);
+  }
   const bool is_owner = is_ours(context, slot);
   const bool is_involved = is_kept_by(old, own(context).shard) || has_keys(context.state, slot);
   const bool affects_keys = is_owner ? old.source == kNoShard : is_involved;
@@ -244,9 +254,13 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
 void assign_abandoned_slots(Context& context) {
   if (find_heir(context) != context.me()) return;
   const std::vector<SlotState>& slots = own(context).slots;
+  SlotSet returned;
   for (SlotClass slot = 0; slot < slots.size(); ++slot) {
     if (is_dissolved(context.state, slots[slot].record.shard)) create_assignment(context, slot);
+    if (has_returned_to_gone_shard(context.state, slots[slot].record)) returned.add(slot);
   }
+  for (const PendingSetslot& pending : context.memory().pending) returned.remove_all(pending.slots);
+  if (!returned.empty()) wait_for_shard(context, Purpose::reassign, returned);
 }
 
 void derive_slot_table(Context& context) {

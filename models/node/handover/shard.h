@@ -48,7 +48,8 @@ void create_record(Context& context, SlotClass slot, ShardId shard);
 void create_assignment(Context& context, SlotClass slot);
 // Saves the state, and appends `slots`, the terms and the roster to the replication stream.
 void replicate(Context& context, const SlotSet& slots);
-// One master takes the slots whose source and destination are both dissolved.
+void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossip);
+// One master takes the slots whose source and destination have both left.
 void assign_abandoned_slots(Context& context);
 void derive_slot_table(Context& context);
 
@@ -69,13 +70,14 @@ ShardId find_unused_shard(Context& context);
 // Returns true if this node's shard has a new term.
 bool merge_terms(Context& context, const protocol::Terms& terms);
 void remove_member(Context& context, NodeId node);
-// Starts a term after a promotion, and leaves the shard after REPLICATE or replica migration.
+// Starts a term after a promotion, and leaves the shard after REPLICATE.
 void record_role_change(Context& context);
 void derive_roles(Context& context);
 
 // waits.cc
 
 // Waits until every member has acknowledged the stream so far. A `timeout_ms` of 0 is unlimited.
+// Purpose::reassign waits for every node instead, until it has the same view as this one.
 void wait_for_shard(Context& context, Purpose purpose, const SlotSet& slots,
                     std::uint64_t timeout_ms = 0, const Caller& caller = {});
 // True if every other member is an online replica that has acknowledged `offset`.

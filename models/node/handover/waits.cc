@@ -1,8 +1,9 @@
-// The one synchronous operation of the design: a master waits until every member of its shard has
-// acknowledged its replication stream.
+// The synchronous operations of the design: a master waits until every member of its shard has
+// acknowledged its replication stream or, to take the slots of a lost shard, for every node.
 #include <algorithm>
 
 #include "models/node/handover/shard.h"
+#include "models/node/heartbeat.h"
 #include "models/node/migration/jobs.h"
 #include "models/node/replies.h"
 
@@ -14,12 +15,40 @@ struct PurposeRow {
   Rule rule;  // without it, the master does not wait
 };
 // Indexed by Purpose.
-constexpr PurposeRow kPurposes[] = {{"SETSLOT", Rule::setslot_waits_for_shard},
-                                    {"handover", Rule::setslot_waits_for_shard},
-                                    {"RESTORE", Rule::restore_waits_for_shard},
-                                    {"imported keys", Rule::restore_waits_for_shard},
-                                    {"new member", Rule::join_waits_for_shard}};
+constexpr PurposeRow kPurposes[] = {
+    {"SETSLOT", Rule::setslot_waits_for_shard}, {"handover", Rule::setslot_waits_for_shard},
+    {"RESTORE", Rule::restore_waits_for_shard}, {"imported keys", Rule::restore_waits_for_shard},
+    {"new member", Rule::join_waits_for_shard}, {"reassignment", Rule::slot_records}};
 const PurposeRow& find_row(Purpose purpose) { return kPurposes[static_cast<std::size_t>(purpose)]; }
+
+// Offsets are comparable only under one replication ID, and the model's links outlive it.
+struct StreamMessage final : sim::Message {
+  protocol::ReplicationId history;
+  protocol::StreamEntry body;
+  void encode(sim::Encoder& out) const override { sim::encode(out, std::tie(history, body)); }
+};
+
+// True if the sender of a heartbeat has this node's terms and records of `slots`, and knows no
+// other node that could tell it newer ones.
+bool has_same_view(Context& context, const protocol::Packet& packet, const SlotSet& slots) {
+  for (const SlotClass slot : to_list(slots)) {
+    if (packet.handover->records[slot] != own(context).slots[slot].record) return false;
+  }
+  const auto is_known = [&](const auto& entry) {
+    return context.find(entry.node) != nullptr && !context.find(entry.node)->handshake;
+  };
+  return packet.handover->terms == own(context).terms &&
+         std::ranges::all_of(packet.gossip, is_known);
+}
+
+bool have_all_nodes_acknowledged(Context& context, const PendingSetslot& pending) {
+  return std::ranges::all_of(context.config().nodes, [&](const auto& entry) {
+    // A node that has just sent MEET must hear from the cluster first.
+    if (entry.second.handshake) return !pending.acknowledged.empty();
+    const bool is_me = context.actor_of(entry.first) == context.actor_of(context.me());  // any ID
+    return is_me || pending.acknowledged.contains(entry.first);
+  });
+}
 
 bool has_reached(const NodeState& state, NodeId member, std::uint64_t offset) {
   const VolatileState& memory = state.memory;
@@ -32,15 +61,31 @@ Caller get_caller(const PendingSetslot& pending) {
   return {pending.caller, pending.connection, pending.purpose == Purpose::restore};
 }
 
+// OK must mean that a new record survives this node.
+void reply_once_replicated(Context& context, const PendingSetslot& pending) {
+  if (pending.caller == sim::kNoActor) return;
+  wait_for_shard(context, Purpose::setslot, {}, pending.timeout_ms, get_caller(pending));
+}
+
 // Every member knows that the slots are empty and where they go, so none can create another record.
 void hand_over(Context& context, const PendingSetslot& pending) {
   for (const SlotClass slot : to_list(pending.slots)) {
     const ShardId target = own(context).slots[slot].target;
     if (target != kNoShard) create_record(context, slot, target);
   }
-  if (pending.caller == sim::kNoActor) return;
-  // OK must mean that the record survives this node.
-  wait_for_shard(context, Purpose::setslot, {}, pending.timeout_ms, get_caller(pending));
+  reply_once_replicated(context, pending);
+}
+
+// A new record of any of the slots has emptied `pending.slots`.
+void finish_reassignment(Context& context, const PendingSetslot& pending) {
+  const auto is_lost = [&](SlotClass slot) {
+    const SlotState& mine = own(context).slots[slot];
+    return is_gone(context.state, is_ours(context, slot) ? mine.target : mine.record.shard);
+  };
+  const std::vector<SlotClass> slots = to_list(pending.slots);
+  if (slots.empty() || !std::ranges::all_of(slots, is_lost)) return fail_wait(context, pending);
+  for (const SlotClass slot : slots) create_assignment(context, slot);
+  reply_once_replicated(context, pending);
 }
 
 void finish_wait(Context& context, const PendingSetslot& pending) {
@@ -50,6 +95,8 @@ void finish_wait(Context& context, const PendingSetslot& pending) {
       return send_reply(context, get_caller(pending), Reply::ok());
     case Purpose::hand_over:
       return hand_over(context, pending);
+    case Purpose::reassign:
+      return finish_reassignment(context, pending);
     case Purpose::prepare:
       if (const Job* job = find_active_job(context, pending.slots)) {
         send_job_message(context, *job, JobMessage::Kind::request);
@@ -63,6 +110,7 @@ void finish_wait(Context& context, const PendingSetslot& pending) {
 
 void finish_ready_waits(Context& context) {
   const auto is_ready = [&](const PendingSetslot& each) {
+    if (each.purpose == Purpose::reassign) return have_all_nodes_acknowledged(context, each);
     return !context.rule(find_row(each.purpose).rule) ||
            has_shard_reached(context.state, each.offset);
   };
@@ -138,9 +186,47 @@ void wait_for_shard(Context& context, Purpose purpose, const SlotSet& slots,
                         .slots = slots});
 }
 
+void restart_waits(Context& context) {
+  for (PendingSetslot& pending : context.memory().pending) {
+    pending.offset = context.memory().offset;
+    pending.acknowledged.clear();
+  }
+}
+
+void process_packet(Context& context, NodeId sender, const protocol::Packet& packet) {
+  for (PendingSetslot& pending : context.memory().pending) {
+    if (pending.purpose != Purpose::reassign || !is_heartbeat(packet.header.type)) continue;
+    pending.acknowledged.erase(sender);
+    if (has_same_view(context, packet, pending.slots)) pending.acknowledged.insert(sender);
+  }
+  receive_gossip(context, sender, *packet.handover);
+}
+
+void send_in_stream(Context& context, NodeId to, sim::MessagePtr message) {
+  if (context.uses_handover()) {
+    auto tagged = std::make_shared<StreamMessage>();
+    tagged->history = context.memory().history.id;
+    tagged->body.message = std::exchange(message, tagged);
+  }
+  context.effects.send(context.actor_of(to), protocol::kReplication, std::move(message));
+}
+
+const sim::Message& get_body(const sim::Message& sent) {
+  const auto* tagged = dynamic_cast<const StreamMessage*>(&sent);
+  return tagged == nullptr ? sent : *tagged->body.message;
+}
+
+bool is_outdated(const NodeState& state, const sim::Message& sent) {
+  const auto* tagged = dynamic_cast<const StreamMessage*>(&sent);
+  return tagged != nullptr && tagged->history != state.memory.history.id;
+}
+
 void fail_wait(Context& context, const PendingSetslot& pending) {
   if (pending.caller != sim::kNoActor) {
-    send_reply(context, get_caller(pending), make_no_replicas_error());
+    const Reply error = pending.purpose == Purpose::reassign
+                            ? err("Not every node has confirmed that the slot's shard is gone")
+                            : make_no_replicas_error();
+    send_reply(context, get_caller(pending), error);
   } else if (Job* job = find_active_job(context, pending.slots)) {
     fail_job(context, *job, "Not every member of the shard is reachable (the slots may yet move)");
   }
@@ -149,6 +235,7 @@ void fail_wait(Context& context, const PendingSetslot& pending) {
 void reconcile(Context& context) {
   record_role_change(context);
   drop_waits_without_job(context);
+  if (context.todo.update_state) assign_abandoned_slots(context);
   if (!is_master(context.state)) {
     for (const auto& each : std::exchange(context.memory().pending, {})) fail_wait(context, each);
   } else if (!context.memory().manual.running) {  // a manual failover needs a constant offset
@@ -156,7 +243,6 @@ void reconcile(Context& context) {
     finish_ready_waits(context);
   }
   if (!context.todo.update_state) return;  // every change of their inputs sets it
-  assign_abandoned_slots(context);
   derive_slot_table(context);
   derive_roles(context);
 }

@@ -25,7 +25,7 @@ def play(slotlab, tmp_path):
         path.write_text(
             f"title: handover\ndialect: handover\ncluster:\n{cluster}check:\n"
             "  eventually-always: [no-key-loss, no-lost-writes, slot-has-owner, views-agree]\n"
-            f"network: {{heartbeats: {heartbeats}}}\n"
+            f"network: {{heartbeats: {heartbeats}, max-messages-in-flight: 64}}\n"
         )
         result = slotlab.run("step", path, "--do", f"{commands}; settle; check")
         assert result.returncode == 0, result.stderr
@@ -146,7 +146,8 @@ def test_a_reset_node_does_not_rejoin_the_shard_that_it_created(play):
 def test_a_reassigned_slot_moves_to_the_only_copy_of_its_keys(play):
     assert '"v0"' in play(
         f"{MOVE_KEY}; crash A; advance 25s; C> CLUSTER FORGET A; settle; C> CLUSTER FORGET A;"
-        "C> CLUSTER ADDSLOTS 7; C> CLUSTER SETSLOT 7 MIGRATING D; C> CLUSTER SETSLOT 7 NODE D;"
+        "hold C B; hold D B; C> CLUSTER ADDSLOTS 7; advance 3s; C> CLUSTER SETSLOT 7 MIGRATING D;"
+        "C> CLUSTER SETSLOT 7 NODE D; release C B; release D B;"
         f"settle; B> GET {KEY}",
         A="slots: [7], keys: {7: 1}",
         D="slots: [anchor]",
@@ -155,7 +156,7 @@ def test_a_reassigned_slot_moves_to_the_only_copy_of_its_keys(play):
 
 def test_a_forgotten_shard_that_returns_keeps_its_keys(play):
     assert '"v0"' in play(
-        "crash A; advance 25s; C> CLUSTER FORGET A; C> CLUSTER ADDSLOTS 7;"
+        "crash A; advance 25s; C> CLUSTER FORGET A; C> CLUSTER ADDSLOTS 7; advance 3s;"
         "C> CLUSTER SETSLOT 7 MIGRATING B; C> CLUSTER SETSLOT 7 NODE B; advance 200s; restart A;"
         f"B> CLUSTER MEET A; advance 60s; settle; A> GET {KEY}",
         A="slots: [7], keys: {7: 1}",
@@ -207,26 +208,14 @@ def test_a_replica_replaces_a_master_that_it_knows_second_hand(play, newcomer, p
     )
 
 
-@pytest.mark.parametrize(
-    ("source", "forget"),
-    [
-        ("A", "partition A C; advance 17s; C> CLUSTER FORGET A; heal A C"),
-        (
-            "S",
-            "A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE S; advance 3s; partition S C; advance 25s;"
-            "C> CLUSTER FORGET S; heal S C",
-        ),
-    ],
-)
-def test_a_replica_keeps_a_key_that_arrives_after_an_unrelated_record(play, source, forget):
+def test_a_replica_keeps_a_key_that_arrives_after_an_unrelated_record(play):
     assert '"v0"' in play(
-        f"{forget}; hold C A; hold C B; hold C S; B> CLUSTER SETSLOT 7 IMPORTING {source};"
-        f"{source}> CLUSTER SETSLOT 7 MIGRATING B; C> CLUSTER ADDSLOTS 7; advance 10ms;"
-        f'{source}> MIGRATE B "" 0 5000 KEYS {KEY}; advance 20ms; crash B; release C A;'
-        "release C B; release C S; B1> CLUSTER FAILOVER TAKEOVER; advance 5s; restart B;"
-        f"advance 200s; B1> GET {KEY}",
+        f'{OPEN}; settle; hold B B1; A> MIGRATE B "" 0 5000 KEYS {KEY}; advance 20ms; crash A;'
+        "advance 25s; C> CLUSTER FORGET A; advance 3s; hold C B; hold B1 B; C> CLUSTER ADDSLOTS 7;"
+        "advance 3s; release B B1; advance 100ms; crash B; release C B; release B1 B;"
+        f"B1> CLUSTER FAILOVER TAKEOVER; advance 5s; restart B; advance 200s; B1> GET {KEY}",
+        A="slots: [7], keys: {7: 1}",
         B1="replica-of: B",
-        S="slots: []",
     )
 
 
@@ -265,10 +254,9 @@ def test_a_shard_waits_for_a_former_id_until_it_is_forgotten(play, mode, then, w
 
 def test_a_forgotten_running_owner_and_its_heir_both_keep_their_writes(play):
     assert "(integer) 3" in play(
-        "A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 2s; partition B C; advance 25s;"
-        "C> CLUSTER FORGET B; heal B C; hold C B;"
-        f"hold C A; C> CLUSTER ADDSLOTS 7; advance 6s; C> SET x{KEY} 1; B> SET y{KEY} 2;"
-        "release C A; release C B; advance 200s; C> CLUSTER MEET B; advance 200s;"
+        "A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 2s; partition B C; partition B A;"
+        f"B> SET y{KEY} 2; advance 25s; C> CLUSTER FORGET B; C> CLUSTER ADDSLOTS 7; advance 9s;"
+        f"C> SET x{KEY} 1; heal B C; heal B A; advance 200s; C> CLUSTER MEET B; advance 200s;"
         f'C> MIGRATE B "" 0 5000 KEYS x{KEY}; settle; C> CLUSTER SETSLOT 7 NODE B; settle;'
         "B> DBSIZE",
         B="slots: []",
@@ -391,4 +379,104 @@ def test_an_export_ends_if_a_destination_that_was_reset_restarts(play):
         "B> CLUSTER RESET; hold A B; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; crash B;"
         f"restart B; release A B; advance 200s; {OPEN}",
         B="slots: []",
+    )
+
+
+MIGRATE = f'A> MIGRATE B "" 0 5000 KEYS {KEY}'
+WRITES = "; ".join(f"B> SET {KEY_OF_6} {value}" for value in range(4))
+B_WITH_SLOT_6 = {"A": "slots: [7, anchor], keys: {7: 1}", "B": "slots: [6, anchor]"}
+
+
+def test_forget_does_not_complete_a_wait_with_earlier_acknowledgements(play):
+    assert '"v0"' in play(
+        f"{OPEN}; settle; partition B B2; advance 17s; {MIGRATE}; advance 20ms; hold B1 B;"
+        "hold C B; B2> CLUSTER FAILOVER TAKEOVER; advance 500ms; crash B2; B> CLUSTER FORGET B2;"
+        "advance 20ms; crash B; release B1 B; release C B; advance 100s; restart B; advance 30s;"
+        f"A> GET {KEY}",
+        B1="replica-of: B",
+        B2="replica-of: B",
+    )
+
+
+def test_an_acknowledgement_of_an_earlier_term_is_ignored(play):
+    assert '"v0"' in play(
+        f"{OPEN}; settle; hold B1 B; partition B B2; {WRITES}; advance 100ms;"
+        "B2> CLUSTER FAILOVER TAKEOVER; heal B B2; advance 3s; B> CLUSTER FAILOVER TAKEOVER;"
+        f"advance 3s; hold B B1; {MIGRATE}; advance 20ms; release B1 B; advance 500ms;"
+        f"B1> CLUSTER FAILOVER TAKEOVER; release B B1; advance 10s; A> GET {KEY}",
+        **B_WITH_SLOT_6,
+        B1="replica-of: B",
+        B2="replica-of: B",
+    )
+
+
+@pytest.mark.parametrize(
+    "new_stream",
+    [
+        "B1> CLUSTER FAILOVER TAKEOVER; advance 2s; B> CLUSTER FAILOVER TAKEOVER",
+        "crash B; restart B; advance 3s; B> CLUSTER SETSLOT 7 IMPORTING A",
+    ],
+)
+def test_the_entries_of_an_earlier_stream_are_ignored(play, new_stream):
+    assert '"v0"' in play(
+        f"{OPEN}; settle; hold B B1; {WRITES}; {new_stream}; advance 3s; {MIGRATE}; advance 10ms;"
+        "release B B1; advance 1s; B1> CLUSTER FAILOVER TAKEOVER; advance 10s;"
+        f"A> CLUSTER SETSLOT 7 NODE B1; settle; B1> GET {KEY}",
+        **B_WITH_SLOT_6,
+        B1="replica-of: B",
+    )
+
+
+@pytest.mark.parametrize("departure", ["REPLICATE B", "RESET HARD; A> CLUSTER MEET B"])
+def test_addslots_does_not_act_on_a_stale_view(play, departure):
+    assert "(error)" in play(
+        f"partition A C; advance 17s; hold B C; hold D C; {OPEN}; {MIGRATE}; advance 20ms;"
+        f"A> CLUSTER SETSLOT 7 NODE B; advance 1s; A> CLUSTER {departure}; advance 3s; crash A;"
+        f"C> CLUSTER FORGET {'1' * 40}; C> CLUSTER ADDSLOTS 7; advance 3s; release B C;"
+        f"release D C; C> SET x{KEY} 1",
+        A=f"slots: [7], keys: {{7: 1}}, id: '{'1' * 40}'",
+        D="slots: [anchor]",
+    )
+
+
+def test_stable_does_not_act_on_a_stale_view(play):
+    assert "(error)" in play(
+        f"partition A1 B; advance 17s; {MOVE_KEY}; hold C A1; hold D A1; hold A1 A;"
+        "A> CLUSTER SETSLOT 7 NODE B; advance 20ms; hold A A1; release A1 A; advance 3s;"
+        "B> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE C; advance 2s; B> CLUSTER REPLICATE C;"
+        "advance 1s; crash B; A1> CLUSTER FAILOVER TAKEOVER; A1> CLUSTER FORGET B;"
+        "A1> CLUSTER SETSLOT 7 STABLE; release A A1; release C A1; release D A1;"
+        f"A1> SET x{KEY} 1",
+        A1="replica-of: A",
+        B="slots: []",
+        D="slots: [anchor]",
+    )
+
+
+@pytest.mark.parametrize(
+    ("other", "then"), [("slots: []", "N> CLUSTER REPLICATE A"), ("replica-of: C", "crash N")]
+)
+def test_the_last_copy_does_not_migrate_to_an_orphaned_master(play, other, then):
+    join = "advance 1ms" if "REPLICATE" in then else "N> CLUSTER REPLICATE A; advance 3s"
+    assert '"v0"' in play(
+        f"crash C1; advance 30s; {join}; crash A; {then}; advance 200s; A1> GET {KEY}",
+        A1="replica-of: A",
+        C1="replica-of: C",
+        N=other,
+    )
+
+
+@pytest.mark.parametrize("heartbeats", ["merged", "ping-pong"])
+@pytest.mark.parametrize("removal", ["A> CLUSTER RESET SOFT", "A> CLUSTER RESET HARD", "A> PING"])
+def test_a_slot_that_returns_to_a_removed_source_gets_an_owner(play, removal, heartbeats):
+    forget = "CLUSTER FORGET " + "1" * 40
+    assert "cluster_state:ok" in play(
+        "partition B1 A; partition B1 B; partition B1 C; A> CLUSTER SETSLOT 6 MIGRATING B;"
+        f"A> CLUSTER SETSLOT 6 NODE B; advance 2s; {removal}; crash A; C> {forget}; advance 2s;"
+        f"crash B; B1> CLUSTER FAILOVER TAKEOVER; advance 25s; B1> CLUSTER FORGET B; B1> {forget};"
+        "B1> CLUSTER REPLICATE C; heal B1 C; advance 200s; C> CLUSTER INFO",
+        heartbeats,
+        A=f"slots: [6], id: '{'1' * 40}'",
+        B="slots: []",
+        B1="replica-of: B",
     )

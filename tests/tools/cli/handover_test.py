@@ -480,3 +480,9 @@ def test_a_slot_that_returns_to_a_removed_source_gets_an_owner(play, removal, he
         B="slots: []",
         B1="replica-of: B",
     )
+
+
+def test_an_atomic_migration_that_times_out_is_judged(slotlab):
+    args = ["--dialect", "handover", "--atomic", "--crash", "C", "--delays", "1"]
+    text = slotlab.output("check", *args)
+    assert text.startswith("NO FAILURE FOUND") and "can stop at step 2" in " ".join(text.split())

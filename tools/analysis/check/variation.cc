@@ -8,6 +8,7 @@
 #include <map>
 
 #include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
@@ -292,7 +293,9 @@ void use_atomic_migration(scenario::Scenario& scenario) {
   }
   steps.clear();
   for (const auto& [nodes, slots] : moves) {
-    const oper::Plan part = make_atomic_plan(is_redis, nodes.first, nodes.second, slots);
+    oper::Plan part = make_atomic_plan(is_redis, nodes.first, nodes.second, slots);
+    // Under `handover`, a migration may time out without a fault, so the poll must give up.
+    if (dialect.has(protocol::Rule::slot_records)) part.back().error_policy.max_retries = 1;
     steps.insert(steps.end(), part.begin(), part.end());
   }
   oper::number_steps(steps);

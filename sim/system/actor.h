@@ -114,7 +114,6 @@ class Effects {
   void note(std::string_view pattern, const auto&... args) {
     if (wants_notes) notes.push_back(make_note(pattern, {NoteArg(args)...}));
   }
-  void note_routine(std::string_view pattern, const auto&... args) { note(pattern, args...); }
 
   std::vector<Output> outputs;
   std::vector<StepCode> rearmed;

@@ -71,7 +71,7 @@ void expire_forget(Context& context, ShardId shard) {
 void publish_record(Context& context, SlotClass slot, const SlotRecord& record) {
   merge_record(context, slot, record);
   context.todo.broadcast = true;
-  context.effects.note_routine("creates version {} of the slot's record", record.version);
+  context.effects.note("creates version {} of the slot's record", record.version);
 }
 
 // Starts the migrations that the sender's keys call for. Orphans need the slot, so that ASK leads

@@ -76,6 +76,13 @@ bool can_leave_shard(Context& context) {
   return own(context).roster.size() == 1;
 }
 
+bool is_importing(Context& context) {
+  const auto is_import = [](const Job& job) { return job.active() && job.is_import; };
+  const auto has_source = [](const SlotState& slot) { return slot.source != kNoShard; };
+  return std::ranges::any_of(context.state.jobs.list, is_import) ||
+         std::ranges::any_of(own(context).slots, has_source);
+}
+
 }  // namespace
 
 Reply set_slot(Context& context, const SetslotRequest& request) {
@@ -165,6 +172,9 @@ std::optional<Reply> intercept(Context& context, std::string_view subcommand, co
   if (context.in_exec) reconcile(context);  // an earlier command may have changed the role
   if (subcommand.starts_with("cluster|delslots") || subcommand == "cluster|flushslots") {
     return err("A slot leaves its shard only by a migration");
+  }
+  if ((subcommand == "flushall" || subcommand == "cluster|flushslot") && is_importing(context)) {
+    return err("Can't flush keys while a slot is importing");
   }
   if (subcommand == "cluster|setslot" && !is_master(context.state)) {
     return err("This node is not the master of its shard");  // redis-cli ignores the usual error

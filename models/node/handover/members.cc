@@ -114,6 +114,10 @@ bool merge_terms(Context& context, const protocol::Terms& terms) {
     if (mine.terms.contains(shard) && term <= mine.terms.at(shard)) continue;
     const bool is_failover = mine.terms.contains(shard) && !term.is_dissolved;
     if (is_failover) context.memory().blacklist.erase(term.master);  // see expire_forget()
+    // The sender may have left that shard, which would then seem to be gone.
+    if (is_failover && context.find(term.master) == nullptr) {
+      context.config().nodes[term.master].shard = shard;
+    }
     mine.terms[shard] = term;
     context.config().current_epoch = std::max(context.config().current_epoch, term.epoch);
     save(context);

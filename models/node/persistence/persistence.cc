@@ -120,7 +120,12 @@ void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim:
   state.config = state.written;
   record_interrupted_clients(state);
   if (settings.persist_keys) restore_unlogged_keys(state, settings);
+  // Under `handover`, the reply to an interrupted MIGRATE can be sent after the restart.
+  const int unused_connection = state.memory.data_connection + (state.memory.migration ? 1 : 0);
   state.memory = {};
+  if (state.config.handover) {
+    state.memory.data_connection = static_cast<std::uint8_t>(unused_connection);
+  }
   discard_volatile_jobs(state.jobs, settings);
   if (settings.dialect.has(Rule::first_eval_counts_zero_masters)) state.memory.size = 0;
   if (settings.timed_guards) state.memory.rejoin_delay = RejoinDelay::after_start;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/node/handover_hooks.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
 #include "models/node/serving/commands.h"
@@ -35,6 +36,9 @@ bool has_flush_mode(const Args& args, std::size_t first) {
 
 Reply flush(Context& context, const Args& args) {
   if (!has_flush_mode(args, 1)) return err("syntax error");
+  if (context.uses_handover()) {
+    if (auto refusal = handover::intercept(context, "flushall", args)) return *refusal;
+  }
   remove_all_keys(context);
   context.todo.cancel_jobs_reason = args[0];
   return Reply::ok();

@@ -486,3 +486,40 @@ def test_an_atomic_migration_that_times_out_is_judged(slotlab):
     args = ["--dialect", "handover", "--atomic", "--crash", "C", "--delays", "1"]
     text = slotlab.output("check", *args)
     assert text.startswith("NO FAILURE FOUND") and "can stop at step 2" in " ".join(text.split())
+
+
+@pytest.mark.parametrize("heartbeats", ["merged", "ping-pong"])
+def test_a_shard_whose_only_known_member_has_left_keeps_a_returned_slot(play, heartbeats):
+    cut = "".join(f"partition {a} {b}; " for a in "AN" for b in "BCD")
+    rejoin = "".join(f"heal A {each}; A> CLUSTER MEET {each}; " for each in "BCD")
+    assert '"v0"' in play(
+        f"A> CLUSTER SETSLOT 7 MIGRATING D; D> CLUSTER REPLICATE C; settle; advance 5s; {cut}"
+        "N> CLUSTER MEET A; advance 3s; N> CLUSTER REPLICATE A; advance 3s;"
+        "N> CLUSTER FAILOVER TAKEOVER; advance 100ms; partition A N; A> CLUSTER RESET SOFT;"
+        f"{rejoin} advance 6s; C> SET {KEY} other NX; heal N A; heal N B; heal N C; heal N D;"
+        f"advance 100s; N> GET {KEY}",
+        heartbeats,
+        A="slots: [7], keys: {7: 1}",
+        C="slots: [6, anchor]",
+        D="slots: []",
+        N="joined: false",
+    )
+
+
+def test_a_reply_from_before_a_restart_acknowledges_no_other_key(play):
+    play(
+        f'{OPEN}; settle; hold B1 B; A> MIGRATE B "" 0 5000 KEYS {KEY}; advance 20ms; crash A;'
+        "restart A; advance 20ms; hold B A; release B1 B; advance 5s; hold A B;"
+        'A> MIGRATE B "" 0 5000 KEYS k2{41432}; advance 20ms; release B A; advance 20ms; crash B;'
+        "restart B; release A B; advance 60s",
+        A="slots: [7, anchor], keys: {7: 2}",
+        B1="replica-of: B",
+    )
+
+
+@pytest.mark.parametrize("flush", ["CLUSTER FLUSHSLOT 7", "FLUSHALL"])
+@pytest.mark.parametrize(
+    "start", [f"{MOVE_KEY}; hold B A", "hold B A; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B"]
+)
+def test_a_destination_does_not_flush_imported_keys(play, start, flush):
+    play(f"{start}; advance 20ms; B> {flush}; release B A")

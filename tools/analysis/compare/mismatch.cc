@@ -74,6 +74,15 @@ std::string join_own_words(const std::string& text, const std::string& other) {
   return join_with_spaces(words);
 }
 
+// Returns the words of a text that are numbers, such as the TTL in "about 9000 s".
+std::vector<std::int64_t> list_numbers(const std::string& text) {
+  std::vector<std::int64_t> numbers;
+  for (const std::string_view word : split_whitespace(text)) {
+    if (const auto number = read_number<std::int64_t>(word)) numbers.push_back(*number);
+  }
+  return numbers;
+}
+
 bool is_crash_field(const std::string& field) { return field.ends_with("process"); }
 
 // Returns the error code with which a reply redirects the client, or "".
@@ -220,10 +229,15 @@ std::string Mismatch::symptom() const {
   // A change of routing shows in the replies to many commands.
   if (subject() == "routing")
     return find_redirection(old_value) + "> " + find_redirection(new_value);
-  const std::string what = join_with_spaces(list_plain_words(field));
-  const auto old_number = read_number<std::int64_t>(old_value);
-  const auto new_number = read_number<std::int64_t>(new_value);
-  if (old_number && new_number) return what + (new_number > old_number ? ": more" : ": less");
+  // A key is read with several prefixes, as in "read READONLY; ASKING; PTTL k".
+  std::string what = join_with_spaces(list_plain_words(field));
+  if (field.starts_with("read ")) what = list_plain_words(field).back();
+  const auto old_numbers = list_numbers(old_value), new_numbers = list_numbers(new_value);
+  const bool is_quantity = subject() == "keys" || read_number<std::int64_t>(old_value);
+  if (is_quantity && old_numbers != new_numbers &&
+      list_plain_words(old_value) == list_plain_words(new_value)) {
+    return what + (new_numbers > old_numbers ? ": more" : ": less");
+  }
   return fmt::format("{}: {} > {}", what, join_own_words(old_value, new_value),
                      join_own_words(new_value, old_value));
 }

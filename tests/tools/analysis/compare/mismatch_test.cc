@@ -24,6 +24,15 @@ TEST(Mismatch, OfTwoErrorTextsCannotCauseALaterOne) {
   EXPECT_FALSE(mismatch.is_derived());
 }
 
+TEST(Mismatch, OfALongerAndAShorterTtlHaveDifferentSymptoms) {
+  const auto symptom = [](const char* field, const char* ttl) {
+    return Mismatch{.field = field, .old_value = "about 90 s", .new_value = ttl}.symptom();
+  };
+  const std::string longer = symptom("read PTTL {b}1", "about 100 s");
+  EXPECT_EQ(longer, symptom("read ASKING; PTTL {b}2", "about 91 s"));
+  EXPECT_NE(longer, symptom("read PTTL {b}1", "about 9 s"));
+}
+
 TEST(CompareRecords, ReportsEachChangeOfAFieldThatDiffers) {
   const std::vector<Mismatch> found =
       compare_records(make_record({{0, "A", "current epoch", "1"}}),

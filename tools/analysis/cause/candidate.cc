@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <span>
 
 #include "models/properties/names.h"
 #include "models/protocol/key_slot.h"
@@ -18,8 +19,8 @@ bool sets_epoch(const Change& change, const std::string& node) {
 // Returns the change of this kind by which a node had taken the slot from the peer to which it now
 // releases it. Returns null if there is none, or if that peer has claimed the slot again.
 const Change* find_undone_claim(const Candidate& release, Change::Kind kind) {
-  // A migrating source undoes nothing. It can seem to, because Valkey may save the destination's
-  // claim only after the source has given up the slot.
+  // A source that gives up a migrating slot completes a migration. find_new_claim() can miss that,
+  // because Valkey may write the destination's claim to nodes.conf only after this release.
   if (release.is_migrating(release.before)) return nullptr;
   if (release.peer.empty() || release.find_new_claim()) return nullptr;
   const Change* const claim = release.find_claim(release.node);
@@ -195,9 +196,9 @@ const Change* Candidate::find_winning_epoch() const {
     return sets_epoch(each, peer) && get_epoch(each) >= get_epoch(*undone);
   };
   if (promotion != nullptr) {  // For a promotion, the earliest such change counts.
-    const Change* const end = history->changes().data() + index;
-    const Change* const first = std::find_if(history->changes().data(), end, wins);
-    return first == end ? nullptr : first;
+    const auto earlier = std::span(history->changes()).first(index);
+    const auto first = std::ranges::find_if(earlier, wins);
+    return first == earlier.end() ? nullptr : &*first;
   }
   const Change* const bump =
       find_last([&](const Change& each) { return wins(each) && each.reason != Reason::collision; });
@@ -212,7 +213,7 @@ const Change* Candidate::find_source_promotion() const {
 }
 
 const History::Node* Candidate::find_foreign_epoch() const {
-  // The nodes.conf of a replica does not show its own epoch, which `fix` can raise.
+  // This needs the true epoch of `peer`, which the nodes.conf of a replica does not show.
   if (reason == Reason::command || !peer_view || peer_view->myself().replica) return nullptr;
   // Slightly later changes count too, because Valkey can send a new epoch before saving it.
   protocol::Epoch greatest = peer_view->myself().epoch;

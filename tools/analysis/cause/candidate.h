@@ -33,6 +33,8 @@ inline protocol::Epoch get_epoch(const Change& change) { return change.after->my
 const History::Node* find_claimant(const History& history, protocol::Slot slot);
 
 // For example, the change "B gives up slot 7 to A" with the damage "the key k of slot 7 is lost".
+// In this release, `node` is B and `peer` is A. `before` and `after` are B's views (its CLUSTER
+// NODES tables), and `peer_view` is A's. A gain is the reverse change: `node` takes a slot.
 // "The slot" and "the key" are those of `damage`. Each find function returns null if there is no
 // such change, and else an element of History::changes().
 struct Candidate : Change {

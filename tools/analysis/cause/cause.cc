@@ -1,7 +1,10 @@
-// Finds a cause by matching the changes of a run against the table in mechanisms.cc. Each
-// find_for_* function handles one kind of violation: it tries groups of rows (mechanisms.h) from
-// the most specific to the least, and returns the first match. For example, the cause of a lost key
-// is the last change that puts the key at risk and matches a `decisive` or a `risk` row.
+// Finds a cause by matching the changes of a run, such as "B gives up slot 7", against the rows of
+// the table in mechanisms.cc. Each find_for_* function handles one kind of violation, and tries
+// groups of rows until one matches. From the strongest evidence to the weakest, these are:
+//   decisive  the change is the step at which a known failure happens
+//   risk      it can have done the damage, although harmless runs have it too
+//   symptom   it only shows the damage, as a redirection does
+// The other groups each explain one defect: Group::address says why a view lacks a node's address.
 // The damage is the slot or key that the violation names. A view is a node's CLUSTER NODES table. A
 // history is complete if it comes from the model; that of server binaries lacks some changes.
 #include "tools/analysis/cause/cause.h"
@@ -22,8 +25,8 @@ protocol::Slot find_affected_slot(const Change& change) {
   return change.slots.empty() ? protocol::Slot{0} : change.slots.front().first;
 }
 
-// Tells a search to take, for each change, the slot that it affects as the damaged one.
-constexpr std::nullopt_t kAnyDamage = std::nullopt;
+// Passed instead of a Damage: each change is matched as if its own slot were the damaged one.
+constexpr std::nullopt_t kSlotOfChange = std::nullopt;
 
 class MechanismFinder {
  public:
@@ -47,17 +50,7 @@ class MechanismFinder {
       return match_view(Group::open_slot, *history_.find_node(violation_.nodes.at(0)));
     }
     const auto merge = std::ranges::find(changes_, Kind::merge, &Change::kind);
-    if (merge == changes_.end()) return find_for_property();
-    // Two clusters have merged. The merge is the cause of damage to a slot that both had. For other
-    // damage, and for an undone failover, it is reported only if no other cause is found.
-    Result other;
-    if (violates(properties::kScriptAssertion)) {
-      other = find_any_damage(merge->slots);
-    } else if (violates(properties::kNoUndoneFailover) ||
-               (damage_ && !contains_slot(merge->slots, damage_->slot))) {
-      other = find_for_property();
-    }
-    return other ? other : find_first({Group::joined_clusters}, kAnyDamage);
+    return merge == changes_.end() ? find_for_property() : find_after_merge(merge->slots);
   }
 
   // Returns the matches that add a sentence to `main`, at most one (the last) per kind of change.
@@ -156,6 +149,19 @@ class MechanismFinder {
     return {};
   }
 
+  // Two clusters that both owned `shared_slots` have merged, which explains damage to those slots.
+  // For other damage, and for an undone failover, the merge is reported only if nothing else is.
+  Result find_after_merge(const protocol::SlotRanges& shared_slots) const {
+    const bool damages_other_slot = damage_ && !contains_slot(shared_slots, damage_->slot);
+    Result other;
+    if (violates(properties::kScriptAssertion)) {
+      other = find_any_damage(/*ignored=*/shared_slots);
+    } else if (violates(properties::kNoUndoneFailover) || damages_other_slot) {
+      other = find_for_property();
+    }
+    return other ? other : find_first({Group::joined_clusters}, kSlotOfChange);
+  }
+
   // Selects the search that suits the violated property and the known damage.
   Result find_for_property() const {
     if (violates(properties::kTopologyRepliesAgree)) return find_for_topology_reply();
@@ -176,20 +182,22 @@ class MechanismFinder {
     const Node& replica = *history_.find_node(violation_.nodes[0]);
     const Result result =
         replica.view ? match_view(Group::master, replica, violation_.nodes[1]) : Result();
-    return result ? result : find_in_any_view();
+    return result ? result : find_any_wrong_view();
   }
 
+  // Tries a rejected MIGRATE payload, then the damaged key, then its slot. If no slot is named, or
+  // only a script's assertion has failed, damage to any slot may be the cause.
   Result find_for_damage() const {
     const bool may_concern_key = !damage_ || !damage_->key.empty();
     if (may_concern_key) {
-      if (const Result result = find_first({Group::payload}, kAnyDamage)) return result;
+      if (const Result result = find_first({Group::payload}, kSlotOfChange)) return result;
     }
     if (damage_ && !violates(properties::kScriptAssertion)) {
       const Result result = damage_->key.empty() ? Result() : find_for_key(*damage_);
       return result ? result : find_for_slot(damage_->slot);
     }
     if (const Result result = find_any_damage()) return result;
-    if (const Result result = find_in_any_view()) return result;
+    if (const Result result = find_any_wrong_view()) return result;
     if (!violates(properties::kScriptAssertion)) return {};
     return match_view(Group::summary, history_.nodes().front());
   }
@@ -201,7 +209,7 @@ class MechanismFinder {
       result = find_last({Group::decisive, Group::risk}, damage, [&](const Change& change) {
         return change.kind != Kind::deletion && std::ranges::count(change.keys, damage.key) > 0;
       });
-    } else if (damage.write) {
+    } else if (damage.write) {  // A write is lost, so prefer the changes since its execution.
       const auto start = std::ranges::find_if(changes_, [&](const Change& change) {
         return change.time + kMaxReplyLatency >= damage.write->time;
       });
@@ -213,6 +221,8 @@ class MechanismFinder {
     return result;
   }
 
+  // Prefers recent evidence: the final views and the changes since the last claim, then older
+  // changes, and last an owner that was forgotten or has changed its ID (Group::departure).
   Result find_for_slot(protocol::Slot slot) const {
     const Node* const claimant = find_claimant(history_, slot);
     if (const Result result = find_for_final_owner(slot)) return result;
@@ -246,7 +256,8 @@ class MechanismFinder {
       if (const Result result = match_view(Group::view, *node, owner, slot)) return result;
       const protocol::NodeLine* const listed = node->view->find_owner(slot);
       const bool agrees = listed != nullptr && history_.find_name(listed->id) == owner;
-      if (claimant == nullptr || agrees || node->cluster != claimant->cluster) continue;
+      const bool should_know_owner = claimant != nullptr && node->cluster == claimant->cluster;
+      if (agrees || !should_know_owner) continue;
       if (const Result result = match_view(Group::address, *node, owner, slot)) return result;
     }
     return claimant == nullptr ? find_missing_failover(slot) : Result();
@@ -270,12 +281,12 @@ class MechanismFinder {
 
   // Finds a harmful change to any slot or key, except to those of the `ignored` slots.
   Result find_any_damage(const protocol::SlotRanges& ignored = {}) const {
-    return find_first({Group::decisive, Group::risk}, kAnyDamage, [&](const Change& change) {
+    return find_first({Group::decisive, Group::risk}, kSlotOfChange, [&](const Change& change) {
       return !contains_slot(ignored, find_affected_slot(change));
     });
   }
 
-  Result find_in_any_view() const {
+  Result find_any_wrong_view() const {
     for (const Node* node : running_) {
       for (const protocol::NodeLine& line : node->view->nodes) {
         Result result = match_view(Group::address, *node, history_.find_name(line.id));
@@ -292,14 +303,14 @@ class MechanismFinder {
       if (kind == Kind::crash && !violates(properties::kProcedureTerminates)) continue;
       const auto has_kind = [&](const Change& change) { return change.kind == kind; };
       const auto groups = {Group::decisive, Group::risk, Group::symptom};
-      if (const Result result = find_first(groups, kAnyDamage, has_kind)) return result;
+      if (const Result result = find_first(groups, kSlotOfChange, has_kind)) return result;
     }
     return {};
   }
 
   // Finds a redirection by another node or with another error than `first`.
   std::vector<Match> find_other_redirection(const Change& first) const {
-    const Result other = find_first({Group::symptom}, kAnyDamage, [&](const Change& change) {
+    const Result other = find_first({Group::symptom}, kSlotOfChange, [&](const Change& change) {
       return change.kind == Kind::redirection &&
              (change.node != first.node || change.args != first.args);
     });
@@ -307,22 +318,23 @@ class MechanismFinder {
   }
 
   Result find_for_undone_failover() const {
-    return find_first({Group::decisive}, kAnyDamage, [&](const Change& change) {
+    return find_first({Group::decisive}, kSlotOfChange, [&](const Change& change) {
       return change.kind == Kind::release &&
              violation_.nodes == std::vector{change.peer, change.node};
     });
   }
 
   Result find_for_election() const {
-    const Result reuse = find_first({Group::decisive}, kAnyDamage, [&](const Change& change) {
+    const Result reuse = find_first({Group::decisive}, kSlotOfChange, [&](const Change& change) {
       return change.reason == Change::Reason::old_votes && change.node == violation_.nodes.at(0);
     });
-    return reuse ? reuse : find_first({Group::election}, kAnyDamage);
+    return reuse ? reuse : find_first({Group::election}, kSlotOfChange);
   }
 
   Result find_for_open_slot() const {
+    if (!damage_) return {};
     for (const Node* node : running_) {
-      if (!damage_ || (!violation_.nodes.empty() && violation_.nodes[0] != node->name)) continue;
+      if (!violation_.nodes.empty() && violation_.nodes[0] != node->name) continue;
       const protocol::NodeLine& myself = node->view->myself();
       for (const auto* slots : {&myself.importing, &myself.migrating}) {
         const auto open = std::ranges::find(*slots, damage_->slot, &protocol::OpenSlot::slot);

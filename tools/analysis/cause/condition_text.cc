@@ -43,15 +43,15 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   };
   if (command == "MIGRATION IMPORT") return from_to(owner, receiver);
   if (!history.find_node(operand)) return std::nullopt;  // The other commands end with a node.
-  if (operand == receiver && command == "SETSLOT MIGRATING") return std::nullopt;
-  if (operand == receiver && command == "SETSLOT IMPORTING") return from_to(owner, receiver);
-  if (command == "MIGRATESLOTS" || command == "SETSLOT MIGRATING")
-    return from_to(receiver, operand);
-  if (command == "SETSLOT IMPORTING") return from_to(operand, receiver);
+  const bool names_itself = operand == receiver;  // a mistake, as in "B: SETSLOT 7 IMPORTING B"
+  if (command == "MIGRATESLOTS") return from_to(receiver, operand);
+  if (command == "SETSLOT MIGRATING" && !names_itself) return from_to(receiver, operand);
+  if (command == "SETSLOT IMPORTING") return from_to(names_itself ? owner : operand, receiver);
+  if (command != "SETSLOT NODE") return std::nullopt;
   // A lone SETSLOT NODE is no migration. It must be a step of the documented six-step procedure.
   const oper::Plan& plan = history.target().scenario->operators[*op].steps;
   const std::size_t step = history.event(position - 1).operators[*op].phase;
-  if (command != "SETSLOT NODE" || step >= plan.size()) return std::nullopt;
+  if (step >= plan.size()) return std::nullopt;
   const bool changes_owner = owner != operand && history.find_node(owner);
   if (!changes_owner || !is_documented_step(plan, step)) return std::nullopt;
   return from_to(owner, operand);
@@ -192,8 +192,9 @@ std::string describe_command(const RunHistory& history, std::size_t position,
                        mention_without_role(history.name(initial.replica ? *node : master)),
                        swaps == 2 ? "twice" : fmt::format("{} times", swaps), command);
   }
-  const bool has_moved = !initial.replica || initial.master != history.state(0, master).config.me;
-  if (!has_moved) return plain;
+  const bool has_new_master =
+      !initial.replica || initial.master != history.state(0, master).config.me;
+  if (!has_new_master) return plain;
   return fmt::format("{}, now a replica of {}, runs {}", mention(name),
                      mention(history.name(master)), command);
 }
@@ -228,12 +229,13 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
   const RunHistory::OperatorState& before_command = history.event(sent_at - 1).operators.front();
   const bool is_in_same_step = before_command.phase == before_event.phase;
   if (is_in_same_step) return " during " + command;
-  // Give the step's number only if it is the last finished step and the next one has number + 1.
+  // A label is any text. Say "after step 4" only if the event lies between the steps "4" and "5".
   const auto previous = read_number<unsigned>(before_event.previous_step);
   const auto next = read_number<unsigned>(before_event.next_step);
-  const bool names_step = before_command.next_step == before_event.previous_step && previous &&
-                          next && *next == *previous + 1;
-  return names_step ? fmt::format(" after step {} ({})", *previous, command) : " after " + command;
+  const bool are_consecutive = previous && next && *next == *previous + 1;
+  const bool was_sent_by_previous = before_command.next_step == before_event.previous_step;
+  if (!are_consecutive || !was_sent_by_previous) return " after " + command;
+  return fmt::format(" after step {} ({})", *previous, command);
 }
 
 std::string describe_rule(protocol::Rule rule, bool is_enabled) {
@@ -286,10 +288,12 @@ std::string describe_initial_views(const RunHistory& history) {
 std::string introduce_nodes(const RunHistory& history, const std::string& text) {
   std::set<std::string> known;  // need no introduction: source, destination and their masters
   const auto migration = find_main_migration(history);
-  if (migration) known = {migration->source, migration->destination};
-  for (const std::string& end : std::set(known)) {
-    const auto node = history.find_node(end);
-    if (node) known.insert(history.name(history.state(0, *node).self().master));
+  if (migration) {
+    for (const std::string& name : {migration->source, migration->destination}) {
+      known.insert(name);
+      const auto node = history.find_node(name);
+      if (node) known.insert(history.name(history.state(0, *node).self().master));
+    }
   }
   bool has_named_third_master = false;
   return resolve_mentions(text, [&](const std::string& name, bool starts_sentence) {

@@ -12,6 +12,8 @@ constexpr std::size_t kMaxInsertedCommands = 200;  // An operator may retry fore
 
 // Repeats the events of a run in the changed scenario, and skips those that are no longer possible.
 // A changed plan sends each command at the point of the run where the original plan sent it.
+// A position numbers the original events from 1; 0 is the initial state. An operator's phase is its
+// number of finished steps. catch_up() handles the pending messages and timers, except `delays_`.
 class CounterfactualReplay {
  public:
   CounterfactualReplay(const ExaminedRun& original, Continuation& continuation,
@@ -31,9 +33,9 @@ class CounterfactualReplay {
 
  private:
   void repeat_event(std::size_t position) {
-    const std::optional<sim::Action> action = translate(history_.event(position).action);
+    const std::optional<sim::Action> action = translate_action(history_.event(position).action);
     if (!action) return;
-    replay_.catch_up(delays_, position - 1, *action);  // Positions start at 1, indices at 0.
+    replay_.catch_up(delays_, position - 1, *action);
     if (change_.omitted.contains(position)) return;
     const auto op = history_.find_operator(position);
     if (op && has_changed_plan(*op)) {
@@ -43,19 +45,21 @@ class CounterfactualReplay {
     }
   }
 
-  // After the replay, runs the operator to its end if requested, or else the added steps now due.
+  // After the last event, sends the added steps that precede the operator's next original step.
+  // With `finishes_procedures`, sends all remaining steps, unless one of its events was omitted.
   void finish_operator(std::size_t op, std::size_t events) {
     const bool was_omitted = std::ranges::any_of(change_.omitted, [&](std::size_t position) {
       return history_.find_operator(position) == op;
     });
     if (change_.finishes_procedures && !was_omitted) return advance(op, SIZE_MAX, events);
     if (!has_changed_plan(op)) return;
-    const std::size_t phase = count_due_steps(op, events);
+    const std::size_t phase = translate_phase(op, events);
     if (phase != PlanChange::kDropped) advance(op, phase, events);
   }
 
-  // Returns how many steps of the changed plan precede the step that the original run is at.
-  std::size_t count_due_steps(std::size_t op, std::size_t position) const {
+  // Maps the phase after an original event to the changed plan: 3 becomes 4 if an earlier step was
+  // added. Returns kDropped if the changed plan lacks the operator's next step.
+  std::size_t translate_phase(std::size_t op, std::size_t position) const {
     return change_.step_positions[history_.event(position).operators[op].phase];
   }
 
@@ -64,7 +68,7 @@ class CounterfactualReplay {
   }
 
   // Maps a delivery to its link's index in the changed scenario; nullopt if that link is absent.
-  std::optional<sim::Action> translate(sim::Action action) const {
+  std::optional<sim::Action> translate_action(sim::Action action) const {
     if (action.kind() != sim::ActionKind::deliver || !change_.scenario) return action;
     const sim::LinkSpec& link = history_.target().system->spec().links[action.a()];
     const std::vector<sim::LinkSpec>& links = continuation_.system()->spec().links;
@@ -88,17 +92,17 @@ class CounterfactualReplay {
            try_step(Operator::kPollDependency);
   }
 
-  // Runs the operator until `phase` steps are finished, with the delays in effect at event `index`.
-  void advance(std::size_t op, std::size_t phase, std::size_t index) {
+  // Runs the operator up to `phase`, with the delays in effect after the event at `position`.
+  void advance(std::size_t op, std::size_t phase, std::size_t position) {
     for (std::size_t i = 0; i < kMaxInsertedCommands && replay_.phase(actor(op)) < phase; ++i) {
       if (!send_next_command(op)) return;
-      replay_.catch_up(delays_, index, {});
+      replay_.catch_up(delays_, position, /*next=*/{});
     }
   }
 
-  // Runs the added steps that are due, then the one that corresponds to the event at `position`.
+  // Replaces the operator's event at `position`: sends any steps added before it, then one command.
   void follow_changed_plan(std::size_t op, std::size_t position) {
-    const std::size_t phase = count_due_steps(op, position - 1);
+    const std::size_t phase = translate_phase(op, position - 1);
     if (phase == PlanChange::kDropped) return;
     advance(op, phase, position - 1);
     if (replay_.phase(actor(op)) == phase) send_next_command(op);
@@ -151,6 +155,7 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
   scenario.servers.failure_detection = scenario::has_failure_detection(scenario);
   scenario::OperatorSpec& spec = scenario.operators[op];
   spec.steps = change.plan;
+  // A fault's window is bounded by the labels of two steps, which may be dropped or reordered now.
   const auto find = [&](const std::optional<Sourced<std::string>>& label) {
     return label ? std::ranges::find(spec.steps, *label, &oper::Step::label) : spec.steps.end();
   };

@@ -1,3 +1,6 @@
+// A position is a number of events: 0 is the initial state, and history.size() the final one.
+// Damage is lasting harm, such as a lost key or an unowned slot. Its `documented_` kinds are risks
+// that Redis documents. has_row(property, NAME) tests which built-in property is being checked.
 #include "tools/analysis/cause/headline.h"
 
 #include <fmt/format.h>
@@ -57,26 +60,30 @@ bool is_about_ownership(const Classification& run, const sim::Property& property
          properties::has_row(property, properties::kSlotHasOwner);
 }
 
-// Describes a violating state if that says more than the outcome of the run. Otherwise returns "".
-std::string describe_state_for_headline(const RunHistory& history, Classifier& classifier,
-                                        const sim::Property& property) {
+std::string describe_violation_at(std::size_t position, const Classification& run,
+                                  Classifier& classifier, const sim::Property& property) {
+  const auto violation = find_violation_at(classifier, property, run, position);
+  return violation ? format_violation(*violation) : "";
+}
+
+// Returns "VIOLATION until A gets SETSLOT NODE" for an invariant that fails only once, or else "".
+std::string describe_transient_state(const RunHistory& history, Classifier& classifier,
+                                     const sim::Property& property) {
   const Classification& run = history.run();
-  const auto describe_state = [&](std::size_t position) {
-    const auto violation = find_violation_at(classifier, property, run, position);
-    return violation ? format_violation(*violation) : "";
-  };
-  if (run.damage == DamageKind::documented_data && has_scope(property, properties::Scope::data))
-    return describe_state(run.first_violation);
-  if (run.severity == sim::Severity::transient) {  // "... until A gets SETSLOT NODE"
-    const bool occurs_once = run.onset == run.first_violation;
-    if (!occurs_once || property.modality != sim::Modality::always) return {};
-    const std::string state = describe_state(run.first_violation), end = describe_recovery(history);
-    return state.empty() || end.empty() ? "" : state + " until " + end;
-  }
-  // The last state shows neither other damage nor past events, such as a client's redirections.
+  const bool occurs_once = run.onset == run.first_violation;  // The last violation starts at onset.
+  if (!occurs_once || property.modality != sim::Modality::always) return {};
+  const std::string state = describe_violation_at(run.first_violation, run, classifier, property);
+  const std::string end = describe_recovery(history);
+  return state.empty() || end.empty() ? "" : state + " until " + end;
+}
+
+// Describes the violation in the final state. Returns "" if other damage is the better headline, or
+// if the property concerns past events, such as a client's redirections.
+std::string describe_final_state(const Classification& run, Classifier& classifier,
+                                 const sim::Property& property) {
   if (run.damage && run.damage != DamageKind::documented_slot) return {};
   if (has_scope(property, properties::Scope::history)) return {};
-  const std::string state = describe_state(run.actions.size());
+  const std::string state = describe_violation_at(run.actions.size(), run, classifier, property);
   const bool is_about_views = properties::has_row(property, properties::kViewsAgree);
   return is_about_views && !state.empty() ? "the nodes never agree on " + state : state;
 }
@@ -96,7 +103,14 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
     const bool is_one = history.roles().slots.size(history.slot()) == 1;
     return history.slot_name() + (is_one ? " is" : " are") + " left without an owner";
   }
-  const std::string text = describe_state_for_headline(history, classifier, property);
+  std::string text;  // A violating state says more than the general outcome, so it is preferred.
+  if (run.damage == DamageKind::documented_data && has_scope(property, properties::Scope::data)) {
+    text = describe_violation_at(run.first_violation, run, classifier, property);
+  } else if (run.severity == sim::Severity::transient) {
+    text = describe_transient_state(history, classifier, property);
+  } else {
+    text = describe_final_state(run, classifier, property);
+  }
   return text.empty() ? format_headline(select_outcome(classifier, property, run)) : text;
 }
 

@@ -173,12 +173,13 @@ void History::add_promotion(Node& node, const SharedView& before) {
     const Reason reason = failover.value_or(find_reason(node, {}));
     add(node, {.kind = Kind::promotion, .peer = master, .slots = myself.slots, .reason = reason},
         before);
-    if (Node* const holder = find_mutable_node(master); holder != nullptr && holder->view) {
-      protocol::SlotRanges slots = to_ranges(holder->view->myself().importing);
-      for (const protocol::SlotRanges* own : {&holder->view->myself().slots, &myself.slots}) {
-        slots.insert(slots.end(), own->begin(), own->end());
-      }
-      compare_keys(*holder, &node, slots);  // finds the keys that only the old master has
+    if (Node* const old_master = find_mutable_node(master); old_master && old_master->view) {
+      // Finds the keys that only the old master has, in the slots that either node serves.
+      const protocol::NodeLine& old = old_master->view->myself();
+      protocol::SlotRanges slots = to_ranges(old.importing);
+      slots.insert(slots.end(), old.slots.begin(), old.slots.end());
+      slots.insert(slots.end(), myself.slots.begin(), myself.slots.end());
+      compare_keys(*old_master, &node, slots);
     }
   }
   node.sync = Change::Sync::done;
@@ -203,6 +204,8 @@ Change::Reason History::add_gains(Node& node, const SharedView& before) {
   return reason;
 }
 
+// Records a master's new config epoch. `gain` is the result of add_gains(): if the node has also
+// taken a slot, it has bumped its epoch for the same reason. Later rules override earlier ones.
 void History::add_epoch(Node& node, const SharedView& before, Change::Reason gain) {
   const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
   if (!old.master || !myself.master || old.epoch == myself.epoch) return;
@@ -263,6 +266,7 @@ void History::add_open_slots(Node& node, const SharedView& before) {
   }
 }
 
+// Records that the node has stopped importing a slot without becoming its owner.
 void History::add_closure(Node& node, const SharedView& before, const protocol::OpenSlot& open) {
   const protocol::SlotRanges slots = {{open.slot, open.slot}};
   const std::string source = find_name(open.id);
@@ -287,6 +291,8 @@ void History::add_closure(Node& node, const SharedView& before, const protocol::
   compare_keys(node, find_mutable_node(source), slots);
 }
 
+// Records that the node replicates a new master. If that is in another shard, the full sync will
+// delete the keys that the node has imported, so the change lists them.
 void History::add_follow(Node& node, const SharedView& before) {
   const std::string& id = node.view->myself().master_id;
   if (id.empty() || id == before->myself().master_id) return;

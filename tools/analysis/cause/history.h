@@ -26,15 +26,17 @@ class History {
     SharedView first_view = {}, view = {};  // the first and the last; null if unknown
     std::set<std::string> keys = {};        // as last observed
     Change::Sync sync = Change::Sync::done;
-    unsigned shard = 0;    // see Change::shard
+    unsigned shard = 0;    // equal for a master, its replicas and its successors
     unsigned cluster = 0;  // equal for nodes that an operator has asked to meet, or that have met
     protocol::SlotRanges never_owned = protocol::kEverySlot;  // unassigned in all its views
 
-    // A view does not show why it has changed, so the backend notes the cause here beforehand.
+    // A view does not show why it has changed, so the backend notes the cause here before it calls
+    // record_differences(). That clears the two flags, and `promotion` once it has used it.
     std::vector<std::string> requests = {};        // the CLUSTER subcommands that await a reply
     std::optional<Change::Reason> promotion = {};  // the kind of failover that promotes it
     std::optional<Change::Reason> reason = {};     // takes precedence over `requests`
-    bool has_collision = false, has_atomic_import = false;  // see Reason::collision and ::atomic
+    // It has just resolved a config epoch collision, or completed an atomic slot migration.
+    bool has_collision = false, has_atomic_import = false;
   };
 
   virtual ~History() = default;
@@ -85,7 +87,7 @@ class History {
 
   std::vector<Node> nodes_;
   std::map<std::string, std::string> names_;  // by ID
-  std::string sender_;                        // see Change::sender
+  std::string sender_;                        // of the message being handled, if known
   unsigned next_group_ = 1;                   // the next unused number of a shard or cluster
   unsigned running_fixes_ = 0;                // of redis-cli --cluster fix
 

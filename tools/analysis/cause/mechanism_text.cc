@@ -1,9 +1,12 @@
 // Expands the texts of the table in mechanisms.cc. For example, "{node} restarts without {key}."
 // becomes "B restarts without the key foo." kNames and kClauses, at the end, map each {placeholder}
 // to a function; {Placeholder} also capitalizes the result.
-// Each function describes a Candidate `c`: a change of `c.node` that involves `c.peer`. It omits
-// the null checks that the predicate of its row has made. A bump is a change of a config epoch, and
-// mention() marks a node's name, so that a report can add its role.
+// Each function describes a Candidate `c`: a change of `c.node` that involves `c.peer`, and that a
+// message from `c.sender` may have caused. `c.before` and `c.after` are the node's CLUSTER NODES
+// tables, and c.find_*() search the other changes of the run. Null checks are omitted where the
+// row's predicate has made them. mention() marks a node's name, so that a report can add its role.
+// Terms: in a gain, a node starts to claim a slot, and in a release it stops; in a closure it stops
+// importing; in a relisting it lists another owner; in a bump it gets a new config epoch.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -63,6 +66,7 @@ Text describe_epoch_origin(C c, const Change* bump) {
   if (bump->kind == Kind::promotion) return "its promotion";
   if (bump->reason == Reason::collision) return "an epoch collision";
   if (bump->reason == Reason::fix) return "fix's BUMPEPOCH";
+  // A gain that results in the same view has happened in the same event, and has caused the bump.
   const Change* const gain = c.find_last([&](const Change& each) {
     return each.kind == Kind::gain && each.node == bump->node && each.after == bump->after;
   });
@@ -113,8 +117,8 @@ Text describe_both_epoch_origins(C c) {
 Text describe_import(C c) {
   const Change* const gain = c.find_undone_gain();
   // A missing bump matters only if the source still claims the slot and has not bumped since.
-  const bool has_decided = c.peer_claims() && !is_after(c.find_new_epoch(c.peer), gain);
-  const Text missing_bump = has_decided ? describe_missing_bump(c, gain) : "";
+  const bool bump_matters = c.peer_claims() && !is_after(c.find_new_epoch(c.peer), gain);
+  const Text missing_bump = bump_matters ? describe_missing_bump(c, gain) : "";
   // In the model, the cause already begins with "In a migration from A to B", which says this.
   if (!missing_bump.empty() || c.history->is_complete()) return missing_bump;
   return expand(c, "{node} takes the slot from {peer}. ");
@@ -132,7 +136,7 @@ Text describe_relayed_claim(C c) {
 
 // For example "A still claims slot 7".
 Text describe_claim(C c) {
-  const Change *const claim = c.find_claim(c.peer), *const own = c.find_claim(c.node);
+  const Change* const claim = c.find_claim(c.peer);
   const bool is_stale = !c.peer_claims() || c.is_peer_down;
   if (is_stale && !c.sender.empty() && c.sender != c.peer) return describe_relayed_claim(c);
   if (!c.peer_claims()) {
@@ -144,10 +148,11 @@ Text describe_claim(C c) {
   if (claim && claim->kind == Kind::promotion && claim->shard != c.shard) {
     return expand(c, "unaware that {node} owns {slot}, {peer} claims it");
   }
-  return expand(c, is_after(own, claim) ? "{peer} still claims {slot}" : "{peer} claims {slot}");
+  const bool is_older_claim = is_after(c.find_claim(c.node), claim);
+  return expand(c, is_older_claim ? "{peer} still claims {slot}" : "{peer} claims {slot}");
 }
 
-// Returns " too" if `peer` has already lost the slot.
+// Returns the " too" of "B gives it up too" if `peer` has already lost the slot.
 Text describe_other_loss(C c) {
   const auto replaces_peer = [&](const Change& each) { return each.replaces(c.peer); };
   const bool is_gone = c.is_peer_down && !c.find_next(replaces_peer);
@@ -205,7 +210,8 @@ Text describe_missing_claim(C c) {
          (reasons.empty() ? ", so no node claims it" : reasons);
 }
 
-// Undone failovers.
+// Undone failovers: `node` has replaced its master `peer`, but loses the slots to it again, because
+// `peer` has got a config epoch that is at least as high (the winning epoch).
 
 // Says whether the old master `peer` raises its config epoch after or before it is replaced.
 Text describe_unaware_master(C c) {
@@ -246,7 +252,7 @@ Text name_old_master(C c) {
                                                 : mention(sender);
 }
 
-// Views.
+// Wrong views: `peer` owns the slot, but `node` lists another owner or none.
 
 // Explains why `node` no longer lists the slot under `peer`. Empty if it never has.
 Text describe_reverted_view(C c) {
@@ -279,6 +285,7 @@ Text describe_unknown_owner(C c) {
   return reverted.empty() ? expand(c, "{node} has not heard that {peer} owns {slot}") : reverted;
 }
 
+// Returns the start of a text that goes on "C is still importing slot 7, so it ignores ...", or "".
 Text describe_takeover(C c) {
   if (const Text text = describe_unassignment(c); !text.empty()) return text + ". ";
   const Change* const claim = c.find_claim(c.peer);
@@ -341,6 +348,7 @@ Text describe_missing_failover(C c) {
   return expand(c, "{peer} is gone, and its {replica} ") + lag + "does not replace it";
 }
 
+// For example ", as only 1 of 3 is left". Empty if a majority of the masters is running.
 Text describe_voters(C c) {
   const Candidate::Voters voters = c.count_voters();
   if (voters.has_majority()) return {};

@@ -7,6 +7,8 @@
 //   c.before, c.after    the node's view (its CLUSTER NODES table) before and after the change
 //   c.has_slot/key()     the change concerns the slot, or puts the key at risk
 //   c.find_*()           a related change, usually an earlier one, or null
+//   c.find_listed_*()    the line of `c.after` for the slot's owner or for `c.peer`, or null
+//   is_after(a, b)       `a` is not null, and `b` is earlier or null
 //   gain, release        the node starts or stops to claim the slot; change.h has all kinds
 //   closure, rollback    it stops importing or migrating the slot, and its claims stay the same
 //   fix                  redis-cli --cluster fix
@@ -74,6 +76,7 @@ bool misses_import(C c) {
          !is_unowned;
 }
 
+// A missed migrating state matters only if a client reads a key that has already moved.
 bool misses_migration(C c) {
   const bool may_be_read = c.damage.write || (is_about_key(c) && is_model(c));
   return may_be_read && c.has_slot() && c.is_migrating(c.peer_view) && !c.is_migrating(c.after);
@@ -89,7 +92,10 @@ bool misses_data(C c) {
   return c.peer_view && (c.has_key() || misses_write(c)) && !c.has_acknowledged(c.node);
 }
 
-// Predicates on a release, in which the node gives up the slot and lists it under `peer`.
+// Predicates on a release, in which the node gives up the slot and lists it under `peer`. Either
+// `peer` has claimed the slot more recently (find_new_claim), or it may win the slot back with an
+// old claim. That undoes the failover or import by which the node took it (find_undone_*), usually
+// because some change has given `peer` a config epoch at least as great (find_winning_epoch).
 
 bool undoes_failover(C c) { return c.find_undone_promotion() != nullptr; }
 bool undoes_import(C c) { return c.find_undone_gain() != nullptr; }
@@ -128,7 +134,7 @@ bool is_outranked(C c) {
 }
 
 // Whether the source of an atomic migration has acknowledged a write that the destination lacks.
-bool has_late_write(C c) {
+bool loses_handoff_write(C c) {
   return has_reason(c.find_new_claim(), Reason::atomic) && c.has_acknowledged(c.node);
 }
 
@@ -140,7 +146,7 @@ const Change* find_cancellation(C c) {
 bool has_write_after_timeout(C c) {
   const Change* const timeout = c.find_last(c.node, pause_timeout);
   const Change* const cancel = find_cancellation(c);
-  if (!has_late_write(c) || !is_after(timeout, c.find_claim(c.node))) return false;
+  if (!loses_handoff_write(c) || !is_after(timeout, c.find_claim(c.node))) return false;
   const bool is_cancelled = cancel && cancel->time + kCancelToLogWindow >= timeout->time;
   return c.damage.write->time >= timeout->time && !is_cancelled;
 }
@@ -152,7 +158,7 @@ bool has_write_after_claim(C c) {
 
 bool has_write_after_cancellation(C c) {
   const Change* const cancel = find_cancellation(c);
-  if (!has_late_write(c) || !is_after(cancel, c.find_claim(c.node))) return false;
+  if (!loses_handoff_write(c) || !is_after(cancel, c.find_claim(c.node))) return false;
   const sim::Duration window =
       has_write_after_claim(c) ? kLongCancelToClaimWindow : kCancelToClaimWindow;
   return cancel->time <= c.damage.write->time && c.find_new_claim()->time <= cancel->time + window;
@@ -186,6 +192,7 @@ bool yields_to_source_successor(C c) {
   return claim->reason == Reason::other && claim->peer == promoted->peer;
 }
 
+// Whether the node and then `peer` have both taken the slot from the same source.
 bool yields_to_second_importer(C c) {
   const Change *const claim = c.find_new_claim(), *const own = c.find_claim(c.node);
   return is_lost_with_slot(c) && has_reason(claim, Reason::import) && own &&
@@ -274,13 +281,14 @@ bool claims_at_start(C c) {
   return takes_part && !intersect_ranges(c.slots, join->slots).empty();
 }
 
-// Whether the value that another database has is the lost write, and the source has acknowledged
-// that write while the node was importing the slot atomically.
+// Whether the lost write has ended up in another database of the node, which was importing the slot
+// atomically when the source acknowledged that write.
 bool has_misplaced_write(C c) {
   const Change *const claim = c.find_claim(c.node), *const job = c.find_last(c.node, atomic_import);
   if (!c.has_key() || !c.damage.write || !job || !has_reason(claim, Reason::atomic)) return false;
   const std::vector<std::string>& values = c.violation->values;  // as read, and as expected
-  const bool is_expected = values.size() == 2 && values[1] == quote_input(c.args[1]);
+  const std::string& misplaced_value = c.args[1];
+  const bool is_expected = values.size() == 2 && values[1] == quote_input(misplaced_value);
   return is_expected && c.damage.write->node == claim->peer && job->time <= c.damage.write->time;
 }
 
@@ -290,7 +298,7 @@ bool has_running_replica(C c) {
   });
 }
 
-// Predicates on a final view.
+// Predicates on the node's final view, `c.after`. `peer` is the node in question (see Group).
 
 bool lists_replica(C c) {
   // In the model, other rows give a better reason if the slot has no owner or is being imported.
@@ -322,7 +330,7 @@ bool has_old_address(C c) {
 
 bool has_majority(C c) { return c.count_voters().has_majority(); }
 
-// Whether the first owner of the slot is down with it, and a command has reassigned only others.
+// Whether the slot's initial owner is down, and its other slots were reassigned, but not this one.
 bool is_left_out(C c) {
   const protocol::NodeLine* const first =
       c.history->find_node(c.node)->first_view->find_owner(c.damage.slot);
@@ -369,8 +377,9 @@ bool has_closing_request(C c) {
   const Change* const last = c.find_last([&](const Change& each) {
     return each.is(request, c.node) && each.is_setslot(c.damage.slot);
   });
-  return last &&
-         (equals_ignore_case(last->args[3], "NODE") || equals_ignore_case(last->args[3], "STABLE"));
+  if (last == nullptr) return false;
+  const std::string& action = last->args[3];  // CLUSTER SETSLOT <slot> <action>
+  return equals_ignore_case(action, "NODE") || equals_ignore_case(action, "STABLE");
 }
 
 // The names that several rows share.
@@ -392,7 +401,7 @@ constexpr const char* kUnfinished = "A migration is left unfinished";
 constexpr const char* kLateClaim = "A claim does not reach a node";
 
 // A row is {name, number in docs/findings.md, group, kinds of change, predicate, text}.
-// mechanism_text.cc expands the {placeholders} of the text.
+// mechanism_text.cc expands each {placeholder}; {Yield} tells how the node loses the slot.
 // clang-format off
 const std::vector<Mechanism> kMechanisms = {
     // Promotions. SOURCE: Redis 7.0.15, clusterHandleSlaveFailover; Valkey 9.1.0,
@@ -569,7 +578,7 @@ const std::vector<Mechanism> kMechanisms = {
      has_write_after_cancellation,
      "{node} has already granted {slot} when the migration is cancelled. {Yield}."},
     {"The source of an atomic migration accepts writes after the handoff", kUnlisted, decisive,
-     {release}, [](C c) { return has_late_write(c) && has_write_after_claim(c); },
+     {release}, [](C c) { return loses_handoff_write(c) && has_write_after_claim(c); },
      "{node} has ended the write pause of the atomic migration. {Yield}."},
 
     {"An atomic migration applies a write to another database", kUnlisted, decisive,

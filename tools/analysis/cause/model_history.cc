@@ -17,13 +17,14 @@
 namespace slotlab::cause {
 namespace {
 
-// The model has no clock. Events are spaced beyond kMaxReplyLatency, so none count as simultaneous.
+// The model has no clock. Its events get times so far apart that no two count as simultaneous.
 constexpr sim::Duration kEventInterval = sim::milliseconds(100);
 
-// Returns the commands of a client's event. The first two arguments are "send" and the client.
+// Returns the commands of a client's event, whose arguments are like "send c1 ASKING ; GET k".
 std::vector<protocol::Args> list_client_commands(const sim::EventId& id) {
+  if (id.args.empty() || id.args[0] != "send") return {};
   std::vector<protocol::Args> commands(1);
-  for (std::size_t i = 2; i < id.args.size() && id.args[0] == "send"; ++i) {
+  for (std::size_t i = 2; i < id.args.size(); ++i) {
     if (id.args[i] == ";") {
       commands.emplace_back();
     } else {
@@ -150,22 +151,24 @@ SharedView ModelHistory::make_view(const node::DurableState& config) const {
   return std::make_shared<const properties::LocalView>(std::move(view));
 }
 
-// Sets `violation_`. If the run leaves damage, that is explained instead of the checked `property`.
+// Sets `violation_`. If the run leaves damage (a lost key or slot, differing views or an undone
+// failover), that damage is the violation to explain, whichever `property` was checked.
 void ModelHistory::identify_violation(const sim::Property& property) {
   using DamageKind = properties::Damage::Kind;
   const Classification& run = run_.run();
-  const properties::PropertyInfo* const row = properties::find_row(property);
-  const properties::Scope scope = row == nullptr ? properties::Scope::cluster : row->scope;
-  violation_.property = row == nullptr ? property.name : row->name;
+  const properties::PropertyInfo* const info = properties::find_row(property);  // null if custom
+  violation_.property = info == nullptr ? property.name : info->name;
   violation_.severity = run.severity;
-  if (run.damage) violation_.property = run.outcome.row();
+  if (run.damage) violation_.property = run.outcome.row();  // the property that the damage violates
+  const auto has_scope = [&](properties::Scope scope) {
+    return !run.damage && info != nullptr && info->scope == scope;
+  };
   const auto is_about = [&](const char* name) { return violation_.property == name; };
   if (run.damage == DamageKind::undone_failover || is_about(properties::kReplicasHaveMaster))
     violation_.nodes = run.outcome.nodes;
   const bool is_about_key = run_.loses_data() || is_about(properties::kNoOrphanedKeys) ||
-                            (!run.damage && scope == properties::Scope::data);
-  const bool is_about_progress =
-      is_hang(run, property) || (!run.damage && scope == properties::Scope::history);
+                            has_scope(properties::Scope::data);
+  const bool is_about_progress = is_hang(run, property) || has_scope(properties::Scope::history);
   const bool is_about_slot = run.damage || is_about(properties::kNoOpenSlots) ||
                              is_about(properties::kMigrationPeersAreMasters) ||
                              !has_agreed_owner(run_, run_.outcome_position());
@@ -253,6 +256,8 @@ void ModelHistory::record_initial_state() {
   }
 }
 
+// Records an operator's request, then the changes of the nodes, then the replies. In this order, a
+// change is attributed to the request that still awaits its reply.
 void ModelHistory::record_event() {
   const RunHistory::Event& event = run_.event(position_);
   const bool is_delivery = event.action.kind() == sim::ActionKind::deliver;
@@ -275,8 +280,9 @@ void ModelHistory::record_event() {
   }
   std::erase_if(requests_, [&](const auto& entry) {
     const sim::EventId& request = entry.second;
-    if (has_reply(event, request.actor)) record_reply(request.peer, request.args);
-    return has_reply(event, request.actor);
+    if (!has_reply(event, request.actor)) return false;
+    record_reply(request.peer, request.args);
+    return true;
   });
   record_redirections();
 }
@@ -306,12 +312,11 @@ void ModelHistory::record_node(std::size_t index) {
   observe_keys(node, protocol::kEverySlot, old.has_job ? Reason::atomic : Reason::other);
 }
 
-// Notes why the node's view changes. On binaries, the log and the running tools show these reasons.
+// Stores in the Node why its view changes. record_differences() copies that into each Change.
 void ModelHistory::note_reasons(std::size_t index) {
   Node& node = nodes_[index];
   const State &old = run_.state(position_ - 1, index), &state = get_state(node);
   const protocol::SlotClass slot = run_.slot();
-  const bool is_gossip = !sender_.empty() && std::ranges::count(node.requests, "SETSLOT") == 0;
   if (run_.find_replaced_master(position_, index)) node.promotion = find_failover_kind(index);
   node.has_collision = run_.resolves_collision(position_, index);
   node.has_atomic_import = old.has_job && !run_.find_operator(position_);
@@ -322,10 +327,11 @@ void ModelHistory::note_reasons(std::size_t index) {
   for (const auto& [op, request] : requests_) {
     if (request.peer == node.name && run_.is_fix(op)) node.reason = Reason::fix;
   }
+  const bool is_gossip = !sender_.empty() && std::ranges::count(node.requests, "SETSLOT") == 0;
   if (!is_gossip) return;
   const bool was_importing = old.config.importing_from[slot] != protocol::kNoNode;
   if (was_importing && state.claims(slot) && old.is_master()) add(node, {Kind::unprompted_claim});
-  // Without a higher config epoch, a claim can win because the slot was marked as unclaimed.
+  // A node that has seen the owner drop a slot accepts any claim, even without a higher epoch.
   const auto winner = state.config.nodes.find(state.config.owner[slot]);
   const bool is_outranked =
       winner != state.config.nodes.end() && winner->second.config_epoch > old.self().config_epoch;
@@ -349,6 +355,7 @@ Change::Reason ModelHistory::find_failover_kind(std::size_t index) const {
   return run_.state(position_ - 1, index).has_manual_failover ? requested : Reason::election;
 }
 
+// Records a change of owner between two other nodes, as when C's view moves the slot from A to B.
 void ModelHistory::record_relisting(std::size_t index, const SharedView& before) {
   const node::DurableState& config = run_.state(position_, index).config;
   const protocol::NodeId from = run_.state(position_ - 1, index).config.owner[run_.slot()];
@@ -362,14 +369,15 @@ void ModelHistory::record_relisting(std::size_t index, const SharedView& before)
       before);
 }
 
-// Records how the present event brings the lost key to a node, or fails to.
+// Records the last write of the lost key, and a faulty transfer of it by MIGRATE or replication.
 void ModelHistory::record_key(std::size_t index) {
   if (position_ == last_write_ && index == writer_) record_client_write(index);
   const std::optional<std::size_t> sender = run_.find_node(sender_);
   if (!sender || run_.event(position_).label.to != nodes_[index].name) return;
   const State& state = run_.state(position_, index);
   const bool has_key = get_value(position_, index).has_value();
-  if (state.is_master() && has_key && !get_value(position_ - 1, index)) {
+  const bool arrives_by_migrate = state.is_master() && has_key && !get_value(position_ - 1, index);
+  if (arrives_by_migrate) {
     payload_version_ = run_.state(position_, *sender).rdb_version;
     if (has_migrate_timeout(run_)) add(nodes_[index], {Kind::stray_copy});
   }
@@ -379,6 +387,7 @@ void ModelHistory::record_key(std::size_t index) {
   if (get_value(position_, *sender) && !can_load) add(nodes_[index], {Kind::rejected_payload});
 }
 
+// Notes the write. It also becomes a Change if another node claims the slot at that time.
 void ModelHistory::record_client_write(std::size_t index) {
   Node& node = nodes_[index];
   record_write(node.name, run_.key(), "");
@@ -394,6 +403,7 @@ void ModelHistory::record_client_write(std::size_t index) {
   }
 }
 
+// Records MOVED, ASK and TRYAGAIN replies, if the violation is that a client gets too many.
 void ModelHistory::record_redirections() {
   const RunHistory::Event& event = run_.event(position_);
   const Node* const node = find_node(event.label.to);

@@ -11,7 +11,8 @@ namespace {
 constexpr std::size_t kMaxPromptEvents = 2000;  // The limit for one call of catch_up().
 
 Delay::Kind classify_link(const sim::LinkSpec& link) {
-  if (link.stream <= protocol::kReplies) return Delay::Kind::bus;  // either stream of the bus
+  if (link.stream == protocol::kOutbound || link.stream == protocol::kReplies)
+    return Delay::Kind::bus;
   return link.stream == protocol::kReplication ? Delay::Kind::replication : Delay::Kind::connection;
 }
 
@@ -125,21 +126,24 @@ std::uint32_t PromptReplay::phase(sim::ActorId actor) const {
   return scheduler_.stepper().local_state(state_, actor).phase;
 }
 
+// Takes the scheduler's default action, which is its first choice, until it has none. The scheduler
+// skips whatever is suspended: the delayed links, and each timer that must not fire before `next`.
 void PromptReplay::catch_up(std::vector<Delay> active, std::size_t index, sim::Action next) {
   std::erase_if(active,
                 [&](const Delay& delay) { return index < delay.first || index >= delay.end; });
   suspend_links(active);
   for (std::size_t i = 0; i < kMaxPromptEvents; ++i) {
-    scheduler_.list_choices(state_, 0, choices_);  // The first choice is the default action.
+    scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
     if (choices_.empty()) return;
-    const sim::Choice::Kind kind = choices_[0].kind;
-    if (kind != sim::Choice::Kind::standard && kind != sim::Choice::Kind::heartbeat) return;
-    const sim::Action action = *choices_[0].action;
-    if (kind == sim::Choice::Kind::heartbeat || action.kind() == sim::ActionKind::deliver ||
-        fires_first(action, next, active)) {
+    const sim::Choice& first = choices_.front();
+    const bool is_heartbeat = first.kind == sim::Choice::Kind::heartbeat;
+    if (!is_heartbeat && first.kind != sim::Choice::Kind::standard) return;  // Not a default.
+    const sim::Action action = *first.action;
+    const bool is_timer = !is_heartbeat && action.kind() != sim::ActionKind::deliver;
+    if (!is_timer || fires_first(action, next, active)) {
       take(action);
     } else {
-      suspend({sim::Suspension::Kind::timer, action.a(), action.b()});
+      suspend({sim::Suspension::Kind::timer, sim::index(action.actor()), /*code=*/action.b()});
     }
   }
 }
@@ -170,12 +174,13 @@ bool PromptReplay::fires_first(sim::Action timer, sim::Action next,
   const sim::EnabledStep* const later = find_step(next);
   if (later == nullptr || later->guard == sim::Guard::can_send) return false;
   const auto holds_timer = [&](const Delay& delay) {
-    return delay.kind == Delay::Kind::timers && sim::index(delay.to) == timer.a();
+    return delay.kind == Delay::Kind::timers && delay.to == timer.actor();
   };
   if (std::ranges::any_of(active, holds_timer)) return false;
   return find_step(timer)->delay_max < later->delay_min;
 }
 
+// Returns the enabled timer or command that `action` stands for, or null if there is none.
 const sim::EnabledStep* PromptReplay::find_step(sim::Action action) const {
   if (action.kind() != sim::ActionKind::step) return nullptr;
   const auto& steps = scheduler_.stepper().local_state(state_, action.actor()).steps;
@@ -187,7 +192,7 @@ bool PromptReplay::is_enabled(sim::Action action) {
   if (action.kind() != sim::ActionKind::drop_reply) {  // The stepper cannot test a drop_reply.
     return scheduler_.stepper().is_enabled(state_, action);
   }
-  scheduler_.list_choices(state_, 0, choices_);
+  scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
   return std::ranges::any_of(choices_, [&](const auto& choice) { return choice.action == action; });
 }
 

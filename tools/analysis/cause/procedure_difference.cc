@@ -58,20 +58,23 @@ class MigrationComparer {
       : plan_(plan), slot_(first.slot), source_(first.source), destination_(first.destination) {
     const scenario::NodeSpec* const owner = scenario.find_owner(slot_);
     if (source_.empty() && owner != nullptr) source_ = owner->name.value;
-    for (std::size_t i = plan.size(); i-- > 0;) {
-      if (const std::size_t number = find_number(plan[i]); number > 0) indices_[number] = i;
+    for (std::size_t i = 0; i < plan.size(); ++i) {
+      const std::size_t number = find_number(plan[i]);
+      if (number > 0 && !indices_[number]) indices_[number] = i;  // ignores a repeated step
     }
   }
 
   void add_corrections(const scenario::Scenario& scenario, std::vector<PlanChange>& changes) const {
     if (!scenario.node(source_) || !scenario.node(destination_) || source_ == destination_) return;
-    std::vector<std::size_t> missing;
     for (std::size_t late = kSteps; late >= 1; --late) {
-      if (!indices_[late]) missing.insert(missing.begin(), late);
-      for (std::size_t early = late - 1; indices_[late] && early >= 1; --early) {
-        // A missing step is nullopt, which is less than any index.
-        if (indices_[early] > indices_[late]) changes.push_back(reorder(early, late));
+      for (std::size_t early = late - 1; early >= 1; --early) {
+        if (!indices_[early] || !indices_[late]) continue;
+        if (*indices_[early] > *indices_[late]) changes.push_back(reorder(early, late));
       }
+    }
+    std::vector<std::size_t> missing;
+    for (std::size_t number = 1; number <= kSteps; ++number) {
+      if (!indices_[number]) missing.push_back(number);
     }
     for (const std::size_t number : missing) changes.push_back(insert({number}));
     if (missing.size() > 1) changes.push_back(insert(missing));
@@ -103,8 +106,8 @@ class MigrationComparer {
   std::string format_command(std::size_t number) const {
     static constexpr const char* kCommands[] = {"SETSLOT IMPORTING", "SETSLOT MIGRATING", "MIGRATE",
                                                 "SETSLOT NODE", "SETSLOT NODE"};
-    return fmt::format("{} on {}", kCommands[number - 1],
-                       mention(number == 1 || number == 4 ? destination_ : source_));
+    const std::string& receiver = number == 1 || number == 4 ? destination_ : source_;
+    return fmt::format("{} on {}", kCommands[number - 1], mention(receiver));
   }
 
   std::string format_step(std::size_t number) const {
@@ -123,6 +126,7 @@ class MigrationComparer {
     return change;
   }
 
+  // Returns the plan with these missing steps added. `numbers` is ascending.
   PlanChange insert(const std::vector<std::size_t>& numbers) const {
     PlanChange change = copy_plan(plan_);
     std::vector<std::string> names, commands;
@@ -159,7 +163,8 @@ class MigrationComparer {
   std::array<std::optional<std::size_t>, kSteps + 1> indices_ = {};  // in plan_, by step number
 };
 
-// If one IMPORTING and one MIGRATING step open `slot`, makes each name the other's receiver.
+// Corrects a wrong node argument: if IMPORTING is sent to B and MIGRATING to A, they must be
+// "IMPORTING A" and "MIGRATING B". Returns nullopt if they are, or unless there is one of each.
 std::optional<PlanChange> correct_peers(const oper::Plan& plan, protocol::Slot slot) {
   std::map<std::string, std::size_t> indices;  // by action
   for (std::size_t i = 0; i < plan.size(); ++i) {
@@ -175,7 +180,7 @@ std::optional<PlanChange> correct_peers(const oper::Plan& plan, protocol::Slot s
     oper::Step& step = change.plan[index];
     const std::string& peer =
         plan[indices.at(action == "IMPORTING" ? "MIGRATING" : "IMPORTING")].to.value;
-    const std::string named = step.send->args[4].text;
+    const std::string named = step.send->args[4].text;  // CLUSTER SETSLOT slot action peer
     if (named == peer) continue;
     differences.push_back(fmt::format("step {} (SETSLOT {} on {}) names {}", step.label.value,
                                       action, mention(step.to.value),

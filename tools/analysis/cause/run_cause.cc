@@ -1,3 +1,7 @@
+// Writes a cause such as "In a migration from A to B, B crashes after step 4, and gossip from B is
+// delayed", in which each clause is a condition that ConditionFinder has confirmed by a replay.
+// A position is the number of an event of the run, from 1; `op` is an index of the scenario's
+// operators. mention() marks a node's name, so that introduce_nodes() can add its role.
 #include "tools/analysis/cause/run_cause.h"
 
 #include <fmt/format.h>
@@ -70,11 +74,13 @@ class ConditionFinder {
 
   Conditions find() {
     // The tests prove nothing if the violation is already gone in a replay without any change.
-    if (removes({})) return {};
-    const bool is_idle = test_idle_operator();
-    finishes_procedures_ = !is_idle;
-    if (!is_idle) test_procedures();
-    test_epochs();
+    if (is_gone_after({})) return {};
+    // Unless an unfinished procedure is itself a condition, later replays finish the procedures.
+    if (!test_unfinished_procedure()) {
+      finishes_procedures_ = true;
+      test_procedures();
+    }
+    test_equal_epochs();
     test_rules();
     test_setup();
     test_commands();
@@ -93,7 +99,7 @@ class ConditionFinder {
   }
 
  private:
-  bool removes(Counterfactual change) {
+  bool is_gone_after(Counterfactual change) {
     budget_.check();
     change.finishes_procedures = change.finishes_procedures || finishes_procedures_;
     return removes_violation(run_, change);
@@ -102,7 +108,7 @@ class ConditionFinder {
   // Records `hypothesis` as a condition if `change`, which takes it away, removes the violation.
   bool test(const Hypothesis& hypothesis, const Counterfactual& change) {
     if (hypothesis.is_implied) implied_.insert(hypothesis.text);
-    if (!removes(change)) return false;
+    if (!is_gone_after(change)) return false;
     conditions_.events.emplace(hypothesis.position, hypothesis.text);
     if (summary_.line == 0) summary_.line = hypothesis.line;
     if (!hypothesis.advice.empty())
@@ -120,13 +126,14 @@ class ConditionFinder {
   }
 
   // Returns true if the violation is gone once the operators finish their procedures.
-  bool test_idle_operator() {
+  bool test_unfinished_procedure() {
     const auto op = history_.find_unfinished_operator(run_.events);
-    if (!op) return removes({.finishes_procedures = true});
+    if (!op) return is_gone_after({.finishes_procedures = true});
     return test({"the operator never sends " + describe_next_step(history_, run_.events, *op)},
                 {.finishes_procedures = true});
   }
 
+  // Tests each step that is missing or out of order, compared with the documented migration.
   void test_procedures() {
     for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
       for (const PlanChange& change : list_corrections(scenario_, scenario_.operators[op].steps)) {
@@ -135,7 +142,7 @@ class ConditionFinder {
     }
   }
 
-  void test_epochs() {
+  void test_equal_epochs() {
     std::multimap<protocol::Epoch, std::size_t> masters;
     for (std::size_t node = 0; node < history_.node_count(); ++node) {
       const RunHistory::NodeState& state = history_.state(0, node);
@@ -168,13 +175,14 @@ class ConditionFinder {
       const auto setting = std::ranges::find_if(
           scenario_.rules, [&](const scenario::RuleSetting& s) { return s.rule.value == rule; });
       const bool is_set = setting != scenario_.rules.end();
-      if ((is_set ? setting->enabled : actual->has(rule)) == release->has(rule)) continue;
+      const bool is_enabled = is_set ? setting->enabled : actual->has(rule);
+      if (is_enabled == release->has(rule)) continue;
       scenario::Scenario other = scenario_;
       std::erase_if(other.rules, [&](const auto& each) { return each.rule.value == rule; });
       if (actual->has(rule) != release->has(rule)) {
         other.dialects = {{actual->with(rule, release->has(rule)).name, {}}};
       }
-      if (!removes({.scenario = other})) continue;
+      if (!is_gone_after({.scenario = other})) continue;
       conditions_.rules.push_back(describe_rule(rule, !release->has(rule)));
       if (is_set && summary_.line == 0) summary_.line = setting->rule.at.line;
     }
@@ -211,7 +219,7 @@ class ConditionFinder {
   }
 
   struct ExecutedStep {
-    std::size_t op = 0, index = 0, position = 0;
+    std::size_t op = 0, index = 0, position = 0;  // `index` is that in the operator's plan
   };
 
   // Returns the steps up to the outcome that have sent a modifying command, the latest first.
@@ -268,7 +276,7 @@ class ConditionFinder {
     std::set<std::size_t> positions;
     for (std::size_t position = 1; position <= run_.events; ++position) {
       const sim::Action action = history_.event(position).action;
-      if (action.kind() == sim::ActionKind::step && action.a() == sim::index(actor)) {
+      if (action.kind() == sim::ActionKind::step && action.actor() == actor) {
         positions.insert(position);
       }
     }
@@ -346,7 +354,8 @@ class ConditionFinder {
     if (!rule.symmetric)
       return fmt::format("the link from {} to {} is partitioned{}", actor, mention(peer), duration);
     const std::size_t nodes = history_.node_count();
-    if (nodes > 2 && split(peer, '+').size() + 1 == nodes) return actor + " is cut off" + duration;
+    const std::size_t peers = split(peer, '+').size();  // `peer` is a list such as "B+C"
+    if (nodes > 2 && peers == nodes - 1) return actor + " is cut off" + duration;
     return fmt::format("the links between {} and {} are partitioned{}", actor, mention(peer),
                        duration);
   }
@@ -471,6 +480,7 @@ void find_run_cause(const ExaminedRun& run, const std::string& mechanism, const 
 std::string describe_event(const RunHistory& history, std::size_t position) {
   const RunHistory::Event& event = history.event(position);
   const sim::ActionKind kind = event.action.kind();
+  // A milestone is an effect such as "B1 replaces B as master". The lowest kind matters most.
   const properties::Milestone* milestone = nullptr;
   for (const properties::Milestone& each : history.run().milestones) {
     if (each.event == position && (milestone == nullptr || each.kind < milestone->kind)) {

@@ -31,8 +31,10 @@ std::string find_mechanism(const RunHistory& run, const sim::Property& property,
   return describe_steps(explanation);
 }
 
-// Describes one classified run. Positions count events; position 0 is the initial state. The stem
-// is the part of the counterexample before its cycle, or all of it if it has none.
+// Describes one counterexample. The Classifier continues a run under the default schedule, which
+// has no faults and delays nothing, and tells how it ends: its outcome. If a variant of the run has
+// the same outcome, the events that the variant lacks are not a part of the cause.
+// The stem is the part of the counterexample before its cycle, or all of it if it has none.
 class RunDescriber {
  public:
   RunDescriber(const CheckTarget& target, std::size_t property, const sim::Run& run,
@@ -51,14 +53,14 @@ class RunDescriber {
     summary.severity = result_.severity;
     summary.outcome = format_outcome(result_);
     summary.violation = result_.outcome;
-    summary.decisive_event = result_.onset;
+    summary.decisive_event = result_.onset;  // the event at which the property last fails
     const RunHistory history(target_, classifier_, result_);
     summary.headline = make_headline(history, classifier_, target_.properties[property_]);
     if (result_.severity == sim::Severity::transient && result_.recovery) {
       summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
                                     describe_event(history, *result_.recovery));
     }
-    mechanism_ = find_mechanism(history, target_.properties[property_], summary);
+    mechanism_text_ = find_mechanism(history, target_.properties[property_], summary);
     try {
       if (is_too_long()) shorten_stem();
       if (!is_too_long()) {
@@ -99,20 +101,23 @@ class RunDescriber {
       summary.cause = "Messages and timers keep occurring in one unfavourable order.";
       return;
     }
-    // `fork` is the length of the shortest prefix that still has the outcome under the default
-    // schedule. It is then extended to a fault, a recovery or a milestone such as a promotion.
-    std::size_t fork = stem_.actions.size();
-    while (fork > 0 && has_same_outcome(make_prefix(stem_.actions, fork - 1))) --fork;
-    if (fork > 0) {
-      while (fork < result_.onset && !is_notable_event(fork)) ++fork;
-      summary.decisive_event = fork;
-    }
+    if (const auto event = find_decisive_event()) summary.decisive_event = *event;
     const std::vector<Delay> delays =
         find_needed_delays(classifier_.continuation(), stem_.actions,
                            [&](const sim::Run& run) { return has_same_outcome(run); });
     summary.delays = describe_delays(history, delays);
     const ExaminedRun examined{history, classifier_, property_, stem_.actions.size(), delays};
-    find_run_cause(examined, mechanism_, budget_, summary);
+    find_run_cause(examined, mechanism_text_, budget_, summary);
+  }
+
+  // Returns the last event (from 1) that the outcome needs, or nullopt if it needs none. In place
+  // of a routine event, returns the next fault, recovery or milestone, or at the latest the onset.
+  std::optional<std::size_t> find_decisive_event() {
+    std::size_t event = stem_.actions.size();
+    while (event > 0 && has_same_outcome(make_prefix(stem_.actions, event - 1))) --event;
+    if (event == 0) return std::nullopt;
+    while (event < result_.onset && !is_notable_event(event)) ++event;
+    return event;
   }
 
   bool is_notable_event(std::size_t position) const {
@@ -126,8 +131,8 @@ class RunDescriber {
   const std::size_t property_;
   const sim::Budget& budget_;
   const Classification result_;
-  sim::Run stem_;          // Unlike `result_`, it is not continued to quiescence.
-  std::string mechanism_;  // the sentences from find_mechanism()
+  sim::Run stem_;               // Unlike `result_`, it is not continued to quiescence.
+  std::string mechanism_text_;  // the sentences from find_mechanism()
 };
 
 }  // namespace

@@ -18,10 +18,11 @@ namespace {
 constexpr std::size_t kMinNodeColumns = 2, kMaxNodeColumns = 4;
 
 // How much a node has to do with the outcome. The most involved nodes get a column.
-enum class ColumnRank : std::uint8_t { none, wrong_view, fault_or_data, new_role_or_epoch, slot };
+enum class ColumnRank { none, wrong_view, fault_or_data, new_role_or_epoch, owns_or_moves_slot };
 
 // A row has the kind of an event ("step 4"), its text ("B> SETSLOT 7 NODE B"), and for each
 // selected node a cell with the owner of the slot in that node's view ("A migrating, 1 key").
+// A position is the number of an event; 0 is the initial state.
 class RunTableBuilder {
  public:
   RunTableBuilder(const RunHistory& history, std::size_t decisive)
@@ -53,7 +54,7 @@ class RunTableBuilder {
     for (std::size_t position = 0; position <= history_.size(); ++position) {
       const RunHistory::NodeState& state = history_.state(position, node);
       const bool moves_slot = state.is_master() && state.is_open(slot_);
-      if (state.claims(slot_) || moves_slot) return ColumnRank::slot;
+      if (state.claims(slot_) || moves_slot) return ColumnRank::owns_or_moves_slot;
       if (state.status != sim::Status::up) has_fault_or_data = true;
       if (position == 0) continue;
       if (history_.find_replaced_master(position, node)) has_new_role_or_epoch = true;
@@ -63,13 +64,18 @@ class RunTableBuilder {
     }
     if (has_new_role_or_epoch) return ColumnRank::new_role_or_epoch;
     if (has_fault_or_data) return ColumnRank::fault_or_data;
-    if (history_.run().damage != properties::Damage::Kind::views) return ColumnRank::none;
+    return has_wrong_view(node) ? ColumnRank::wrong_view : ColumnRank::none;
+  }
+
+  // Whether the run ends with differing views, and `node` disagrees with a live node's claim.
+  bool has_wrong_view(std::size_t node) const {
+    if (history_.run().damage != properties::Damage::Kind::views) return false;
     const auto& states = history_.event(history_.outcome_position()).nodes;
     for (const auto& owner : states) {
       if (!owner->is_live() || !owner->claims(slot_)) continue;
-      if (states[node]->config.owner[slot_] != owner->config.me) return ColumnRank::wrong_view;
+      if (states[node]->config.owner[slot_] != owner->config.me) return true;
     }
-    return ColumnRank::none;
+    return false;
   }
 
   void select_columns() {
@@ -118,25 +124,26 @@ class RunTableBuilder {
 
   // Returns " -> REPLY, ..." for errors and for the replies to reads and writes, or "" if none.
   std::string format_replies(std::size_t position) const {
+    if (history_.event(position).action.kind() == sim::ActionKind::drop_reply)
+      return " -> the reply is lost";
     std::vector<std::string> texts;
     for (const TimelineEvent::Reply& reply : history_.event(position).replies) {
       const bool is_error = reply.text.starts_with('-');
-      if (!is_error && !(is_data_command(position) || reply.caller == "clients")) continue;
+      const bool is_data = (is_data_command(position) || reply.caller == "clients") &&
+                           history_.command_name(position) != "SLOTS";
+      if (!is_error && !is_data) continue;
       if (reply.text.find('\n') != std::string::npos) continue;
-      if (!is_error && history_.command_name(position) == "SLOTS") continue;
-      std::string text = reply.text.substr(is_error || reply.text.starts_with('+') ? 1 : 0);
+      std::string text = reply.text;
+      if (is_error || text.starts_with('+')) text.erase(0, 1);
       if (text.starts_with("TRYAGAIN") || text.starts_with("CLUSTERDOWN")) {
-        text.resize(std::min(text.size(), text.find(' ')));
+        text = text.substr(0, text.find(' '));  // only the error code
       }
       texts.push_back(std::move(text));
-    }
-    if (history_.event(position).action.kind() == sim::ActionKind::drop_reply) {
-      texts = {"the reply is lost"};
     }
     return texts.empty() ? "" : fmt::format(" -> {}", fmt::join(texts, ", "));
   }
 
-  // Returns the command as typed into redis-cli, or "" if it only reads the topology.
+  // Returns "B> SETSLOT 7 NODE B" or "A> MIGRATE k to B", or "" if it only reads the topology.
   std::string format_command(std::size_t position) const {
     const sim::EventLabel& label = history_.event(position).label;
     // An event without a receiver is local to the operator. Its checks of a condition get no row.
@@ -150,14 +157,15 @@ class RunTableBuilder {
     if (only_reads && replies.empty()) return {};
     constexpr std::string_view kCluster = "CLUSTER ", kKeys = " KEYS ";
     std::string text = label.description.substr(upper.starts_with(kCluster) ? kCluster.size() : 0);
-    const auto words = split_whitespace(label.description);
-    if (const std::size_t keys = text.find(kKeys);
-        upper.starts_with("MIGRATE ") && keys != std::string::npos) {
-      text = fmt::format("MIGRATE {} to {}", text.substr(keys + kKeys.size()), words[1]);
+    const std::size_t keys = text.find(kKeys);
+    if (upper.starts_with("MIGRATE ") && keys != std::string::npos) {
+      const std::string_view target = split_whitespace(label.description)[1];
+      text = fmt::format("MIGRATE {} to {}", text.substr(keys + kKeys.size()), target);
     }
     return label.to + "> " + text + replies;
   }
 
+  // Returns the operator's name if there are several, else its step: "step 6" for "6 (C)".
   std::string format_kind(std::size_t position, std::size_t op) const {
     const auto& operators = history_.target().scenario->operators;
     const std::string& label = history_.event(position - 1).operators[op].next_step;
@@ -200,6 +208,7 @@ class RunTableBuilder {
     decisive_ = 0;
   }
 
+  // Adds a row "B hears from A", or extends the last row to "B and C hear from A".
   void add_delivery(std::size_t position) {
     const RunHistory::Event& event = history_.event(position);
     const std::uint8_t stream = history_.target().system->spec().links[event.action.a()].stream;
@@ -209,7 +218,7 @@ class RunTableBuilder {
     if (is_migrate && last.event.find("> MIGRATE ") != std::string::npos) {
       return update_row(position);
     }
-    const bool is_gossip = stream <= protocol::kReplies;  // either stream of the cluster bus
+    const bool is_gossip = stream == protocol::kOutbound || stream == protocol::kReplies;
     const char* kind = is_gossip ? "gossip" : "data";
     if (stream == protocol::kReplication) kind = "sync";
     // Deliveries of one kind to different nodes share a row, unless one of them is decisive.
@@ -239,10 +248,8 @@ class RunTableBuilder {
       return add_row(position, op ? format_kind(position, *op) : event.label.instance,
                      text.empty() ? event.label.description : text);
     }
-    if (kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery) {
-      return add_row(position, kind == sim::ActionKind::fault ? "fault" : "later",
-                     event.label.text());
-    }
+    if (kind == sim::ActionKind::fault) return add_row(position, "fault", event.label.text());
+    if (kind == sim::ActionKind::recovery) return add_row(position, "later", event.label.text());
     if (std::string change = describe_role_change(position); !change.empty()) {
       return add_row(position, "later", std::move(change));
     }

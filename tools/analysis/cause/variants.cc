@@ -66,7 +66,8 @@ scenario::Scenario make_fault_free(scenario::Scenario scenario) {
 
 // Returns the violations of the default properties, the most severe first.
 std::vector<properties::Violation> list_found_violations(const CheckResult& result) {
-  // The last properties are those that a client notices, so they come first among equals.
+  // `tolerated` has those too mild to fail the check. It is reversed because its last properties
+  // are the ones that a client notices, which should come first among equally severe ones.
   std::vector<properties::Violation> found(result.tolerated.rbegin(), result.tolerated.rend());
   for (const auto& summary : result.violations) {
     if (summary) found.push_back(summary->violation);
@@ -91,6 +92,34 @@ std::optional<properties::Violation> find_own_violation(const CheckTarget& targe
   return std::nullopt;
 }
 
+// Turns the operator's steps into the documented ones, one correction at a time, as each shifts the
+// other steps. Returns a clause for each difference, or nothing if there are too many.
+std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
+  std::vector<std::string> differences;
+  for (std::size_t count = 0;; ++count) {
+    const auto corrections = list_corrections(scenario, scenario.operators.front().steps);
+    if (corrections.empty()) return differences;
+    if (count == kMaxCorrections) return {};
+    scenario = change_plan(scenario, 0, corrections.front());
+    const std::string difference = resolve_mentions(corrections.front().difference);
+    if (std::ranges::count(differences, difference) == 0) differences.push_back(difference);
+  }
+}
+
+// Whether `documented` violates `property` permanently in the conditions of its counterexample: as
+// many delays, the same clients (`check` may have added one), and faults only if it has any.
+bool has_same_failure(scenario::Scenario documented, const CheckTarget& target,
+                      const CheckResult& result, std::size_t property,
+                      const SearchOptions& options) {
+  if (result.origins.empty()) return false;  // The number of delays is unknown.
+  const sim::PropertyResult& violated = result.search.properties[property];
+  documented.clients = find_run_target(target, result, property).scenario->clients;
+  if (count_faults(*violated.run) == 0) documented.faults.clear();
+  keep_only_check(violated.name, documented);
+  const auto found = check_variant(documented, target, result.origins[property].delays, options);
+  return found.search.properties.front().severity == sim::Severity::permanent;
+}
+
 }  // namespace
 
 std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
@@ -107,7 +136,7 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
     const std::string advice = make_sentence(change.advice);
     if (std::ranges::any_of(found.search.properties, is_as_severe)) {
       fixes.push_back(advice + " That prevents this run, but not every failure.");
-    } else if (std::ranges::all_of(found.gaps, &std::string::empty)) {
+    } else if (std::ranges::all_of(found.gaps, &std::string::empty)) {  // Nothing is unchecked.
       return {fmt::format("{} No such failure is then found {}.", advice,
                           sim::format_delay_bound(*found.bounded))};
     } else {
@@ -121,30 +150,14 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
                                             const SearchOptions& options) try {
   if (!has_default_checks(target) || target.scenario->operators.size() != 1) return {};
   scenario::Scenario documented = *target.scenario;
-  std::vector<std::string> differences;  // Correct one at a time, as each shifts the other steps.
-  for (std::size_t count = 0;; ++count) {
-    const auto corrections = list_corrections(documented, documented.operators.front().steps);
-    if (corrections.empty()) break;
-    if (count == kMaxCorrections) return {};
-    documented = change_plan(documented, 0, corrections.front());
-    const std::string difference = resolve_mentions(corrections.front().difference);
-    if (std::ranges::count(differences, difference) == 0) differences.push_back(difference);
-  }
+  const std::vector<std::string> differences = correct_procedure(documented);
   if (differences.empty()) return {};
 
   ProcedureComparison comparison;
   const auto reported = find_reported_property(result);
   const bool needs_fault = reported && count_faults(*result.search.properties[*reported].run) > 0;
-  if (reported && !result.origins.empty()) {
-    scenario::Scenario checked = documented;
-    checked.clients = find_run_target(target, result, *reported).scenario->clients;  // a probe
-    if (!needs_fault) checked.faults.clear();
-    keep_only_check(result.search.properties[*reported].name, checked);
-    const CheckResult found =
-        check_variant(checked, target, result.origins[*reported].delays, options);
-    comparison.shares_failure =
-        found.search.properties.front().severity == sim::Severity::permanent;
-  }
+  comparison.shares_failure =
+      reported && has_same_failure(documented, target, result, *reported, options);
   // In this case the reported failure already shows what the user's steps cause without a fault.
   if (reported && !needs_fault && !comparison.shares_failure) return comparison;
   if (const auto own = find_own_violation(target, documented, options)) {

@@ -1,3 +1,9 @@
+// evaluate() replays a run on `continuation_`, a simulator with one current state, and then lets it
+// go on without faults. The outcome is one of:
+//   a lasting violation  the property is still false at the end;
+//   damage               other harm remains, such as a key lost while a slot had two owners;
+//   a recovery           neither, so the violation is transient.
+// A loss is "documented" if Redis allows it, as for an unreplicated write. Its `excuse` says why.
 #include "tools/analysis/check/classifier.h"
 
 #include <algorithm>
@@ -93,40 +99,39 @@ Classifier::Classifier(const CheckTarget& target)
 
 Classifier::~Classifier() = default;
 
-// Evaluates the property in the current state. For `P leads to Q`, evaluates Q; see PropertyBits.
+// Evaluates the property in the current state. For `P leads to Q`, evaluates Q.
 bool Classifier::holds(std::size_t property) const {
   const bool is_leads_to = target_.properties[property].modality == sim::Modality::leads_to;
-  const std::size_t bit = is_leads_to ? property + sim::kMaxProperties : property;
-  return (continuation_->space().check(continuation_->state().components) >> bit & 1) != 0;
+  // There is one bit for the P of each property, and then one for each Q.
+  const sim::PropertyBits bits = continuation_->space().check(continuation_->state().components);
+  return (bits >> (is_leads_to ? sim::kMaxProperties + property : property) & 1) != 0;
 }
 
 // Returns the length of the prefix of `run` to classify. For an invariant, the prefix ends before
 // the first fault after the last violating state, since that fault is unrelated to the violation.
 std::size_t Classifier::count_related_events(std::size_t property, const sim::Run& run) {
-  std::size_t count = run.actions.size();
-  if (target_.properties[property].modality != sim::Modality::always) return count;
+  const std::size_t size = run.actions.size();
+  if (target_.properties[property].modality != sim::Modality::always) return size;
   continuation_->restart();
-  bool is_violated = !holds(property);
-  bool was_violated = is_violated;
-  for (std::size_t i = 0; i < run.actions.size(); ++i) {
-    if (was_violated && !is_violated && sim::is_fault(run.actions[i].kind())) {
-      count = std::min(count, i);
-    }
-    continuation_->take(run.actions[i]);
-    is_violated = !holds(property);
-    if (is_violated) count = run.actions.size();
-    was_violated = was_violated || is_violated;
+  std::size_t last_violation = size;  // a position; stays at the end if there is no violation
+  for (std::size_t position = 0; position <= size; ++position) {
+    if (position > 0) continuation_->take(run.actions[position - 1]);
+    if (!holds(property)) last_violation = position;
   }
-  return count;
+  for (std::size_t position = last_violation + 1; position < size; ++position) {
+    if (sim::is_fault(run.actions[position].kind())) return position;
+  }
+  return size;
 }
 
-// Returns the worst damage that the run has caused.
+// Returns the worst damage that the run has caused. `list` has the worst first.
 std::optional<Damage> Classifier::select_damage(const sim::Property& property,
                                                 std::vector<Damage> list) const {
   const auto ignore = [&](Damage::Kind kind) {
     std::erase_if(list, [&](const Damage& damage) { return damage.kind == kind; });
   };
-  // A documented loss stays the outcome of a data property if another one reports the worse damage.
+  // A property about keys reports its documented loss, not a lost slot or differing views, provided
+  // that the scenario also checks the property that reports those.
   if (is_data_property(property) &&
       std::ranges::count(list, Damage::Kind::documented_data, &Damage::kind) > 0) {
     if (checks_property(target_, properties::kSlotHasOwner)) ignore(Damage::Kind::unowned_slot);
@@ -157,7 +162,7 @@ void Classifier::set_outcome(const sim::Property& property,
     result.damage = damage->kind;
   } else {
     result.outcome = *lasting;
-    // The monitor rates lost data only as damage. A violation with an excuse is already rated.
+    // Set its severity. A violation about keys, or one with an excuse, keeps the one that it has.
     const properties::PropertyInfo* const row = properties::find_row(property);
     if (!is_data_property(property) && lasting->excuse.empty())
       result.outcome.rate(monitor.rate_lasting_violation(row ? row->name : "", end));
@@ -190,7 +195,8 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   bool has_ended = is_liveness && run.cycle_start != SIZE_MAX;  // A cycle is not continued.
   if (has_ended) result.recovery.reset();                       // The cycle repeats the violation.
   while (!has_ended && result.actions.size() < related + kMaxContinuationEvents) {
-    const std::optional<sim::Action> action = continuation_->choose_action(is_liveness);
+    const std::optional<sim::Action> action =
+        continuation_->choose_action(/*is_fair_only=*/is_liveness);
     if (action) take(*action);
     has_ended = !action;
   }

@@ -1,3 +1,4 @@
+// An epoch or ID is "stated" if the scenario gives it, and "open" if this class may choose it.
 #include "tools/analysis/check/initial_orders.h"
 
 #include <fmt/format.h>
@@ -62,12 +63,16 @@ NodeEpochs assign_epochs(const scenario::Scenario& scenario, const NodeIndices& 
   return epochs;
 }
 
-// Returns what a run can depend on: the order of the masters whose epochs can be compared, and
-// whether one that can bump its epoch has the greatest.
+// Whether a master's config epoch can decide between two claims of a slot.
+bool can_contest_slots(Involvement involvement) { return involvement >= Involvement::source; }
+
+// Returns equal values for two orders of `masters` (by ascending epoch) that give the same runs.
+// Only two things matter: the order of the masters that can contest slots, and whether one that
+// would bump its epoch (Involvement::full) skips that because it already has the greatest.
 std::pair<NodeIndices, bool> classify_epochs(NodeIndices masters,
                                              const std::vector<Involvement>& involvement) {
   const bool can_skip_bump = involvement[masters.back()] == Involvement::full;
-  std::erase_if(masters, [&](std::size_t i) { return involvement[i] < Involvement::source; });
+  std::erase_if(masters, [&](std::size_t i) { return !can_contest_slots(involvement[i]); });
   return {std::move(masters), can_skip_bump};
 }
 
@@ -98,8 +103,9 @@ InitialOrders::InitialOrders(const CheckTarget& target)
   if (target.has_bystanders && has_default_checks(target)) add_symmetric_pairs();
 }
 
-// The replica with the least ID migrates to an orphaned master. The replicas of uninvolved shards
-// of one size are interchangeable, so the first may be taken to have the least ID among them.
+// Replica migration compares IDs: the replica with the least one moves to an orphaned master. If C
+// and D are uninvolved, and have no keys and equally many replicas, it makes no difference whether
+// C1 or D1 moves. So C1 < D1 is fixed in all orders.
 void InitialOrders::add_symmetric_pairs() {
   const std::vector<Involvement> involvement = scenario::find_involvement(scenario_);
   std::map<std::ptrdiff_t, std::size_t> first_by_size;
@@ -121,18 +127,19 @@ bool InitialOrders::varies_ids() const { return std::ranges::count(has_stated_id
 void InitialOrders::add_epoch_orders() {
   const std::vector<Involvement> involvement = scenario::find_involvement(scenario_);
   const NodeIndices in_file_order = sort_masters(scenario_, orders_.front().epochs);
-  // Of the uninvolved masters, it matters only whether one has the greatest epoch. So only two are
-  // permuted: the last whose epoch the scenario states, and the last whose epoch it leaves open.
+  // Of the masters that contest no slot, it matters only whether one has the greatest epoch. So
+  // only two of them are permuted: the last with a stated epoch, and the last with an open one.
   std::size_t last_stated = SIZE_MAX, last_open = SIZE_MAX;
   for (const std::size_t i : in_file_order) {
-    if (involvement[i] >= Involvement::source) continue;
+    if (can_contest_slots(involvement[i])) continue;
     (scenario_.nodes[i].epoch ? last_stated : last_open) = i;
   }
   NodeIndices permuted, others;
   for (std::size_t i = 0; i < scenario_.nodes.size(); ++i) {
     if (scenario_.nodes[i].replica_of) continue;
-    const bool is_involved = involvement[i] >= Involvement::source;
-    (is_involved || i == last_stated || i == last_open ? permuted : others).push_back(i);
+    const bool is_permuted =
+        can_contest_slots(involvement[i]) || i == last_stated || i == last_open;
+    (is_permuted ? permuted : others).push_back(i);
   }
   std::set classes = {classify_epochs(in_file_order, involvement)};
   for (std::size_t count = 0; count < kMaxEpochPermutations; ++count) {
@@ -171,6 +178,7 @@ std::shared_ptr<CheckTarget> InitialOrders::compile(const Order& order) const {
   if (original_.reduced) prune_bystanders(target);
   target.has_bystanders = original_.has_bystanders;
   if (original_.has_own_properties) set_properties(original_.properties, target);
+  // Adds the goals to the target and to its pruned copy (`reduced`), if it has one.
   for (CheckTarget* each = &target; each != nullptr; each = each->reduced.get()) {
     std::vector<sim::Property> checked = each->properties;
     std::ranges::move(make_procedure_goals(original_, *each), std::back_inserter(checked));
@@ -179,6 +187,7 @@ std::shared_ptr<CheckTarget> InitialOrders::compile(const Order& order) const {
   return std::make_shared<CheckTarget>(std::move(target));
 }
 
+// Returns the pairs of nodes whose IDs the runs of order.target have compared, on any MPI rank.
 std::vector<InitialOrders::IdPair> InitialOrders::list_compared_ids(
     const Order& order, sim::Communicator* ranks) const {
   const protocol::Directory& searched = order.target->searched().roles->directory;
@@ -226,6 +235,8 @@ std::optional<std::vector<std::string>> InitialOrders::assign_ids(std::vector<Id
   return std::nullopt;
 }
 
+// Branches on each comparison. If the search has used A < B and C < D, this appends one order with
+// B < A, and one with A < B and D < C. `chosen` keeps later calls from reversing these pairs again.
 void InitialOrders::add_id_orders(std::size_t index, sim::Communicator* ranks) {
   Order& order = orders_.at(index);
   for (const IdPair pair : list_compared_ids(order, ranks)) {
@@ -240,13 +251,14 @@ void InitialOrders::add_id_orders(std::size_t index, sim::Communicator* ranks) {
 
 std::string InitialOrders::describe(std::size_t index, const sim::Run& run) const {
   Order order = orders_.at(index);
+  std::vector<IdPair> compared;
   if (!order.chosen.empty()) {
-    order.target = compile(order);  // A new target has recorded no comparison.
+    order.target = compile(order);  // A fresh target records only the comparisons of this run.
     Continuation replay(order.target->searched());
     for (const sim::Action action : run.actions) replay.take(action);
     replay.finish([](const sim::SystemView&) {});
-    order.chosen = list_compared_ids(order, nullptr);
-    std::erase_if(order.chosen, [&](IdPair pair) {
+    compared = list_compared_ids(order, nullptr);
+    std::erase_if(compared, [&](IdPair pair) {
       return std::ranges::count(symmetric_, pair.greater, &IdPair::greater) > 0;
     });
   }
@@ -255,8 +267,7 @@ std::string InitialOrders::describe(std::size_t index, const sim::Run& run) cons
   for (const std::size_t i : sort_masters(scenario_, order.epochs)) {
     epochs.push_back(fmt::format("{} {}", name(i), order.epochs[i]));
   }
-  for (const IdPair pair : order.chosen)
-    ids.push_back(name(pair.smaller) + " < " + name(pair.greater));
+  for (const IdPair pair : compared) ids.push_back(name(pair.smaller) + " < " + name(pair.greater));
   if (varies_epochs_) parts.push_back(fmt::format("config epochs {}", fmt::join(epochs, ", ")));
   if (!ids.empty()) parts.push_back(fmt::format("node IDs {}", fmt::join(ids, ", ")));
   return fmt::format("{}", fmt::join(parts, "; "));

@@ -43,7 +43,7 @@ class InitialOrders {
   struct Order {
     std::vector<protocol::Epoch> epochs;  // by node; unused for a replica
     std::vector<std::string> ids;         // by node
-    std::vector<IdPair> chosen = {};      // Another order covers the reverse of each pair.
+    std::vector<IdPair> chosen = {};      // fixed in this order; see add_id_orders()
     std::shared_ptr<CheckTarget> target = {};
   };
 

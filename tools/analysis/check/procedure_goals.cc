@@ -39,7 +39,8 @@ sim::Predicate test_step(sim::ActorId id, const std::string& label, const sim::P
     if (step == op.plan().end()) return true;  // The step was removed with its uninvolved node.
     if (next <= step) return false;
     if (effect) return effect(view);
-    // The operator remembers only the error of the last step that it has executed.
+    // `has_ignored_failure` is about the last executed step. That can be `step` only if each later
+    // step before `next` has an `if`, and so may have been skipped.
     const auto may_be_skipped = [](const oper::Step& each) { return each.only_if.has_value(); };
     return std::all_of(step + 1, next, may_be_skipped) && !op.state().has_ignored_failure;
   };
@@ -103,17 +104,20 @@ std::vector<sim::Property> make_procedure_goals(const CheckTarget& original,
   std::vector<sim::Property> goals;
   for (const char* name : {properties::kCommandRefused, properties::kProcedureDone})
     goals.push_back(properties::make_property(name, sim::Modality::sometimes, searched.roles));
-  // A search has room for few properties, so it gets only those that the default run misses.
+  // A search has room for few properties, so first execute one run without faults and delays, and
+  // drop the goals that it reaches. original.searched() is `original` without uninvolved nodes.
   std::vector<sim::Property> missed = list_effect_goals(*original.scenario, original.searched());
   if (missed.empty()) return goals;
   Continuation(original.searched()).finish([&](const sim::SystemView& view) {
     std::erase_if(missed, [&](const sim::Property& goal) { return goal.holds(view); });
   });
+  // A goal refers to the actors of one target, so the missed ones are built again for `searched`.
   for (const sim::Property& goal : list_effect_goals(*original.scenario, searched)) {
     if (std::ranges::count(missed, goal.name, &sim::Property::name) > 0) goals.push_back(goal);
   }
   const std::size_t room = sim::kMaxProperties - original.properties.size();
-  if (goals.size() > room) {  // An unreachable goal makes the check inconclusive.
+  if (goals.size() > room) {
+    // Some goals go unchecked. Make the last one unreachable, so that the check is inconclusive.
     goals.resize(room);
     goals.back().name = "in a run without faults and delays, too many steps have no effect";
     goals.back().holds = [](const sim::SystemView&) { return false; };
@@ -125,6 +129,7 @@ std::string find_conditional_destination(const oper::Step& step) {
   if (!step.send || !step.only_if || step.send->slots.empty()) return "";
   const std::string action = scenario::find_command_action(*step.send);
   if (action != "NODE" && action != "IMPORT" && action != "MIGRATESLOTS") return "";
+  // SETSLOT NODE and MIGRATESLOTS name the destination; MIGRATION IMPORT is sent to it.
   const auto named = std::ranges::find_if(step.send->args, &oper::CommandArg::is_node);
   return named == step.send->args.end() ? step.to.value : named->text;
 }

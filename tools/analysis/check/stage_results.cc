@@ -24,9 +24,10 @@ void PropertyEvidence::add_run(const sim::PropertyResult& found, std::size_t fou
     return std::pair(each.severity, -faults);
   };
   if (worst.run && rank(found) < rank(worst)) return;
-  // A run of equal rank is of use only to learn the number of delays, which only a level shows.
+  // Only a level gives the exact number of delays. Ignore a tie unless it supplies that number.
   const bool is_tie = worst.run && rank(found) == rank(worst);
-  if (is_tie && (has_exact_delays || !is_level)) return;
+  const bool makes_delays_exact = is_level && !has_exact_delays;
+  if (is_tie && !makes_delays_exact) return;
   delays = found_delays;
   has_exact_delays = is_level;
   if (is_tie && worst.found_by == sim::SearchStage::exhaustive) return;  // That run is shortest.
@@ -50,8 +51,9 @@ sim::PropertyResult decide_property(const PropertyEvidence& evidence,
                                     const std::string& shortfall) {
   if (evidence.worst.run) return evidence.worst;
   if (evidence.is_decided()) return *evidence.exhaustive;
-  sim::PropertyResult result =
-      evidence.level.value_or(evidence.exhaustive.value_or(evidence.worst));
+  sim::PropertyResult result = evidence.worst;  // Without a run, it only names the property.
+  if (evidence.exhaustive) result = *evidence.exhaustive;
+  if (evidence.level) result = *evidence.level;
   if (evidence.gap.empty() && shortfall.empty()) return result;
   result.verdict = sim::Verdict::inconclusive;
   if (!evidence.gap.empty()) {

@@ -1,5 +1,7 @@
 // Combines the searches of a staged check (stages.h), which repeats each stage for every order of
 // the initial epochs and IDs. A counterexample in one order suffices, but a pass needs all orders.
+// The stages are an exhaustive search, random walks, and levels. Level N searches all runs with up
+// to N delays, which are deviations from the default schedule.
 #pragma once
 
 #include <optional>
@@ -11,13 +13,14 @@ namespace slotlab {
 
 // What the stages so far have found out about one property.
 struct PropertyEvidence {
-  sim::PropertyResult worst;  // Has the worst counterexample, or a witness, if one is known.
-  std::size_t order = 0;      // The index in InitialOrders of the order of that run.
-  std::uint32_t delays = 0;   // See RunOrigin.
-  bool has_exact_delays = false;
-  // False for liveness with an operator that may idle forever, which is a violation without faults.
+  sim::PropertyResult worst;      // Has the worst counterexample, or a witness, if one is known.
+  std::size_t order = 0;          // The index in InitialOrders of the order of that run.
+  std::uint32_t delays = 0;       // How many that run needs.
+  bool has_exact_delays = false;  // If false, `delays` is only a lower bound.
+  // False for a liveness property if an operator may idle forever. Idling needs no fault, so that
+  // trivial run would replace every other counterexample.
   bool prefers_fewer_faults = true;
-  // The verdicts of the exhaustive search and of the highest complete delay bound ("level").
+  // The verdicts of the exhaustive search and of the highest complete level.
   std::optional<sim::PropertyResult> exhaustive, level;
   std::string gap;  // Why a search may have missed a violation.
 

@@ -107,11 +107,7 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
                            std::optional<SearchKind> search) {
   CheckTarget target;
   const bool listed = !dialect || is_listed_dialect(scenario, *dialect);
-  if (!listed) {
-    require_dialect(*dialect);
-    if (!scenario.expects.empty())
-      target.expected_dialect = find_closest_release(scenario, *dialect);
-  }
+  if (!listed) require_dialect(*dialect);
   scenario::CompiledScenario compiled =
       scenario::build(scenario, {.dialect = dialect.value_or("")});
   target.name = scenario.file;
@@ -120,14 +116,16 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   target.system = compiled.system;
   target.properties = compiled.properties;
   target.roles = compiled.roles;
-  target.has_expectations =
-      !scenario.expects.empty() && (listed || !target.expected_dialect.empty());
-  for (const scenario::CheckSpec& check : scenario.checks) {
-    if (scenario.expects.empty()) break;
-    const scenario::ExpectSpec& expect = scenario.find_expect(
-        check.name(), target.expected_dialect.empty() ? compiled.dialect : target.expected_dialect);
-    target.expected.push_back(expected_verdict(expect.expectation));
-    target.expected_severity.push_back(expect.severity);
+  if (!scenario.expects.empty()) {
+    if (!listed) target.expected_dialect = find_closest_release(scenario, *dialect);
+    const bool uses_other_release = !target.expected_dialect.empty();
+    target.has_expectations = listed || uses_other_release;
+    for (const scenario::CheckSpec& check : scenario.checks) {
+      const scenario::ExpectSpec& expect = scenario.find_expect(
+          check.name(), uses_other_release ? target.expected_dialect : target.dialect);
+      target.expected.push_back(expected_verdict(expect.expectation));
+      target.expected_severity.push_back(expect.severity);
+    }
   }
   target.settings = compiled.settings;
   target.assumptions = scenario::assumptions(scenario, compiled.dialect);
@@ -154,8 +152,10 @@ const properties::PropertyInfo* find_approximate_property(std::string_view goal)
 
 sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
                                    sim::Verdict found) {
-  const bool may_differ = !target.expected_dialect.empty() && found != sim::Verdict::violated;
-  return target.has_expectations && !may_differ ? target.expected.at(index) : sim::Verdict::holds;
+  if (!target.has_expectations) return sim::Verdict::holds;
+  const bool is_unlisted_release = !target.expected_dialect.empty();
+  if (is_unlisted_release && found != sim::Verdict::violated) return sim::Verdict::holds;
+  return target.expected.at(index);
 }
 
 std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& scenario,

@@ -51,6 +51,38 @@ std::string format_fold(const Timeline& timeline, std::size_t first, std::size_t
   return fmt::format("     (events {} to {}: {})\n", first + 1, end, fmt::join(activities, ", "));
 }
 
+// Returns one label per event, such as "  3  A -> B  PING", with the descriptions aligned.
+std::vector<std::string> format_label_cells(const Timeline& timeline) {
+  std::size_t endpoint_columns = 0;
+  for (const TimelineEvent& event : timeline.events) {
+    endpoint_columns = std::max(endpoint_columns, format_endpoints(event.label).size());
+  }
+  std::vector<std::string> cells;
+  for (const TimelineEvent& event : timeline.events) {
+    const sim::EventLabel& label = event.label;
+    const std::string ends = format_endpoints(label);
+    std::string text = label.text();
+    if (!ends.empty()) text = fmt::format("{:<{}}  {}", ends, endpoint_columns, label.description);
+    if (!label.step.empty()) text += fmt::format(" (step {})", label.step);
+    cells.push_back(fmt::format("{:>3}  {}", cells.size() + 1, text));
+  }
+  return cells;
+}
+
+// Puts the event's changes and replies, or else its notes, to the right of a column of `width`.
+std::string format_event_row(std::string label, std::size_t width, const TimelineEvent& event) {
+  std::vector<std::string> lines = format_event_changes(event);
+  for (const auto& reply : select_notable_replies(event))
+    lines.push_back(format_timeline_reply(reply));
+  if (lines.empty()) {
+    for (const sim::Note& note : event.notes) lines.push_back("(" + sim::format_note(note) + ")");
+  }
+  if (lines.empty()) return label + "\n";
+  const std::string new_line = "\n" + std::string(width, ' ');
+  label += label.size() > width ? new_line : std::string(width - label.size(), ' ');
+  return fmt::format("{}   {}\n", label, fmt::join(lines, new_line + "   "));
+}
+
 }  // namespace
 
 Timeline make_timeline(const sim::Space& space, const sim::Run& run) {
@@ -128,22 +160,10 @@ std::vector<std::string> format_event_labels(const Timeline& timeline) {
 }
 
 std::string format_timeline(const Timeline& timeline) {
-  std::size_t endpoint_columns = 0;
-  for (const TimelineEvent& event : timeline.events) {
-    endpoint_columns = std::max(endpoint_columns, format_endpoints(event.label).size());
-  }
-  std::vector<std::string> left_cells;
-  std::size_t left_columns = 0;
-  for (std::size_t i = 0; i < timeline.events.size(); ++i) {
-    const sim::EventLabel& label = timeline.events[i].label;
-    const std::string endpoints = format_endpoints(label);
-    left_cells.push_back(endpoints.empty() ? fmt::format("{:>3}  {}", i + 1, label.text())
-                                           : fmt::format("{:>3}  {:<{}}  {}", i + 1, endpoints,
-                                                         endpoint_columns, label.description));
-    if (!label.step.empty()) left_cells.back() += fmt::format(" (step {})", label.step);
-    if (left_cells.back().size() <= kMaxLabelColumns) {
-      left_columns = std::max(left_columns, left_cells.back().size());
-    }
+  const std::vector<std::string> labels = format_label_cells(timeline);
+  std::size_t label_columns = 0;
+  for (const std::string& label : labels) {
+    if (label.size() <= kMaxLabelColumns) label_columns = std::max(label_columns, label.size());
   }
   std::string text;
   for (std::size_t i = 0; i < timeline.events.size(); ++i) {
@@ -160,26 +180,7 @@ std::string format_timeline(const Timeline& timeline) {
       i = end - 1;
       continue;
     }
-    text += left_cells[i];
-    std::size_t used = left_cells[i].size();
-    std::vector<std::string> lines = format_event_changes(timeline.events[i]);
-    for (const auto& reply : select_notable_replies(timeline.events[i])) {
-      lines.push_back(format_timeline_reply(reply));
-    }
-    if (lines.empty()) {
-      for (const sim::Note& note : timeline.events[i].notes)
-        lines.push_back("(" + sim::format_note(note) + ")");
-    }
-    // The first line shares the label's row unless the label is too long. Others get a new row.
-    for (const std::string& line : lines) {
-      if (used > left_columns) {
-        text += '\n';
-        used = 0;
-      }
-      text += fmt::format("{:{}}   {}", "", left_columns - used, line);
-      used = left_columns + 1;  // Forces a new row for the next line.
-    }
-    text += '\n';
+    text += format_event_row(labels[i], label_columns, timeline.events[i]);
   }
   return text;
 }

@@ -88,8 +88,24 @@ std::string find_unused_name(const scenario::Scenario& scenario, const std::stri
   }
 }
 
-// A new master takes the last slot of the longest range whose last slot the scenario does not use.
-// If no range can spare one, it gets an anchor slot, whose only purpose is to make it an owner.
+// Returns the longest range of at least three slots whose last slot is not `used`, or null.
+protocol::SlotRange* find_spare_range(scenario::Scenario& scenario,
+                                      const protocol::SlotRanges& used) {
+  protocol::SlotRange* longest = nullptr;
+  int longest_size = 2;
+  for (scenario::NodeSpec& node : scenario.nodes) {
+    for (auto& range : node.slots) {
+      const int size = range.value.last - range.value.first + 1;
+      if (size <= longest_size || contains_slot(used, range.value.last)) continue;
+      longest = &range.value;
+      longest_size = size;
+    }
+  }
+  return longest;
+}
+
+// A new master needs a slot in order to vote, so it takes an unused one from another master. If
+// there is none, it gets an anchor: a slot that the scenario does not mention.
 void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
   const auto is_master = [](const scenario::NodeSpec& node) { return !node.replica_of; };
   auto count = static_cast<std::uint32_t>(std::ranges::count_if(scenario.nodes, is_master));
@@ -98,30 +114,22 @@ void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
                   fmt::format("the scenario has {}; edit the file to remove one", count));
   scenario::Scenario without_slots = scenario;
   for (scenario::NodeSpec& node : without_slots.nodes) node.slots.clear();
-  const protocol::SlotRanges used = scenario::named_slots(without_slots);
-  const bool states_epochs = std::ranges::any_of(
+  const protocol::SlotRanges used = scenario::named_slots(without_slots);  // as by keys or steps
+  const bool has_explicit_epochs = std::ranges::any_of(
       scenario.nodes, [](const auto& node) { return node.epoch && node.joined; });
   for (; count < wanted; ++count) {
     scenario::NodeSpec added;
     added.name.value = find_unused_name(scenario, "");
-    protocol::SlotRange* longest = nullptr;
-    int longest_size = 1;
-    protocol::Epoch epoch = count;
-    for (scenario::NodeSpec& node : scenario.nodes) {
-      if (node.epoch) epoch = std::max(epoch, node.epoch->value);
-      for (auto& range : node.slots) {
-        const int size = range.value.last - range.value.first;
-        if (size <= longest_size || contains_slot(used, range.value.last)) continue;
-        longest = &range.value;
-        longest_size = size;
-      }
+    protocol::Epoch greatest_epoch = count;
+    for (const scenario::NodeSpec& node : scenario.nodes) {
+      if (node.epoch) greatest_epoch = std::max(greatest_epoch, node.epoch->value);
     }
-    if (states_epochs) added.epoch = Sourced<protocol::Epoch>{epoch + 1, {}};
-    added.anchor = longest == nullptr;
-    if (longest != nullptr) {
-      added.slots.push_back({{longest->last, longest->last}, {}});
-      --longest->last;
+    if (has_explicit_epochs) added.epoch = Sourced<protocol::Epoch>{greatest_epoch + 1, {}};
+    if (protocol::SlotRange* const spare = find_spare_range(scenario, used)) {
+      added.slots.push_back({{spare->last, spare->last}, {}});
+      --spare->last;
     }
+    added.anchor = added.slots.empty();
     scenario.nodes.push_back(std::move(added));
   }
 }

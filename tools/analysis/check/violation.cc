@@ -26,24 +26,27 @@ bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
   return !world.capacity_hit();
 }
 
-// Moves later operator commands ahead of the first fault, so that it occurs at the step where it
-// matters. Stops at a command that makes a node send a message, so that no delay is added.
+// Moves the first fault as late in the procedure as the outcome allows: "crash, step 1, step 2"
+// becomes "step 1, step 2, crash". The fault does not pass a command that makes a node send a
+// message, because the run would then also depend on that message being late.
 sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
                         const std::function<bool(const sim::Run&)>& keeps_outcome) {
   const auto is_command = [&](sim::Action action) {
     return action.kind() == sim::ActionKind::step &&
            std::ranges::count(target.roles->operators, static_cast<sim::ActorId>(action.a())) > 0;
   };
-  for (sim::Run next = run;; run = next) {
+  while (true) {
+    sim::Run next = run;
     const auto fault = std::ranges::find(next.actions, sim::ActionKind::fault, &sim::Action::kind);
     const auto command = std::find_if(fault, next.actions.end(), is_command);
     if (command == next.actions.end()) return run;
-    std::rotate(fault, command, command + 1);
+    std::rotate(fault, command, command + 1);  // The command is now where `fault` points.
     if (!fits_scenario(target, next) || !keeps_outcome(next)) return run;
     sim::World world(target.system);
     const auto steps = sim::execute_actions(world, {next.actions.begin(), fault + 1});
-    // After the rotation, `fault` points to the moved command, so that is the last step.
-    if (!steps.back().event.sent_on.empty()) return run;
+    const bool command_sends_message = !steps.back().event.sent_on.empty();
+    if (command_sends_message) return run;
+    run = std::move(next);
   }
 }
 
@@ -52,26 +55,26 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
                           const sim::PropertyResult& result, const sim::Budget& budget) {
   sim::Run run = *result.run;
   const Classification original = classifier.evaluate(property, run);
-  // The run of an invariant may end before its outcome shows, and is then extended. That can fail,
-  // because the classifier allows more elections and timeouts than the scenario.
-  bool shows_outcome = result.modality == sim::Modality::always;
-  if (shows_outcome && run.actions.size() < original.shown_at) {
+  // An invariant can fail before the outcome is visible, which takes `shown_at` events. If so,
+  // append the classifier's events, unless they exceed the scenario's elections or timeouts.
+  bool must_show_outcome = result.modality == sim::Modality::always;
+  if (must_show_outcome && run.actions.size() < original.shown_at) {
     const sim::Run extended = make_prefix(original.actions, original.shown_at);
-    shows_outcome = fits_scenario(target, extended);
-    if (shows_outcome) run = extended;
+    must_show_outcome = fits_scenario(target, extended);
+    if (must_show_outcome) run = extended;
   }
   // A run of the breadth-first search is already the shortest, unless it was extended above.
   if (result.found_by == sim::SearchStage::exhaustive && run == *result.run) return run;
   const auto keeps_outcome = [&](const sim::Run& candidate) {
     const Classification found = classifier.evaluate(property, candidate);
     return found.has_same_outcome(original) &&
-           (!shows_outcome || found.shown_at <= candidate.actions.size()) &&
+           (!must_show_outcome || found.shown_at <= candidate.actions.size()) &&
            fits_scenario(target, candidate);
   };
   const sim::SystemSpace space(target.system, {target.properties[property]});
   run = sim::shrink(space, run,
                     {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
-  return shows_outcome ? postpone_fault(target, run, keeps_outcome) : run;
+  return must_show_outcome ? postpone_fault(target, run, keeps_outcome) : run;
 }
 
 // If a node changes its role, hides the implied changes of its election and replication state.
@@ -133,7 +136,7 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
       [&](const auto& view) { violation = properties::find_violation(property, view); });
   if (!violation || format_violation(*violation).empty()) return std::nullopt;
   if (violation->property == properties::kNoKeyLoss)
-    violation->kind = properties::Violation::Kind::lost_key;
+    violation->kind = properties::Violation::Kind::lost_key;  // for the text "the key k is lost"
   return violation;
 }
 
@@ -156,10 +159,11 @@ std::string format_headline(const properties::Violation& outcome) {
   if (outcome.severity == sim::Severity::transient &&
       outcome.kind != properties::Violation::Kind::recovered) {
     // A property of the history records a past event, which cannot be true only "for a while".
-    const properties::PropertyInfo* const row = properties::find_property(outcome.property);
-    const bool is_record = row != nullptr && row->scope == properties::Scope::history;
+    const properties::PropertyInfo* const info = properties::find_property(outcome.property);
+    const bool is_record = info != nullptr && info->scope == properties::Scope::history;
     return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
   }
+  // row() names the property that has failed. An excuse is the reason why a loss is documented.
   if (outcome.row() == properties::kViewsAgree && outcome.excuse.empty()) {
     return "the nodes never agree on " + text;
   }
@@ -172,24 +176,24 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
   Classifier classifier(target);
   result.run = shrink_violation(target, classifier, property, result, budget);
   const sim::Run& run = *result.run;
-  const Classification outcome = classifier.evaluate(property, run);
+  const Classification classification = classifier.evaluate(property, run);
   std::size_t depth = std::min(run.cycle_start, run.actions.size());
-  if (result.modality == sim::Modality::always) depth = outcome.first_violation;
+  if (result.modality == sim::Modality::always) depth = classification.first_violation;
   result.depth = static_cast<std::uint32_t>(depth);
   const sim::Property& checked = target.properties[property];
   sim::World world(target.system);
   for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
   if (checked.explain && checked.modality != sim::Modality::leads_to && !checked.holds(world)) {
     result.explanation = checked.explain(world);
-    // The first slots without an owner can be others than those that remain so.
+    // If the property first fails for slot 3, but in the end for slot 7, describe slot 7.
     const auto first = properties::find_violation(checked, world);
-    const properties::Violation& last = outcome.outcome;
+    const properties::Violation& last = classification.outcome;
     if (first && last.slots && first->row() == last.row() && first->slots != last.slots) {
       result.explanation = format_violation(last);
     }
   }
-  result.severity = outcome.severity;
-  return {.outcome = format_outcome(outcome), .violation = outcome.outcome};
+  result.severity = classification.severity;
+  return {.outcome = format_outcome(classification), .violation = classification.outcome};
 }
 
 properties::Violation summarize_outcome(const CheckTarget& target, std::size_t property,
@@ -214,7 +218,7 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
 }
 
 void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& timeline) {
-  std::set<std::string> subjects = {"role"};
+  std::set<std::string> subjects = {"role"};  // A change of one of these is never routine.
   for (std::size_t i = 0; i < target.roles->slots.count(); ++i) {
     protocol::SlotSet slot;
     slot.add(static_cast<protocol::SlotClass>(i));

@@ -155,11 +155,12 @@ ChangeGroup* ChangeFinder::attribute_primary(const TestRunPtr& run,
                                              std::span<const Mismatch> mismatches,
                                              Repetitions& repetitions, ClusterCache& cache) {
   const Mismatch& primary = mismatches.front();
-  // A run that has been repeated has random values. This test is cheaper than the ones below.
+  // Repeating a run is costly, so a mismatch that fits a known change is believed without that. But
+  // if the run has been repeated for an earlier mismatch, it is cheapest to test this first.
   if (!repetitions.empty() && !is_repeatable(*run, primary, repetitions, cache)) return nullptr;
   const std::optional<protocol::Rule> rule = find_cause(*run, primary);
   ChangeGroup* group = rule ? find_group(*rule) : nullptr;
-  if (group != nullptr && group->example.run) return group;
+  if (group != nullptr && group->example.run) return group;  // another run has shown the rule
   for (ChangeGroup& each : groups_) {
     if (!rule && each.resembles(*run, mismatches)) return &each;
   }
@@ -265,7 +266,9 @@ void ChangeFinder::select_example(ChangeGroup& group, ClusterCache& cache) const
   }
 }
 
-// If the change is accepted with another checksum, a mismatch that is new becomes the example.
+// Names the change "KIND@CHECKSUM", or only by its rule unless a run on two binaries shows it. If
+// the user has accepted KIND with a checksum that no change has now, a mismatch that this checksum
+// does not cover becomes the example.
 void ChangeFinder::name_change(ChangeGroup& group, ClusterCache& cache) const {
   Change& change = group.change;
   const std::string prefix = change.kind + "@";
@@ -362,19 +365,20 @@ void ChangeFinder::describe_example(ChangeGroup& group, ClusterCache& cache) con
     if (idle != mismatch.event) change.events.erase(idle);
   }
   for (const replay::Intervention& each : new_record.interventions) {
-    // Settings only make the timers fire that the events name, so the earlier ones are omitted.
+    // A CONFIG SET only fires a timer that an event already names, so it matters only at the end.
     const bool is_at_mismatch = each.event == mismatch.event && each.node == mismatch.node;
     if (each.is_setting && !is_at_mismatch) continue;
     if (each.event <= mismatch.event) change.interventions.push_back(each);
   }
-  // The last ones come from timed runs, and are the most likely to have another cause.
+  // Lists each other symptom once, last first: the last primary mismatches come from timed runs,
+  // and are the most likely to have another cause than the example.
   std::set<std::string> symptoms = {mismatch.symptom()};
   for (const Occurrence& each : group.primaries() | std::views::reverse) {
     const bool is_new = symptoms.insert(each.mismatch.symptom()).second;
     if (is_new) change.variants.emplace_back(each.run->name, each.mismatch);
   }
   std::ranges::stable_sort(change.effects, {}, [](const auto& effect) {
-    return std::pair(effect.second.subject() != "keys", effect.second.rank());
+    return std::pair(effect.second.subject() != "keys", effect.second.rank());  // keys first
   });
   std::erase_if(change.effects,
                 [&](const auto& effect) { return symptoms.contains(effect.second.symptom()); });

@@ -1,5 +1,6 @@
 // Reduces the mismatches of many runs to a few changes. A mismatch is one value in which the two
-// sides (old and new) differ in one run.
+// sides (old and new) differ in one run. It is derived if the value only presents a node's state,
+// as nodes.conf does. Event 0 is the initial state. A run is lost if it cannot be compared in full.
 //
 // A mismatch is primary unless an earlier one of its run can have caused it. Primary mismatches
 // form one change if the same protocol::Rule explains them, or if they look alike. Their effects

@@ -31,7 +31,7 @@ void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
   const std::string symptom = mismatch.symptom();
   runs_.insert(run->name);
   change.runs = runs_.size();
-  // The text of a crash or an error may contain a path or an address.
+  // The text of a crash or an error may contain a path or an address, so it is not hashed.
   const std::string values =
       mismatch.ends_run() ? symptom : mismatch.old_value + "\n" + mismatch.new_value;
   hash_ += compute_crc(fmt::format("{} {} {} {} {}", run->name, mismatch.event, mismatch.node,
@@ -39,7 +39,7 @@ void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
   const bool is_new_symptom = all_symptoms_.insert(symptom).second;
   if (is_new_symptom && origin != Origin::primary) change.effects.emplace_back(run->name, mismatch);
   if (origin != Origin::later_effect) first_symptoms_.insert(symptom);
-  // Few bits must be set, so only the first new symptom of each event enters the filter.
+  // A full filter would be useless, so of the effects it gets at most one new symptom per event.
   const std::string kind = mismatch.name() + symptom;
   const std::pair position(run->name, mismatch.event);
   if (origin == Origin::primary || (is_new_symptom && position != last_filtered_)) {
@@ -75,9 +75,11 @@ bool ChangeGroup::can_precede(const TestRun& run, const Mismatch& mismatch) cons
   if (!run.is_timed() || mismatch.ends_run()) return false;
   return std::ranges::any_of(primaries_, [&](const Occurrence& known) {
     const Mismatch& cause = known.mismatch;
+    // Only a replayed run shows the exact event at which the change alters what a node does.
     if (known.run->is_timed() || cause.is_derived() || cause.ends_run()) return false;
     const bool follows_wait = mismatch.event_kind == "timed";  // in which any packet can be sent
     if (cause.subject() == "packet" && follows_wait) return true;
+    // Otherwise `run` needs an earlier step of that kind. A data command is too common to count.
     return cause.event_kind != "command" && run.has_step(cause.event_kind, mismatch.event);
   });
 }

@@ -1,4 +1,10 @@
-// The mismatches that one change has caused in all runs, and their checksum. See change_finder.h.
+// The mismatches that one change between two server versions has caused, and their checksum.
+// A mismatch is one value in which the versions differ in one run. It is recognized in others by
+//   subject()  the kind of value               "open-slot"
+//   name()     the kind of event, and subject  "cluster-setslot/open-slot"
+//   symptom()  how the value differs           "state of slot: importing from > none"
+// It is "derived" if the value only presents other state, as CLUSTER SHARDS does. A replayed run
+// inspects the nodes after every event; in a timed run, they act on their own between inspections.
 #pragma once
 
 #include <cstdint>
@@ -37,7 +43,7 @@ class ChangeGroup {
   const std::vector<Occurrence>& primaries() const { return primaries_; }
 
   // Returns 24 hexadecimal digits. The first 8 are a hash of all mismatches. The others are a Bloom
-  // filter of their kinds, with which list_additions() can tell what an accepted change lacked.
+  // filter of their names and symptoms, from which list_additions() tells which ones are new.
   std::string format_checksum() const;
   // Returns mismatches that the change with the given checksum did not have. It can miss some.
   std::vector<Occurrence> list_additions(std::string_view checksum) const;

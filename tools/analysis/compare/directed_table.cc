@@ -1,5 +1,10 @@
-// The table of list_directed_runs(). Each run is {name, cluster as YAML, events}; for the events,
-// see replay/event_script.h. "deliver/2" is a delivery on stream 2, which carries replication.
+// Hand-written runs that `slotlab compare` replays on both sides, to see whether they differ.
+// Each is {name, cluster as YAML, events}. An event that is not possible is skipped. The events:
+//   A: COMMAND        sends a command to A; "A/2:" uses a second connection
+//   step A: NAME      fires a timer of A; "suspect-reachable B" flags B as PFAIL although it is up
+//   deliver A -> B:   delivers one bus packet; "/1" is the second bus link, and "/2" replication
+//   gossip A B        delivers all bus packets from A to B, and then a new heartbeat
+//   flush, settle     complete replication and key transfers; `settle` also delivers bus packets
 // The hash tag {b} is slot 3300, and {c} is slot 7365.
 #include <fmt/format.h>
 
@@ -25,7 +30,7 @@ const std::string kB1 = "  B1: {replica-of: B}\n";
 const std::string kD = "  D: {epoch: 4, slots: [10]}\n";
 const std::string kEmpty = "  N: {epoch: 5}\n";
 const std::string kNew = "  N: {epoch: 0, joined: false}\n";
-const std::string kStays = "servers: {allow-replica-migration: false}\n";
+const std::string kKeepRoles = "servers: {allow-replica-migration: false}\n";
 const std::string kPings = "network: {heartbeats: ping-pong}\n";
 const std::string kTwoLinks = "network: {heartbeats: ping-pong, streams: 2}\n";
 
@@ -53,7 +58,7 @@ std::string force(const char* node) {
   return fmt::format("{}: CLUSTER FAILOVER FORCE; ", node) + request_votes(node);
 }
 // B and C find that A has failed. The FAIL messages are in flight.
-const std::string kDetect = "crash A; step B: suspect A; step C: suspect A; gossip B C; ";
+const std::string kAFails = "crash A; step B: suspect A; step C: suspect A; gossip B C; ";
 
 std::vector<SuiteEntry> list_migrations() {
   const std::string finish = setslot("B", "3300 NODE B") + setslot("A", "3300 NODE B");
@@ -87,7 +92,7 @@ std::vector<SuiteEntry> list_migrations() {
            migrate("KEYS {b}2")},
       {"last-slot", kLastSlots + kA1,
        open_slot("7") + setslot("A", "8 IMPORTING B") + setslot("A", "7 NODE B") + "gossip A B"},
-      {"last-slot-stays", kLastSlots + kA1 + kStays, setslot("A", "7 NODE B") + "gossip A B"},
+      {"last-slot-stays", kLastSlots + kA1 + kKeepRoles, setslot("A", "7 NODE B") + "gossip A B"},
       {"setslot-lagging-replica", kPair + kA1 + kA2,
        "A: CLUSTER SETSLOT 3300 MIGRATING B; deliver/2 A -> A1:; deliver/2 A1 -> A:; "
        "step A: setslot-timeout; flush"},
@@ -128,7 +133,7 @@ std::vector<SuiteEntry> list_claims() {
        open_slot("7365") + "gossip C B; gossip C A"},
       {"claim-last-slot", kLastSlots + kA1 + "views: {B: {owners: {7: B}}}",
        setslot("A", "8 IMPORTING B") + "gossip B A1; gossip B A; flush; gossip A B; gossip A1 B"},
-      {"claim-last-slot-stays", kLastSlots + kA1 + kStays + "views: {B: {owners: {7: B}}}",
+      {"claim-last-slot-stays", kLastSlots + kA1 + kKeepRoles + "views: {B: {owners: {7: B}}}",
        "gossip B A1; gossip B A"},
       {"claim-within-shard", kPair + kA1 + kA2 + "views: {A1: {owners: {3300: B, 7365: B}}}",
        take_over("A1") + "A1: CLUSTER SETSLOT 8 NODE A1; gossip A1 A2; gossip A1 A"},
@@ -155,7 +160,7 @@ std::vector<SuiteEntry> list_claims() {
 }
 
 std::vector<SuiteEntry> list_elections() {
-  const std::string failed = kDetect + "settle; ";
+  const std::string failed = kAFails + "settle; ";
   const std::string pause = "A1: CLUSTER FAILOVER; deliver A1 -> A:; ";
   return {
       {"failover", kTrio + kA1 + kA2,
@@ -173,7 +178,7 @@ std::vector<SuiteEntry> list_elections() {
            "step A1: election-retry; " + request_votes("A1") +
            "deliver B -> A1:; step B: vote-cooldown A; deliver A1 -> B:; settle"},
       {"vote-for-live-master", kTrio + kA1,
-       kDetect + "deliver C -> A1:; " + request_votes("A1") + "deliver A1 -> B:; deliver A1 -> C:"},
+       kAFails + "deliver C -> A1:; " + request_votes("A1") + "deliver A1 -> B:; deliver A1 -> C:"},
       {"vote-in-old-epoch", kTrio + kA1 + "views: {B: {current-epoch: 9}}",
        force("A1") + "deliver A1 -> B:"},
       {"vote-for-stale-claim", kTrio + kA1 + "views: {B: {owners: {7365: C}}}",
@@ -218,7 +223,7 @@ std::vector<SuiteEntry> list_failure_detection() {
        "step B: suspect-reachable A; gossip B C; gossip A B; gossip B C; "
        "step C: suspect-reachable A"},
       {"failed-master-returns", kTrio,
-       kDetect + "settle; " + restart("B") +
+       kAFails + "settle; " + restart("B") +
            "restart A; gossip A C; step C: fail-undo-timeout A; gossip A C"},
       {"failed-replica-returns", kPair + kA1,
        "crash A1; step A: suspect A1; step B: suspect A1; gossip A B; settle; restart A1; "
@@ -257,10 +262,13 @@ std::vector<SuiteEntry> list_stale_packets() {
   std::vector<SuiteEntry> runs;
   for (const auto& [name, sender, receiver, change] : cases) {
     const std::string events = fmt::format(
-        "step {0}: ping {1}; {2} step {1}: ping C; deliver {1} -> C:; deliver/1 C -> {1}:; "
-        "deliver C -> {1}:; step {1}: ping {0}; deliver {1} -> {0}:; deliver/1 {0} -> {1}:; "
-        "deliver {0} -> {1}:; settle",
-        sender, receiver, change);
+        "step {sender}: ping {receiver}; {change} "  // this PING stays in flight
+        "step {receiver}: ping C; deliver {receiver} -> C:; "
+        "deliver/1 C -> {receiver}:; deliver C -> {receiver}:; "
+        "step {receiver}: ping {sender}; deliver {receiver} -> {sender}:; "
+        "deliver/1 {sender} -> {receiver}:; "       // the PONG
+        "deliver {sender} -> {receiver}:; settle",  // the stale PING
+        fmt::arg("sender", sender), fmt::arg("receiver", receiver), fmt::arg("change", change));
     runs.push_back({fmt::format("stale-ping/{}", name), kTrio + kA1 + kA2 + kTwoLinks, events});
   }
   return runs;
@@ -272,7 +280,7 @@ std::vector<SuiteEntry> list_idle_states() {
   const std::string orphan =
       "crash B1; step A: suspect B1; step B: suspect B1; gossip A B; settle; ";
   const std::string lag = "A: SET {b}1 x; deliver/2 A -> A2:; ";
-  const std::string failed = kDetect + "settle; ";
+  const std::string failed = kAFails + "settle; ";
   const std::string scheduled = failed + "step A1: election-start; ";
   return {
       {"orphaned-master", shards, orphan},

@@ -1,4 +1,6 @@
 // Implements ReplayedRun (test_run.h): executes a model run on a binary or a model, and shrinks it.
+// The run is a list of actions, from a script (event_script.h) or a random walk. Executing it gives
+// a Record of the nodes' states and outputs, which `slotlab compare` compares with another one.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -23,7 +25,7 @@
 namespace slotlab::compare {
 namespace {
 
-using replay::Activation;
+using replay::Activation;  // one call of a model node's handler, with its states and outputs
 
 // Whether an operator or client sends a command: only such a step names a peer.
 bool is_command_event(const sim::EventId& id) {
@@ -136,6 +138,17 @@ std::vector<RecordedEvent> list_events(const std::shared_ptr<const sim::System>&
   return events;
 }
 
+// Tries to remove actions, and passes each shorter run that is still possible to `accept`.
+void shrink_replayed_actions(const std::shared_ptr<const sim::System>& system,
+                             const std::vector<sim::Action>& actions,
+                             const std::function<bool(const sim::Run&)>& accept) {
+  // sim::shrink() keeps only runs that violate a property, so it gets one that never holds.
+  const auto never = [](const sim::SystemView&) { return false; };
+  const sim::SystemSpace space(system, {{.name = "false", .holds = never, .then = {}}},
+                               {.drop_inert = false});
+  sim::shrink(space, {.actions = actions}, {.system = system.get(), .accept = accept});
+}
+
 }  // namespace
 
 std::string classify_command(const std::vector<std::string>& words) {
@@ -243,23 +256,24 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
     if (!accept(*best)) best->actions_ = actions_;  // later events affect the servers' clocks
   }
   if (best->actions_.empty()) return best;
-  // try_run() replaces `best` with a candidate that is shorter and accepted. It first cuts the
-  // candidate after its last event of `last_kind`, the kind that ends `best`. A run without such an
-  // event is rejected on the model, which is much cheaper than calling `accept`. A difference that
-  // shows only in the idle time after the run needs no particular last event.
+  // If the difference shows at, say, a heartbeat from A to B, each candidate is cut after its last
+  // such event, and one without any is rejected before the expensive `accept`. This does not apply
+  // to a difference that shows in the idle time after the last action.
   const bool needs_last_kind = event <= actions_.size();
   const std::string last_kind = list_events(best->system_, best->actions_).back().kind;
   std::set<std::vector<RecordedEvent>> tried;
-  const auto try_run = [&](ReplayedRun candidate) {
-    std::vector<RecordedEvent> events = list_events(candidate.system_, candidate.actions_);
-    while (needs_last_kind && !events.empty() && events.back().kind != last_kind) events.pop_back();
-    candidate.actions_.resize(events.size());
-    if (events.empty() || events.size() >= best->actions_.size()) return false;
-    const bool is_new = tried.insert(events).second;
-    if (!is_new || !accept(candidate)) return false;
-    best = std::make_shared<ReplayedRun>(std::move(candidate));
-    return true;
-  };
+  const auto try_run =
+      [&](ReplayedRun candidate) {  // replaces `best` if it is shorter and accepted
+        std::vector<RecordedEvent> events = list_events(candidate.system_, candidate.actions_);
+        while (needs_last_kind && !events.empty() && events.back().kind != last_kind)
+          events.pop_back();
+        candidate.actions_.resize(events.size());
+        if (events.empty() || events.size() >= best->actions_.size()) return false;
+        const bool is_new = tried.insert(events).second;
+        if (!is_new || !accept(candidate)) return false;
+        best = std::make_shared<ReplayedRun>(std::move(candidate));
+        return true;
+      };
   // An operator cannot skip a command, so commands are removed from the script instead of from the
   // actions. The loop first drops the lines that come after the last remaining action.
   scenario::Scenario cluster = scenario_;
@@ -274,20 +288,12 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
     script.pop_back();
   }
   remove_items(script, [&](const replay::EventScript& fewer) { return try_run(make_run(fewer)); });
-  // Now remove single actions. sim::shrink() keeps only runs that violate a property, so it gets
-  // one that every run violates, and try_run() alone decides.
   const ReplayedRun start = *best;
-  const sim::SystemSpace space(
-      start.system_,
-      {{.name = "false", .holds = [](const sim::SystemView&) { return false; }, .then = {}}},
-      {.drop_inert = false});
-  const auto try_actions = [&](const sim::Run& run) {
+  shrink_replayed_actions(start.system_, start.actions_, [&](const sim::Run& run) {
     ReplayedRun candidate = start;
     candidate.actions_ = run.actions;
     return try_run(std::move(candidate));
-  };
-  sim::shrink(space, {.actions = start.actions_},
-              {.system = start.system_.get(), .accept = try_actions});
+  });
   return best;
 }
 
@@ -315,6 +321,8 @@ std::string ReplayedRun::format_trace() const {
   return sim::format_trace(trace);
 }
 
+// Returns a signature of each handler call: its input, the node's role, the members of the state
+// that change, and the kinds of output. The texts only serve to tell such calls apart.
 std::set<std::string> ReplayedRun::list_transitions() const {
   replay::ModelRun model(*system_);
   std::set<std::string> transitions;

@@ -1,5 +1,6 @@
-// A timed run executes a transcript's steps in virtual time. StepRecorder records the results of a
-// binary, the model or a recording.
+// A timed run executes a transcript (a list of commands, waits and faults) in virtual time on one
+// side of a comparison: a binary, the model, or a recording of real servers. Step N is event N of
+// the resulting Record. Its results are observations: {event, node, field, value, normal value}.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -61,6 +62,8 @@ bool is_unknown_command_error(const Json& reply) {
   return text.is_string() && text.get<std::string>().starts_with("ERR unknown command");
 }
 
+// Returns the text of a step, and the kind by which its differences are grouped. The kind "timed"
+// is for steps such as waits, in which any timer or packet may cause a difference.
 struct StepDescriber {
   RecordedEvent operator()(const CommandStep& step) const {
     const std::size_t slash = step.connection.find('/');  // "A/2" is shown as "client/2"
@@ -135,11 +138,14 @@ class StepRecorder {
 
   // Executes the steps on `backend`. If that is null, reads the transcript's recorded results.
   void run(cluster::Cluster* backend) {
-    read_servers(nullptr);
+    take_new_logs();  // discards the output of the servers' start
+    record_server_failures();
     if (record_.end || !start_step()) return;
     const StepListener on_step = [&](const StepResult& result, const NameMap& names) {
       record_step(result, names);
-      read_servers(&names);
+      for (const auto& [node, text] : take_new_logs())
+        record_.logs.push_back({record_.events.size(), node, "log", names.normalize(text)});
+      record_server_failures();
       std::ranges::move(log_.take(), std::back_inserter(record_.observations));
       return !record_.end && start_step();
     };
@@ -148,15 +154,19 @@ class StepRecorder {
   }
 
  private:
+  bool compares_two_binaries() const { return execution_.observes; }
+  bool compares_with_recording() const { return execution_.is_exact; }
+
   // Records the next step's event, and stops for a debugger. Returns false after the last step.
   bool start_step() {
     const std::size_t done = record_.events.size();
     if (done >= std::min(execution_.last_event, transcript_.steps.size())) return false;
     const Step& step = transcript_.steps[done];
     RecordedEvent& event = record_.events.emplace_back(std::visit(StepDescriber(), step.action));
-    if (execution_.is_exact && step.line > 0) event.text += fmt::format(" (line {})", step.line);
-    if (servers_ == nullptr || !execution_.on_stop || done + 1 != execution_.last_event)
-      return true;
+    if (compares_with_recording() && step.line > 0)
+      event.text += fmt::format(" (line {})", step.line);
+    const bool is_breakpoint = execution_.on_stop && done + 1 == execution_.last_event;
+    if (servers_ == nullptr || !is_breakpoint) return true;
     std::vector<replay::DebugTarget> targets;
     for (const cluster::Endpoint& node : servers_->endpoints()) {
       if (servers_->status(node.name) >= sim::Status::down) continue;
@@ -187,28 +197,28 @@ class StepRecorder {
       for (const auto& [node, view] : result.items()) record_view(node, view, names);
       record_.replies_and_views += result.size();
     } else if (const auto* stored = std::get_if<StoredKeysStep>(&action);
-               stored != nullptr && execution_.is_exact) {
+               stored != nullptr && compares_with_recording()) {
       log_.add({event, stored->node, "keys stored", format_exact_json(result)});
     }
   }
 
-  // Two binaries continue after a problem. The model or a recording could not follow them.
+  // Records a timeout or an exit. It ends the run, unless two binaries are compared.
   void record_problem(const replay::Observation& problem) {
-    if (execution_.observes) return log_.add(problem);
+    if (compares_two_binaries()) return log_.add(problem);
     record_.end = problem;
   }
 
   void record_reply(const CommandStep& command, const Json& reply) {
     log_.add({record_.events.size(), command.node,
               "reply to " + replay::format_command_name(command.args),
-              execution_.is_exact ? format_exact_json(reply) : format_json_reply(reply),
+              compares_with_recording() ? format_exact_json(reply) : format_json_reply(reply),
               /*default_output=*/"none"});
   }
 
   // Ends the record if the model does not know a command that the recorded server knew. That is not
   // reported as a change, but nothing after it can be compared.
   void stop_at_missing_command(const CommandStep& command, const Json& reply) {
-    if (!execution_.is_exact || servers_ != nullptr) return;
+    if (!compares_with_recording() || servers_ != nullptr) return;
     if (!is_unknown_command_error(reply) || is_unknown_command_error(command.reply)) return;
     record_.end = {record_.events.size(), "", kImpossibleField,
                    "the model does not implement " + to_upper(command.args.front()), "continues"};
@@ -218,12 +228,12 @@ class StepRecorder {
     replay::Fields fields;
     for (const auto& [key, value] : view.items()) {
       // inspect() reads the node table in more detail.
-      if (execution_.observes && kNodeTableKeys.contains(key)) continue;
+      if (compares_two_binaries() && kNodeTableKeys.contains(key)) continue;
       fields[kViewFields.contains(key) ? kViewFields.at(key) : key] =
-          execution_.is_exact ? format_exact_json(value) : format_json_value(value);
+          compares_with_recording() ? format_exact_json(value) : format_json_value(value);
     }
     log_.update(record_.events.size(), node, "view", std::move(fields));
-    if (execution_.observes) inspect(node, names, /*is_up=*/view.contains("role"));
+    if (compares_two_binaries()) inspect(node, names, /*is_up=*/view.contains("role"));
   }
 
   // Sends a pipeline on a new connection. No time passes, and a missing reply is nil.
@@ -241,7 +251,7 @@ class StepRecorder {
     return replies;
   }
 
-  // Records the values that only two binaries can be compared in.
+  // Records what the model and recordings lack: nodes.conf, and the replies to further queries.
   void inspect(const std::string& node, const NameMap& names, bool is_up) {
     const auto query = std::bind_front(&StepRecorder::query_all, this, node);
     const auto name_of = [&](const std::string& id) {
@@ -255,22 +265,27 @@ class StepRecorder {
     fields.merge(replay::describe_nodes_conf(synced_file.value_or(""), true, name_of));
     // A recorded transcript has its own reads, and an additional read could delete an expired key.
     std::vector<std::string> keys;
-    if (transcript_.servers.empty()) keys = {"{b}1", "{b}2"};
+    const bool is_recorded = !transcript_.servers.empty();
+    if (!is_recorded) keys = {"{b}1", "{b}2"};  // those of the built-in runs
     if (is_up)
       fields.merge(replay::inspect_server({.query = query, .name_of = name_of, .keys = keys}));
     log_.update(record_.events.size(), node, "inspection", std::move(fields));
   }
 
-  // Records crashes and new log output. With null `names`, the output so far is skipped.
-  void read_servers(const NameMap* names) {
-    if (servers_ == nullptr) return;
+  // Returns (node, text) for each server that has logged something since the last call.
+  std::vector<std::pair<std::string, std::string>> take_new_logs() {
+    if (servers_ == nullptr) return {};
+    std::vector<std::pair<std::string, std::string>> logs;
     for (const cluster::Endpoint& node : servers_->endpoints()) {
       const std::string& log = servers_->log(node.name);
       const std::size_t known = std::exchange(log_sizes_[node.name], log.size());
-      if (names == nullptr || known >= log.size()) continue;
-      record_.logs.push_back(
-          {record_.events.size(), node.name, "log", names->normalize(log.substr(known))});
+      if (known < log.size()) logs.emplace_back(node.name, log.substr(known));
     }
+    return logs;
+  }
+
+  void record_server_failures() {
+    if (servers_ == nullptr) return;
     while (seen_failures_ < servers_->failures().size() && !record_.end) {
       const cluster::ServerFailure& failure = servers_->failures()[seen_failures_++];
       const std::size_t event = record_.events.size();

@@ -90,8 +90,6 @@ std::string format_reply_value(const protocol::Reply& reply, std::size_t indent)
   return text.empty() ? "(empty array)" : text;
 }
 
-sim::ActorId get_stepping_actor(sim::Action step) { return static_cast<sim::ActorId>(step.a()); }
-
 sim::Action make_delivery(sim::LinkId link) {
   return sim::Action::make(sim::ActionKind::deliver, link);
 }
@@ -157,7 +155,7 @@ Driver::Driver(std::shared_ptr<const Model> model)
     : model_(std::move(model)),
       world_(model_->system),
       calls_(model_->consoles.size()),
-      versions_(model_->system->actor_count(), 1),
+      versions_(model_->system->actor_count(), 1),  // not 0, so no cached heartbeat is valid yet
       heartbeats_(model_->system->link_count()) {}
 
 const node::Node& Driver::get_node(sim::ActorId id) const {
@@ -272,7 +270,7 @@ void Driver::run(const Line&, const TakeEvent& request) {
   std::optional<sim::Action> action = id ? sim::find_action(world_, *id) : std::nullopt;
   if (!action) action = find_event_by_keywords(world_, request.query);
   if (action->kind() == sim::ActionKind::step) {
-    const auto actor = get_stepping_actor(*action);
+    const auto actor = action->actor();
     const auto code = action->b();
     for (const sim::EnabledStep& step : world_.enabled_steps(actor)) {
       // Advance the clock to the deadline of the step's timer. A heartbeat, recognized by a guard
@@ -346,7 +344,7 @@ void Driver::run(const Line&, const serve::StepOperator& request) {
 
 bool Driver::take(sim::Action action) {
   sim::ActorId actor = sim::kNoActor;
-  if (action.kind() == sim::ActionKind::step) actor = get_stepping_actor(action);
+  if (action.kind() == sim::ActionKind::step) actor = action.actor();
   if (action.kind() == sim::ActionKind::deliver) {
     const auto link = action.a();
     actor = world_.system().spec().links[link].to;
@@ -393,7 +391,7 @@ const Driver::Heartbeat& Driver::predict_heartbeat(sim::ActorId sender,
   result = {.sender_version = from, .receiver_version = to};
   if (get_node(step.peer).is_blocked()) return result;
   node::Node source = get_node(sender), target = get_node(step.peer);
-  sim::Effects sent(false), replies(false), ignored(false);
+  sim::Effects sent(/*record_notes=*/false), replies(false), ignored(false);
   source.take(step.code, sent);
   if (sent.outputs.empty()) return result;
   result.message = sent.outputs.front().message;
@@ -429,7 +427,7 @@ std::optional<Driver::Due> Driver::update_timers() {
   for (const sim::ActorId id : model_->roles->nodes) {
     for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
       const sim::Action action = sim::make_step_action(id, step.code);
-      if (!step.fair || !world_.is_enabled(action)) continue;  // unfair steps need `take`
+      if (!step.fair || !world_.is_enabled(action)) continue;  // optional steps need `take`
       if (!has_effect(id, step)) continue;
       const sim::Instant at = find_deadline(id, step);
       deadlines[action] = at;
@@ -504,7 +502,7 @@ std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) cons
   }
   node::Node copy = receiver;
   for (std::size_t i = 0; i < queue.size(); ++i) {
-    sim::Effects effects(false);
+    sim::Effects effects(/*record_notes=*/false);
     copy.receive(spec.from, spec.stream, *queue[i], effects);
     const bool replies =
         std::ranges::count(effects.outputs, sim::Output::Kind::reply, &sim::Output::kind) > 0;

@@ -41,6 +41,7 @@ constexpr sim::Duration kCommandGrace = sim::seconds(2);
 
 const oper::Step& current_step(const oper::Operator& op) { return op.plan()[op.state().finished]; }
 
+// Explains why the operator ended at `reply`. A failed check means drift: the cluster has changed.
 RepairStop explain_refusal(const oper::Operator& op, const std::string& node, const Args& args,
                            const Reply& reply) {
   const oper::Step& step = current_step(op);
@@ -85,8 +86,9 @@ std::optional<LosingCopy> read_copy(Transport& transport, const Topology& topolo
   return std::nullopt;
 }
 
-// Returns the node's key count of each slot. A slot that the server refuses to open counts as 0.
-// `commands_per_slot` are SETSLOT IMPORTING, COUNTKEYSINSLOT and SETSLOT STABLE.
+// A server may hide the keys of a slot that it neither owns nor imports. So this counts them in a
+// transaction of `commands_per_slot`: SETSLOT IMPORTING, COUNTKEYSINSLOT and SETSLOT STABLE. A slot
+// that the server refuses to open counts as 0.
 std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment,
                                             Sessions& sessions, const std::string& node,
                                             const std::vector<Args>& commands_per_slot,
@@ -185,8 +187,8 @@ bool PlanRunner::has_new_epoch() const {
 
 void PlanRunner::drive(oper::Plan plan) {
   oper::Operator op(std::move(plan), config_);
-  Backoff polls({});
-  std::string node;
+  Backoff polls(/*first=*/{});
+  std::string node;  // `node`, `args` and `reply` describe the last command
   Args args;
   Reply reply;
   const auto before_step = [&] {
@@ -248,7 +250,7 @@ void PlanRunner::before_batch(const oper::Operator& op) {
   ++batches_;
   const bool is_check_due = replicated || batches_ % kBatchesPerViewCheck == 0;
   if (!is_check_due) return;
-  oper::Plan checks;
+  oper::Plan checks;  // those directly before this step; they move no keys, so the recursion ends
   const auto finished_steps = std::span(op.plan()).first(op.state().finished);
   for (const oper::Step& step : std::views::reverse(finished_steps)) {
     if (!is_check(step)) break;
@@ -260,6 +262,7 @@ void PlanRunner::before_batch(const oper::Operator& op) {
 }
 
 // Before each batch and the change of owner, waits until the target's replicas have the moved keys.
+// If the repair stops here, the backup from migrate_first_key() goes to the duplicates file.
 void PlanRunner::require_replication(const Member& target) try {
   const std::uint64_t losses_before = replica_losses_;
   replica_losses_ = await_replicas(environment_, topology_, sessions_, target);
@@ -294,9 +297,9 @@ Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
   return reply;
 }
 
-// Migrates one key and verifies, by the target's count of RESTORE commands, that it arrived. The
-// source connects to the target's announced address, at which another server may listen. The plan's
-// checks may use another address and miss that, so the key is read first, as a backup.
+// Tests the route from the source to the target with one key. MIGRATE connects to the address that
+// the target announces, where another server may listen and take the key. So this reads a backup of
+// the key first, and afterwards verifies that the target has counted a RESTORE.
 Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Request& request,
                                     const Args& args) {
   const Member& target = topology_.at(current_step(op).move->to.value);
@@ -347,7 +350,8 @@ Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request
   return reply;
 }
 
-// Runs before the operator receives the reply.
+// Runs before the operator receives the reply. To delete a duplicate key, the operator sends PTTL
+// (read_ttl), DUMP (read_value) and DEL, so the backup is saved at the reply to DUMP.
 void PlanRunner::inspect_reply(const oper::Operator& op, const oper::Request& request,
                                const Reply& reply) {
   if (request.purpose == Purpose::read_ttl) {

@@ -18,8 +18,7 @@ bool is_heartbeat(PacketType type) {
          type == PacketType::heartbeat;
 }
 
-// With node::Heartbeats::merged, the model has one packet type for PING and PONG. It matches a
-// server's PONG, or the PING with the paused flag with which a master replies to MFSTART.
+// A merged heartbeat matches a PONG, or the PING with which a paused master replies to MFSTART.
 bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
   if (wanted.type != PacketType::heartbeat) return sent.type == wanted.type;
   return sent.type == PacketType::pong || (sent.type == PacketType::ping && sent.fields.paused);
@@ -34,10 +33,10 @@ bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun
     return model.actor_of(entry.first) == peer &&
            (entry.second.handshake || !activation.before.config.nodes.contains(entry.first));
   });
-  return is_new || activation.kind == Activation::Kind::restart ||
-         activation.is_step(StepKind::heartbeat) || activation.is_step(StepKind::ping) ||
-         (activation.is_step(StepKind::election_scheduled) &&
-          !activation.after.memory.election.sent) ||
+  if (is_new || activation.kind == Activation::Kind::restart) return true;
+  if (activation.is_step(StepKind::election_scheduled))
+    return !activation.after.memory.election.sent;
+  return activation.is_step(StepKind::heartbeat) || activation.is_step(StepKind::ping) ||
          activation.is_step(StepKind::manual_failover_timeout) ||
          activation.is_step(StepKind::membership_timeout);
 }
@@ -62,6 +61,7 @@ std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
   return packets;
 }
 
+// Accepts new links, and appends the packets that the server has sent to Link::unpaired.
 void BusProxy::poll(ActorId node) {
   const auto read = [&](Link& link, Socket& socket) {
     for (BusPacket& packet : read_packets(socket)) {
@@ -98,10 +98,9 @@ void BusProxy::end_redundant_handshakes(const Activation& activation) {
   for (const auto& [id, record] : activation.before.config.nodes) {
     const ActorId peer = model_.actor_of(id);
     const auto after = activation.after.config.nodes.find(id);
-    if (!record.handshake || peer == activation.from ||
-        after == activation.after.config.nodes.end() || after->second.handshake) {
-      continue;
-    }
+    const bool is_known = after != activation.after.config.nodes.end() && !after->second.handshake;
+    const bool is_ended_by_gossip = record.handshake && is_known && peer != activation.from;
+    if (!is_ended_by_gossip) continue;
     const std::string sender = servers_.to_server_ids(model_.settings().directory[id].id);
     servers_.send(links_[{activation.node, peer}].outbound,
                   make_handshake_reply(sender, servers_.port_number(peer, Port::client),
@@ -189,9 +188,9 @@ BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted)
   return packet;
 }
 
-// Returns a heartbeat with the server's current header. Where a PONG will do, this sends a probe
-// (make_probe_packet()), which needs no cron tick. Some versions send that PONG without extensions;
-// if `wanted` has extensions, this makes the server reconnect and send a PING instead.
+// Makes the server send a heartbeat now. Where a PONG will do, this sends a probe: a PING from an
+// unknown node, which has no other effect. Some versions reply to it without extensions; if
+// `wanted` has extensions, this makes the server reconnect and send a PING instead.
 BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted) {
   const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
   if (wanted.type == PacketType::pong || (is_merged && wanted.type != PacketType::ping)) {
@@ -238,13 +237,13 @@ std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const Bu
   return distance;
 }
 
-// A server gossips about a random sample of nodes, so this requests further heartbeats until
-// the sample is equivalent to the model's.
+// Returns the server's packet for activation.outputs[output]. A heartbeat gossips about random
+// nodes, so this requests further ones ("samples"), and copies in the gossip closest to `wanted`.
 BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output,
                                 const BusPacket& wanted) {
   const ActorId from = activation.node, to = activation.outputs[output].to;
-  if (!is_heartbeat(wanted.type) || is_blocked(activation.after))
-    return take_sent(from, to, wanted);
+  const bool can_request = !is_blocked(activation.after);  // a server in MIGRATE does not reply
+  if (!is_heartbeat(wanted.type) || !can_request) return take_sent(from, to, wanted);
   BusPacket best = is_sent_by_timer(activation, to, model_) ? request_heartbeat(from, to, wanted)
                                                             : take_sent(from, to, wanted);
   const auto learnable = learnable_.find({activation.number, output});
@@ -350,18 +349,18 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   // The model repeats MEET during a handshake, but a server sends it once. A receiver that does not
   // know the sender yet gets that one MEET; any other receiver gets the paired heartbeat.
   const std::optional<BusPacket>& meet = links_[{activation.from, activation.node}].last_meet;
-  const bool is_repeated = activation.before.config.nodes.contains(sender);
+  const bool knows_sender = activation.before.config.nodes.contains(sender);
   const BusPacket& sent = in_flight_.at({activation.message, activation.node});
-  if (packet.header.type == PacketType::meet && !is_repeated && meet) {
+  if (packet.header.type == PacketType::meet && !knows_sender && meet) {
     return send_inbound(activation.node, sender, replace_gossip(*meet, sent).bytes);
   }
   // A merged heartbeat has the effects of a PONG, but the server may have sent it as a PING.
-  const bool is_merged_ping = packet.header.type == PacketType::heartbeat &&
-                              sent.type == PacketType::ping &&
-                              activation.before.config.nodes.contains(sender);
+  const bool is_merged_ping =
+      packet.header.type == PacketType::heartbeat && sent.type == PacketType::ping && knows_sender;
   std::string bytes = is_merged_ping ? convert_to_pong(sent.bytes) : sent.bytes;
-  if (!packet.header.no_failover) clear_no_failover(bytes);  // see TimerDriver::hold_election()
-  if (is_heartbeat(sent.type)) reset_blacklist_ttls(bytes);
+  // The replay sets cluster-replica-no-failover to delay elections. Peers must not see that flag.
+  if (!packet.header.no_failover) clear_no_failover(bytes);
+  if (is_heartbeat(sent.type)) reset_blacklist_ttls(bytes);  // to the full 60 s, as in the model
   // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
   const bool is_reply = (sent.type == PacketType::pong || is_merged_ping) &&
                         (settings.streams == 1 || activation.stream == protocol::kReplies);

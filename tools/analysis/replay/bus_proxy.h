@@ -1,7 +1,8 @@
 // Carries cluster bus packets between the servers. Each packet that a model node sends is paired
 // with an equal one from its server. The proxy delivers that one when the model delivers its own.
 // The servers' other PINGs and PONGs are dropped; any other unpaired packet is a divergence.
-// An activation is one call of a model node's handler (model_run.h).
+// An activation is one call of a model node's handler (model_run.h). A heartbeat is a PING, PONG or
+// MEET. A model with "merged" heartbeats has one packet type that stands for both PING and PONG.
 #pragma once
 
 #include <map>

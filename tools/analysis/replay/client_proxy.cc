@@ -22,12 +22,12 @@ void ClientProxy::enqueue(const Activation& activation, const protocol::Command&
 
 bool ClientProxy::withdraw_migrate(const Activation& activation) {
   const node::VolatileState& after = activation.after.memory;
-  // Continue only if this activation starts a MIGRATE whose caller was already waiting.
-  if (is_blocked(activation.before) || !after.migration ||
+  const bool starts_migrate = !is_blocked(activation.before) && is_blocked(activation.after);
+  if (!starts_migrate) return false;
+  const bool was_postponed =
       std::ranges::count(activation.before.memory.waiting, after.migration->caller,
-                         &node::WaitingCommand::caller) == 0) {
-    return false;
-  }
+                         &node::WaitingCommand::caller) > 0;
+  if (!was_postponed) return false;
   NodeClients& clients = clients_[activation.node];
   std::vector<node::Caller> callers = {after.migration->caller};
   for (const node::WaitingCommand& waiting : after.waiting) {
@@ -58,11 +58,14 @@ void ClientProxy::flush(const Activation& activation) {
 void ClientProxy::compare_next_reply(Session& session, const protocol::ReplyMessage* expected) {
   session.reader.feed(std::exchange(servers_.receive(session.socket), {}));
   const std::optional<Reply> reply = session.reader.next();
-  // Without a pending command, an expected reply has come too early, and was reported then.
-  const bool is_due = expected != nullptr && (!expected->solicited || !session.pending.empty());
+  const bool expects_push = expected != nullptr && !expected->solicited;  // a Pub/Sub message
+  const bool answers_command = !expects_push && !session.pending.empty();
+  // If the model replies but no command is pending, the server has replied earlier than the model.
+  // That was reported then, so the missing reply is not reported again.
+  const bool is_due = expects_push || (expected != nullptr && answers_command);
   if (!reply && !is_due) return;
-  Args command = {"SUBSCRIBE"};  // the only source of unsolicited replies
-  if (!session.pending.empty() && (expected == nullptr || expected->solicited)) {
+  Args command = {"SUBSCRIBE"};  // a push is reported as a reply to this
+  if (answers_command) {
     command = session.pending.front();
     if (reply) session.pending.pop_front();
   }

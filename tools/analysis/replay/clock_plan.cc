@@ -3,6 +3,8 @@
 //   1. advance_clock() moves the node's clock past the deadline of the timer that fires, if any.
 //   2. keep_running() postpones the start of its other timers, so that they do not fire too.
 //   3. update_timers() notes the timers that the activation starts or cancels.
+// A StepCode names a timer of the model: its kind, the peer that it is about (step_node), and a
+// variant (step_b). For example, (membership_timeout, B, kBlacklist) ends the ban on a forgotten B.
 // SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState.
 #include "tools/analysis/replay/clock_plan.h"
 
@@ -22,6 +24,7 @@ using node::StepKind;
 
 // The servers' own durations in ms, when their node timeout is kShortTimeout.
 constexpr WallTime kHandshakeTimeout = 1000;
+constexpr WallTime kCooldownTime = 2 * kShortTimeout;  // until it clears FAIL, or votes again
 constexpr WallTime kRejoinDelay = 500;
 constexpr WallTime kElectionRetryTime = 4000;
 constexpr WallTime kElectionDelayPerRank = 1000;
@@ -62,11 +65,11 @@ bool is_blacklist_timer(sim::StepCode code) {
 
 // Returns the server's duration for a timer whose start the plan can move, or nullopt for any other
 // step. Most durations are the same as in the model.
-std::optional<WallTime> find_duration(const sim::EnabledStep& step) {
+std::optional<WallTime> find_movable_duration(const sim::EnabledStep& step) {
   const auto model_duration = static_cast<WallTime>(step.delay_min.us / 1000);
   switch (node::step_kind(step.code)) {
     case StepKind::membership_timeout:
-      if (node::step_b(step.code) == node::kUnknownNode) return std::nullopt;  // see find_delay()
+      if (node::step_b(step.code) == node::kUnknownNode) return std::nullopt;  // a repeated MEET
       return node::step_b(step.code) == node::kHandshake ? kHandshakeTimeout : model_duration;
     case StepKind::manual_failover_timeout:
     case StepKind::setslot_timeout:
@@ -81,11 +84,11 @@ std::optional<WallTime> find_duration(const sim::EnabledStep& step) {
   }
 }
 
-// Returns the time that must pass for an activation, apart from the timers of find_duration().
-WallTime find_delay(const Activation& activation) {
+// Returns how far the clock must advance for a timer whose start the plan cannot move, or 0.
+WallTime find_fixed_delay(const Activation& activation) {
   const node::NodeState& state = activation.before;
   if (activation.kind == Activation::Kind::restart) return kWritableDelay;
-  if (has_packet_timer_elapsed(activation).value_or(false)) return 2 * kShortTimeout + kMargin;
+  if (has_packet_timer_elapsed(activation).value_or(false)) return kCooldownTime + kMargin;
   if (activation.kind != Activation::Kind::step) return 0;
   switch (node::step_kind(activation.step)) {
     case StepKind::suspect:
@@ -105,6 +108,7 @@ WallTime find_delay(const Activation& activation) {
       return kPauseAfterGrant;
     case StepKind::key_expiry: {
       if (node::step_b(activation.step) != node::kKeyExpires) return 0;
+      // For this kind of step, step_node() is the key's position in `expires`.
       const auto position = static_cast<std::ptrdiff_t>(node::step_node(activation.step));
       return check_duration(std::next(state.expires.begin(), position)->second.ttl_ms) + kMargin;
     }
@@ -124,6 +128,7 @@ bool rejoins_cluster(const Activation& activation) {
 }
 
 // Whether the server may count the failure reports about `subject` under a short node timeout.
+// Counting discards old reports, so those that the model still has must look recent at that time.
 bool counts_reports(const Activation& activation, const Timing& timing, node::NodeId subject) {
   if (activation.before.config.nodes.at(subject).fail) return false;
   if (activation.is_step(StepKind::suspect)) {
@@ -174,7 +179,7 @@ std::optional<bool> has_packet_timer_elapsed(const Activation& activation) {
   return node::peer_state(activation.before, sender->first).fail_undo_elapsed;
 }
 
-// Moves the clock past the timer's deadline. Unless the timer's start is fixed, that start is moved
+// Moves the clock past the timer's deadline. Unless the timer's start is final, that start is moved
 // back, so that the clock advances as little as possible and other timers do not expire.
 void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   if (!clock.timers.contains(code)) return;
@@ -193,7 +198,7 @@ void ClockPlan::expire(Clock& clock, sim::StepCode code) {
   if (starter.setslot) starter.setslot->expires_in = current_activation;
 }
 
-// Postpones the timer's start, unless that is fixed, so that the timer still runs at time `until`.
+// Postpones the timer's start, unless that is final, so that the timer still runs at time `until`.
 void ClockPlan::keep_running(const Timer& timer, WallTime until) {
   Entry& starter = entries_[timer.started_in];
   WallTime needed_start = until - timer.duration;
@@ -233,7 +238,7 @@ void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
   }
   std::map<sim::StepCode, Timer> running;
   for (const sim::EnabledStep& step : enabled) {
-    const std::optional<WallTime> duration = find_duration(step);
+    const std::optional<WallTime> duration = find_movable_duration(step);
     if (!duration) continue;
     running.insert(clock.timers.extract(step.code));  // one that already runs keeps its start
     if (running.contains(step.code)) continue;
@@ -241,7 +246,7 @@ void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
     const bool has_deadline = kind != StepKind::report_timeout;
     running.emplace(step.code, Timer{activation.number, *duration, has_deadline});
     if (kind == StepKind::setslot_timeout && sends_setslot(activation)) {
-      entries_.back().setslot = SetslotWait{*duration, {activation.number}};
+      entries_.back().setslot = SetslotWait{*duration, /*pending_in=*/{activation.number}};
     }
   }
   clock.timers = std::move(running);
@@ -282,7 +287,7 @@ void ClockPlan::resolve_conflicts() {
 // Moves the node's clock through the activation, and returns the readings.
 Timing ClockPlan::advance_clock(Clock& clock, const Activation& activation) {
   Timing timing{.before = clock.now};
-  clock.now += find_delay(activation);
+  clock.now += find_fixed_delay(activation);
   if (activation.kind == Activation::Kind::step) expire(clock, activation.step);
   if (ends_manual_failover(activation)) expire(clock, kManualFailoverTimer);
   timing.now = timing.start = clock.now;
@@ -301,7 +306,8 @@ void ClockPlan::append(const Activation& activation) {
   if (schedules_election(activation)) {
     entry.timing.retries_election = std::exchange(clock.has_expired_election, false);
   }
-  // An election ignores earlier votes, so keep_running() must not postpone it for a failure report.
+  // One packet can both add a failure report and schedule an election. If keep_running() postponed
+  // it to keep the report recent, the election would start in the future and ignore its votes.
   entry.is_start_final = schedules_election(activation) &&
                          activation.kind == Activation::Kind::receive &&
                          message_as<protocol::Packet>(activation.message) != nullptr;

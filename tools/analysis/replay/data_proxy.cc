@@ -70,6 +70,7 @@ std::vector<MessageKey> select_messages(const Activation& activation, ActorId to
 using protocol::JobMessage;
 using JobKind = JobMessage::Kind;
 
+// True for Valkey, where the source starts a job. On Redis, the target does.
 bool is_source_driven(const ModelRun& model) {
   return model.settings().migrations == node::AtomicMigration::by_source;
 }
@@ -80,6 +81,7 @@ JobKind find_opening_kind(const ModelRun& model) {
 }
 
 bool ends_job(JobKind kind) { return kind == JobKind::close || kind == JobKind::reject; }
+bool is_restart_notice(const JobMessage& sent) { return sent.job.initiator == protocol::kNoNode; }
 
 // Returns the text that completes a message on the wire, or nothing if it has no fixed text.
 std::string find_job_keyword(JobKind kind, bool by_source) {
@@ -200,8 +202,9 @@ void DataProxy::set_awaited_by_setslot(ActorId replica, ActorId master, bool is_
   servers_.send(link->acceptor, request);
 }
 
-// Gives each of `messages` one part of the sender's output, and the first any surplus. With too few
-// parts, as for a MULTI that the model sends command by command, the last message gets them all.
+// Splits the sender's output into parts, and gives each of `messages` one. With two messages, the
+// parts a, b, c become (a b) and (c). If there are too few parts, as for a MULTI that the model
+// sends command by command, the last message gets them all, and the others are marked as partial.
 void DataProxy::assign(Connection& connection, ActorId sender, const Messages& messages) {
   std::vector<std::string> parts =
       split_effects(std::exchange(servers_.receive(connection.end_at(sender)), {}),
@@ -318,14 +321,15 @@ void DataProxy::deliver(const Activation& activation) {
     if (activation.stream == protocol::kData && !servers_.is_open(socket)) {
       socket = servers_.connect(activation.node, Port::client);
     }
-    // TCP cannot skip bytes: the connection breaks if the model has lost an earlier command.
-    const bool is_replica =
-        connection->purpose == Purpose::replication && &socket == &connection->initiator;
-    // A SETSLOT that moves the replica to another shard also ends the stream, but is executed.
-    const bool has_gap = activation.after.memory.replicating_from == protocol::kNoNode &&
-                         activation.after.config == activation.before.config;
-    if (is_replica && has_gap) servers_.close(socket);
-    if (is_replica) servers_.receive(socket).clear();  // discards the ACKs of earlier offsets
+    if (connection->purpose == Purpose::replication && &socket == &connection->initiator) {
+      // The model's replica stops replicating if it has missed a command. TCP cannot skip bytes, so
+      // the connection breaks. It also stops after a SETSLOT that moves it to another shard, but
+      // that changes its config, and the server must receive that command.
+      const bool has_stopped = activation.after.memory.replicating_from == protocol::kNoNode;
+      if (has_stopped && activation.after.config == activation.before.config)
+        servers_.close(socket);
+      servers_.receive(socket).clear();  // discards the ACKs of earlier offsets
+    }
     servers_.send(socket, bytes);
   }
 }
@@ -442,7 +446,7 @@ void DataProxy::reset_migrate(ActorId source, ActorId target) {
 // Redis's target opens one for the stream and one for the snapshot.
 // SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
 
-// A message without a job reports a restart, and matches all job connections between the two nodes.
+// The notice of a restart names no job, and matches all job connections between the two nodes.
 std::vector<DataProxy::Connection*> DataProxy::find_job_connections(const JobMessage& message,
                                                                     ActorId sender,
                                                                     ActorId receiver) {
@@ -452,7 +456,7 @@ std::vector<DataProxy::Connection*> DataProxy::find_job_connections(const JobMes
     if (each.purpose != Purpose::job || !each.established) continue;
     if (each.end_at(sender).node != sender || each.end_at(receiver).node != receiver) continue;
     const bool has_job = each.job == message.job && each.attempt == message.attempt;
-    if (has_job || message.job.initiator == protocol::kNoNode) found.push_back(&each);
+    if (has_job || is_restart_notice(message)) found.push_back(&each);
   }
   return found;
 }
@@ -478,6 +482,7 @@ void DataProxy::discard_handshake_replies(Connection& connection) {
   expected.erase(expected.begin(), in_expected);
 }
 
+// Runs the initiator until it has connected to `peer`, and labels the connections with the job.
 void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId peer) {
   // Attempt numbers wrap around, so an old connection may have this one's job and attempt.
   for (Connection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
@@ -547,7 +552,7 @@ void DataProxy::collect_jobs(const Activation& activation) {
 void DataProxy::deliver_job(const Activation& activation, const JobMessage& message) {
   const ActorId node = activation.node;
   const bool opens_job = message.kind == find_opening_kind(model_);
-  if (message.job.initiator == protocol::kNoNode) {
+  if (is_restart_notice(message)) {
     // In the model, the notice of a restart also ends a connection that was opened since.
     for (Connection* each : find_job_connections(message, activation.from, node)) {
       servers_.close(each->end_at(node));

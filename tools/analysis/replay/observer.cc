@@ -1,3 +1,5 @@
+// Each describe_*() function turns a reply into Fields, a map from a label to a text, such as
+// "CLUSTER LINKS: link to B" -> "open". It omits whatever can differ between two equal binaries.
 #include "tools/analysis/replay/observer.h"
 
 #include <fmt/format.h>
@@ -38,17 +40,17 @@ std::string format_map(const Reply& map, const std::set<std::string>& omitted = 
 }
 
 void describe_slots_reply(const Reply& reply, const Inspection& inspection, Fields& fields) {
+  // An entry is [first slot, last slot, master, replicas...]; a node is [IP, port, ID, metadata].
   for (const Reply& entry : reply.items) {
     if (entry.items.size() < 3) continue;
     std::vector<std::string> nodes;
-    // An entry is: first slot, last slot, master, replicas. A replay omits the
-    // replicas: whether one is listed depends on its offset, which replayed packets do not report.
+    // A replay omits replicas: they are listed only with an offset, which its packets lack.
     const std::size_t end = inspection.is_replay() ? 3 : entry.items.size();
     for (std::size_t i = 2; i < end; ++i) {
       const std::vector<Reply>& node = entry.items[i].items;
       if (node.size() < 3) continue;
-      nodes.push_back(fmt::format("{} at {}:{}", inspection.name_of(node[2].text), node[0].text,
-                                  node[1].number));
+      const std::string name = inspection.name_of(node[2].text);
+      nodes.push_back(fmt::format("{} at {}:{}", name, node[0].text, node[1].number));
       if (node.size() > 3 && !node[3].items.empty()) nodes.back() += " " + format_map(node[3]);
     }
     if (!nodes.empty()) std::sort(nodes.begin() + 1, nodes.end());
@@ -62,7 +64,7 @@ void describe_shards_reply(const Reply& reply, const Inspection& inspection, Fie
     std::map<std::string, std::string> members;
     for (const Reply& node : find_map_value(shard, "nodes").items) {
       const std::string name = inspection.name_of(find_map_value(node, "id").text);
-      if (name.size() == kNodeIdLength) continue;  // a handshake has a random ID
+      if (name.size() == kNodeIdLength) continue;  // a handshake has an ID, but no name
       members[name] = format_map(node, {"id", "replication-offset"});
       // A replica counts as loading while its reported offset is 0, which is arbitrary in a replay.
       if (inspection.is_replay()) replace_all(members[name], "loading", "online");
@@ -122,7 +124,7 @@ void describe_cluster_info(const Reply& reply, const Inspection& inspection, Fie
 void describe_links(const Reply& reply, const Inspection& inspection, Fields& fields) {
   for (const Reply& link : reply.items) {
     const std::string peer = inspection.name_of(find_map_value(link, "node").text);
-    if (peer.size() == kNodeIdLength) continue;  // a handshake has a random ID
+    if (peer.size() == kNodeIdLength) continue;  // a handshake has an ID, but no name
     fields["CLUSTER LINKS: link " + find_map_value(link, "direction").text + " " + peer] = "open";
   }
 }
@@ -187,6 +189,7 @@ struct Pipeline {
   }
 };
 
+// Observes redirections: reads each key, a missing key of its slot, and both in one command.
 void add_key_reads(const Inspection& inspection, Pipeline& pipeline, Fields& fields) {
   std::set<Args> reads;
   std::set<std::string> absent_keys;
@@ -211,7 +214,7 @@ void add_key_reads(const Inspection& inspection, Pipeline& pipeline, Fields& fie
   for (const Args& modes : {Args{}, {"ASKING"}, {"READONLY"}, Args{"READONLY", "ASKING"}}) {
     for (const Args& read : reads) add_read(modes, read);
   }
-  for (const Args& read : reads) {  // both modes must end
+  for (const Args& read : reads) {  // the second command must undo the first
     add_read({"READONLY", "READWRITE"}, read);
     add_read({"ASKING", "PING"}, read);
   }

@@ -9,6 +9,11 @@ using protocol::Rule;
 
 // The hash tag {b} is slot 3300, and {c} is slot 7365. An `anchor` is a slot that never moves, so
 // that its master keeps one. Each probe below is {rule, scenario, events, implied rule}.
+// `views` says how the initial view of a node differs from the cluster. Besides commands:
+//   gossip A B          B receives the bus packets in flight from A, and then a new heartbeat
+//   deliver A -> B:     B receives one bus packet from A
+//   deliver/2 A -> B:   likewise on the replication connection; /3 is the connection of MIGRATE
+//   step A: suspect B   A takes this step of its own, as when a timer fires
 const std::string kOneNode = R"(cluster:
   A: {epoch: 1, slots: [3300, 7365], keys: {3300: ["{b}1"]}}
 )";

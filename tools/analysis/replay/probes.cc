@@ -29,7 +29,7 @@ class DialectProber {
     }
   }
 
-  // Copies another binary's measured rules. `suspects` and rules decided by count are probed again.
+  // Starts from another binary's measured rules. run() probes those not marked `measured` here.
   void inherit(const MeasuredDialect& other, const std::set<protocol::Rule>& suspects) {
     for (std::size_t i = 0; i < other.rules.size(); ++i) {
       const RuleMeasurement& known = other.rules[i];
@@ -82,7 +82,7 @@ class DialectProber {
   // Scores a run: 0 unless the binary agrees with it. A replay ignores heartbeats and timers that
   // the model lacks, so the runs with and without a rule can both agree. The one with more packets
   // and events then explains more of what the binary does, and has the higher score.
-  static std::size_t count_evidence(const ReplayResult& replay) {
+  static std::size_t score_replay(const ReplayResult& replay) {
     const bool agrees = replay.status == ReplayStatus::confirmed;
     return agrees ? 1 + replay.packets + replay.run_length : 0;
   }
@@ -101,21 +101,21 @@ class DialectProber {
     const auto is_inconclusive = [](const ReplayResult& each) {
       return each.status == ReplayStatus::inconclusive;
     };
-    const std::size_t for_on = count_evidence(with), for_off = count_evidence(without);
+    const std::size_t score_on = score_replay(with), score_off = score_replay(without);
     measurement.problem.clear();
-    if (is_inconclusive(with) || is_inconclusive(without) || for_on + for_off == 0) {
+    if (is_inconclusive(with) || is_inconclusive(without) || score_on + score_off == 0) {
       const Difference& found = (rules_[position] ? with : without).difference;
       measurement.evidence = RuleEvidence::undecided;
       measurement.problem = is_inconclusive(with) ? with.reason : without.reason;
       if (!measurement.problem.empty()) return;
       measurement.problem = fmt::format("node {}, {}: {} in the model, {} on the server",
                                         found.node, found.field, found.model, found.server);
-    } else if (for_on == for_off) {
+    } else if (score_on == score_off) {
       measurement.evidence = RuleEvidence::no_effect;
     } else {
       measurement.evidence = RuleEvidence::measured;
-      measurement.is_decided_by_count = for_on > 0 && for_off > 0;
-      rules_ = for_on > for_off ? on : off;
+      measurement.is_decided_by_count = score_on > 0 && score_off > 0;
+      rules_ = score_on > score_off ? on : off;
     }
   }
 

@@ -65,7 +65,7 @@ class Replayer {
 
   // Whether the last activation was a replica migration. The master that a server picks for it,
   // among those without replicas, depends on the order of its hash table.
-  bool depends_on_hash_order() const { return chooses_orphan_; }
+  bool depends_on_hash_order() const { return is_migrating_replica_; }
 
  private:
   // Executes the run on the model alone, for the decisions that depend on later events.
@@ -73,11 +73,11 @@ class Replayer {
     ModelRun model(system_);
     for (const sim::Action action : actions) {
       for (const Activation& activation : model.take(action)) {
-        plan_.append(activation);
+        clock_plan_.append(activation);
         bus_.anticipate(activation);
       }
     }
-    plan_.resolve_conflicts();
+    clock_plan_.resolve_conflicts();
   }
 
   void start_cluster() {
@@ -132,7 +132,7 @@ class Replayer {
   // delay.
   // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover and CLUSTER_MF_TIMEOUT in src/cluster.h.
   void observe_idle_servers() {
-    chooses_orphan_ = false;
+    is_migrating_replica_ = false;
     for (const WallTime time : {1200, 5000}) {
       start_event({.description = fmt::format("{} ms pass, and no message arrives", time),
                    .id = {.args = {"idle"}}});
@@ -142,8 +142,8 @@ class Replayer {
         bus_.drop_packets(node);
         observer_.read_files(result_.event, node);
       }
-      servers_.take_interventions();  // they only restore the default settings
-      observe({});
+      servers_.take_interventions();  // discarded, as they only restore the default settings
+      record_outputs();
     }
   }
 
@@ -230,8 +230,9 @@ class Replayer {
   // compares its replies, its state and its messages.
   void execute(const Activation& activation) {
     const ActorId node = activation.node;
-    chooses_orphan_ = activation.is_step(node::StepKind::migrate_replica);
-    if (activation.number == plan_.size()) plan_.append(activation);  // in complete_comparisons()
+    is_migrating_replica_ = activation.is_step(node::StepKind::migrate_replica);
+    // look_ahead() has not seen the events that complete_comparisons() adds.
+    if (activation.number == clock_plan_.size()) clock_plan_.append(activation);
     if (activation.kind == Activation::Kind::crash) {
       servers_.crash(node, activation.crash);
       clients_.disconnect(node);
@@ -239,24 +240,11 @@ class Replayer {
     }
     if (activation.kind == Activation::Kind::restart) {
       servers_.start(node);
-      timers_.warm_up(node, activation.after, plan_[activation].now);
+      timers_.warm_up(node, activation.after, clock_plan_[activation].now);
       outdate_saved_offset(activation.after);
     }
-    const bool resumes_migrate = clients_.withdraw_migrate(activation);
-    if (!is_blocked(activation.before)) timers_.prepare(activation);
-    if (activation.kind == Activation::Kind::step) timers_.fire(activation);
-    if (activation.kind == Activation::Kind::receive) {
-      servers_.attempt([&] { deliver(activation); });
-    }
-    if (resumes_migrate) timers_.finish(activation);  // now, since flush() will block the server
-    if (is_blocked(activation.before) && !is_blocked(activation.after)) {
-      timers_.prepare_commands(activation);
-    }
-    clients_.flush(activation);
-    // A manual failover needs the master's exact offset, so deliver the rest of the stream.
-    if (activation.after.memory.manual.offset_known) data_.flush_replication(node);
-    if (!is_blocked(activation.after)) timers_.finish(activation);
-    if (activation.before.config.me != activation.after.config.me) {
+    apply_input(activation);
+    if (activation.before.config.me != activation.after.config.me) {  // CLUSTER RESET HARD
       servers_.bind_id(model_.settings().directory[activation.after.config.me].id,
                        servers_.execute(node, {"CLUSTER", "MYID"}).text);
     }
@@ -266,17 +254,36 @@ class Replayer {
     data_.collect(activation);
   }
 
+  // Fires the timer or delivers the message. timers_.prepare() first sets the server's clock and
+  // options, and timers_.finish() restores them; neither works while MIGRATE blocks the server.
+  void apply_input(const Activation& activation) {
+    // If the input ends a pause of writes, a MIGRATE that the pause postponed waits for flush().
+    const bool resumes_migrate = clients_.withdraw_migrate(activation);
+    if (!is_blocked(activation.before)) timers_.prepare(activation);
+    if (activation.kind == Activation::Kind::step) timers_.fire(activation);
+    if (activation.kind == Activation::Kind::receive) {
+      servers_.attempt([&] { deliver(activation); });
+    }
+    if (resumes_migrate) timers_.finish(activation);  // now, since flush() will block the server
+    const bool ends_migrate = is_blocked(activation.before) && !is_blocked(activation.after);
+    if (ends_migrate) timers_.prepare_commands(activation);
+    clients_.flush(activation);  // sends the queued client commands
+    // A manual failover needs the master's exact offset, so deliver the rest of the stream.
+    if (activation.after.memory.manual.offset_known) data_.flush_replication(activation.node);
+    if (!is_blocked(activation.after)) timers_.finish(activation);
+  }
+
   void deliver(const Activation& activation) {
     const sim::MessagePtr& message = activation.message;
     const node::VolatileState& after = activation.after.memory;
     if (const auto* packet = message_as<protocol::Packet>(message)) {
       bus_.deliver(activation, *packet);
       bus_.end_redundant_handshakes(activation);
-    } else if (activation.stream >= protocol::kReplication) {
+    } else if (activation.stream >= protocol::kReplication) {  // or MIGRATE, or atomic migration
       data_.deliver(activation);
     } else if (const auto* command = message_as<protocol::Command>(message)) {
       protocol::Command sent = *command;
-      if (const std::optional<WallTime> timeout = plan_[activation].setslot_timeout) {
+      if (const std::optional<WallTime> timeout = clock_plan_[activation].setslot_timeout) {
         sent.args.insert(sent.args.end(), {"TIMEOUT", std::to_string(*timeout)});
       }
       clients_.enqueue(activation, sent);
@@ -316,7 +323,8 @@ class Replayer {
     ++result_.states;
   }
 
-  // Whether the action brings a node closer to a state in which it can be compared.
+  // Whether the action brings a node closer to a state in which it can be compared: it restarts or
+  // resumes the node, advances its MIGRATE, or completes an incoming transaction or snapshot.
   bool enables_comparison(sim::Action action) const {
     if (action.kind() == sim::ActionKind::recovery) {
       return sim::find_fault_handler(action.fault_kind()).changes_status();
@@ -351,16 +359,16 @@ class Replayer {
   const ReplayOptions& options_;
   const sim::System& system_;
   ModelRun model_;
-  ClockPlan plan_;
+  ClockPlan clock_plan_;
   ServerGroup servers_;
   Comparator comparator_{model_, servers_};
   BusProxy bus_{model_, servers_};
   DataProxy data_{model_, servers_};
   ClientProxy clients_{model_, servers_, comparator_};
-  TimerDriver timers_{model_, plan_, servers_, bus_, data_, comparator_};
+  TimerDriver timers_{model_, clock_plan_, servers_, bus_, data_, comparator_};
   ReplayObserver observer_{model_, servers_};
   ReplayResult result_;
-  bool chooses_orphan_ = false;  // see depends_on_hash_order()
+  bool is_migrating_replica_ = false;  // see depends_on_hash_order()
 };
 
 }  // namespace

@@ -11,6 +11,8 @@
 
 namespace slotlab::replay {
 
+// Starting servers is slow, so start_all() saves a snapshot of them here. The next replay with the
+// same setup finds this object in ReplayOptions::cache, and restores the snapshot instead.
 struct StartedServers {
   explicit StartedServers(const sim::process::SimulationOptions& options) : simulation(options) {}
 

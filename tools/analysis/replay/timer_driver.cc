@@ -1,4 +1,10 @@
 // Start at prepare(), fire() and finish(). timer_driver.h defines "activation", "tick" and "hold".
+// A server's wall clock moves only when it is set, and servers_.advance() runs one tick.
+// plan_[activation] has four clock readings: the activation begins at `before`, its timer is due at
+// `now`, and it ends at `end`. Its input is delivered at `start`, which may be in the past or the
+// future, so that the timers which the input starts expire exactly when the model fires them.
+// kShortTimeout (2 ms) is a node timeout that expires at once; kLongTimeout (a day) never does.
+// Keepalives are packets that Slotlab sends to a server so that its peers do not time out.
 // SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState in
 // src/cluster.c.
 #include "tools/analysis/replay/timer_driver.h"
@@ -41,6 +47,14 @@ bool awaits_election(const node::NodeState& state) {
 
 bool starts_manual_failover(const Activation& activation) {
   return std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0;
+}
+
+bool flags_node_as_failed(const Activation& activation) {
+  const auto& after = activation.after.config.nodes;
+  for (const auto& [id, before] : activation.before.config.nodes) {
+    if (!before.fail && after.contains(id) && after.at(id).fail) return true;
+  }
+  return false;
 }
 
 bool sends_packet(const Activation& activation) {
@@ -192,10 +206,10 @@ void TimerDriver::close_link_to_suspected_master(const Activation& activation) {
   const node::DurableState& config = activation.before.config;
   const auto master = config.nodes.find(find_own_record(activation.before).master);
   const auto* command = message_as<protocol::Command>(activation.message);
-  if (master != config.nodes.end() && master->second.pfail && command != nullptr &&
-      format_command_name(command->args) == "CLUSTER FAILOVER" && command->args.size() == 2) {
-    bus_.close_outbound(activation.node, model_.actor_of(master->first));
-  }
+  if (master == config.nodes.end() || !master->second.pfail || command == nullptr) return;
+  const bool is_plain_failover =
+      format_command_name(command->args) == "CLUSTER FAILOVER" && command->args.size() == 2;
+  if (is_plain_failover) bus_.close_outbound(activation.node, model_.actor_of(master->first));
 }
 
 // A server clears a FAIL flag, or votes again, only after twice the node timeout. This sets the
@@ -209,17 +223,14 @@ void TimerDriver::prepare_packet_timer(const Activation& activation) {
     set_packet_timeout(node, *has_elapsed ? kShortTimeout : kLongTimeout);
     // The clock can move back, so the FAIL flag may be dated later than this packet.
     const WallTime undo_time = overrides.last_failure + 2 * kShortTimeout + 1;
-    if (*has_elapsed && timing.start < undo_time && timing.start >= timing.now) {
+    const bool is_backdated = timing.start < timing.now;  // for another timer, so it must stay
+    if (*has_elapsed && start < undo_time && !is_backdated) {
       start = undo_time;
       servers_.set_wall_clock(node, start);
     }
   }
-  for (const auto& [id, record] : activation.before.config.nodes) {
-    const auto after = activation.after.config.nodes.find(id);
-    if (record.fail || after == activation.after.config.nodes.end() || !after->second.fail)
-      continue;
+  if (flags_node_as_failed(activation))
     overrides.last_failure = std::max(overrides.last_failure, start);
-  }
 }
 
 // Lets the server request votes in this activation if the model does, and holds it back otherwise.
@@ -244,6 +255,7 @@ void TimerDriver::prepare(const Activation& activation) {
   const Timing& timing = plan_[activation];
   Overrides& overrides = overrides_[node];
   prepare_election(activation);
+  // To retry a manual election, prepare_election() has already sent FAILOVER FORCE at `start`.
   const bool starts_by_force = timing.retries_election && activation.before.memory.manual.can_start;
   servers_.set_wall_clock(node, starts_by_force ? timing.now : timing.start);
   if (starts_manual_failover(activation) && find_own_record(activation.after).replica) {
@@ -376,6 +388,7 @@ void TimerDriver::expire_report(const Activation& activation) {
   servers_.intervene(activation.node, {"CLUSTER", "COUNT-FAILURE-REPORTS", id});
 }
 
+// The model has two steps: the TTL elapses (kKeyExpires), and active expiry deletes the key.
 void TimerDriver::expire_key(const Activation& activation) {
   const ActorId node = activation.node;
   if (node::step_b(activation.step) == node::kKeyExpires) return servers_.advance(node);
@@ -418,7 +431,7 @@ void TimerDriver::fire_membership_timer(const Activation& activation) {
     servers_.intervene(activation.node, {"CLUSTER", "FORGET", std::string(40, 'f')});
     return;
   }
-  tick_with_timeout(activation.node, activation.before, kShortTimeout);
+  tick_with_timeout(activation.node, activation.before, kShortTimeout);  // a handshake times out
 }
 
 void TimerDriver::fail_migrate(const Activation& activation) {
@@ -471,13 +484,14 @@ void TimerDriver::fire(const Activation& activation) {
       return suspect(activation);
     case StepKind::report_timeout:
       return expire_report(activation);
-    case StepKind::election_scheduled:
-      if (schedules_election(activation) &&
-          (activation.after.memory.election.sent ||
-           !activation.settings->dialect.has(protocol::Rule::best_replica_skips_delay))) {
-        schedule_election(activation);
-      }
+    case StepKind::election_scheduled: {
+      // A server that may skip the election delay stays held until the model requests votes.
+      const bool stays_held =
+          activation.settings->dialect.has(protocol::Rule::best_replica_skips_delay) &&
+          !activation.after.memory.election.sent;
+      if (schedules_election(activation) && !stays_held) schedule_election(activation);
       return await_view(activation);
+    }
     case StepKind::election_due:
       return end_election_delay(activation);
     case StepKind::migrate_replica:

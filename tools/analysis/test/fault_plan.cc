@@ -1,4 +1,5 @@
 // FaultPlanner gives each fault point a Priority, and select() takes the points in that order.
+// A parent is a finished run, which a new run repeats with one more fault.
 #include "tools/analysis/test/fault_plan.h"
 
 #include <array>
@@ -36,7 +37,7 @@ std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t
   add("program killed after the command", {inject(FaultKind::abort)}, Timing::after);
   add("connection closed before the command", {CommandFault{.kind = CommandFault::Kind::reject}});
   add("reply dropped", {inject(FaultKind::drop_reply)});
-  add("gossip stalls", {serve::SetPace{sim::milliseconds(0)}});
+  add("gossip stalls", {serve::SetPace{sim::milliseconds(0)}});  // commands take no cluster time
   if (options.inject_hangs) {
     add("reply never arrives", {CommandFault{.kind = CommandFault::Kind::hang}});
   }
@@ -48,8 +49,9 @@ std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t
     add(node + " pauses", {inject(FaultKind::pause, node), wait, recover(FaultKind::pause, node)});
   }
   if (!command.is_migrate() || command.args.size() < 2) return out;
-  for (const std::string& node : {command.node, command.args[1]}) {
-    if (options.scenario.node(node) == nullptr) continue;  // an unknown target
+  const std::string& target = command.args[1];  // the log has a node name in place of the address
+  for (const std::string& node : {command.node, target}) {
+    if (options.scenario.node(node) == nullptr) continue;
     add(node + " restarts during the command",
         {inject(FaultKind::crash, node), recover(FaultKind::crash, node)}, Timing::midway);
   }
@@ -93,7 +95,7 @@ enum Priority : std::uint8_t {
 };
 
 Priority prioritize_command(const TestRun& run, std::uint32_t number) {
-  for (const TestViolation& violation : run.resolved) {
+  for (const TestViolation& violation : run.resolved) {  // those that ended during the run
     if (violation.origin != TestViolation::Origin::command) continue;
     if (properties::find_property(violation.property)->modality != sim::Modality::always) continue;
     const std::uint64_t last = std::max(violation.since + 1, violation.until);
@@ -177,7 +179,8 @@ class FaultPlanner {
     }
   }
 
-  // Two faults at the same command are generated only in the order of list_faults().
+  // If the parent already has a fault at this command, only those after it in list_faults() are
+  // added, so that each pair of faults is tried once and not in both orders.
   CommandGroups make_groups(const TestRun& run, std::uint32_t number) const {
     const std::vector<TestFault> faults = list_faults(options_, number, run.commands[number - 1]);
     auto first = faults.begin();

@@ -67,7 +67,8 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
   position_.origin = Origin::none;  // later violations are not part of the initial state
 }
 
-// Updates the invariants, and returns the members of the cluster.
+// Updates the invariants, and returns the members of the cluster. `with_keys` also lists the stored
+// keys, which is slow, to detect a lost or an orphaned one.
 ClusterSnapshot RunChecks::observe(bool with_keys) {
   using properties::kNoKeyLoss, properties::kNoOrphanedKeys;
   ClusterSnapshot members =
@@ -130,14 +131,14 @@ void RunChecks::settle() {
 void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
   if (baseline_ == nullptr) return;
   const std::vector<std::string> masters = list_masters(snapshot);  // each node's master, or ""
+  const auto index_of = [&](const auto& node) { return server_.cluster().find_fault_target(node); };
   std::set<std::string> exchanged;
   for (const auto& [name, successor, follows_fault] : monitor_.history().failovers()) {
-    const std::size_t old_master = server_.cluster().find_fault_target(name);
+    const std::size_t old_master = index_of(name), new_master = index_of(successor);
     const bool is_still_replaced = masters[old_master] == successor;
     if (!follows_fault || !is_still_replaced) continue;
     const bool is_intended = baseline_->final_masters[old_master] == successor;
     if (is_intended || !exchanged.insert(name).second) continue;
-    const std::size_t new_master = server_.cluster().find_fault_target(successor);
     std::swap(snapshot.nodes[old_master].name, snapshot.nodes[new_master].name);
   }
 }
@@ -178,8 +179,9 @@ void RunChecks::check_owners() {
   if (violation.origin != Origin::initial_state) run_.outcome.add(violation);
 }
 
-// A violation in the initial state is for the program to repair, and the slots of a new cluster are
-// for it to assign. Both count as unfinished work, not as damage that it has done.
+// Tells the monitor whether a violation of `property` is unfinished work, which an interruption
+// excuses, rather than damage. Examples are a violation that the program was started to repair,
+// and the unassigned slots of a new cluster.
 properties::LossFacts RunChecks::describe_task(const std::string& property) const {
   const auto& active = invariants_.active();
   const bool is_initial =
@@ -202,7 +204,8 @@ TestViolation RunChecks::attribute(Violation violation) const {
 // does not serve it. Either a miss or a wrong value may be due to an unfinished migration.
 Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& members) const {
   const bool is_stored = cluster::has_copy(read.key, members) == true;
-  if (read.kind != Violation::Kind::wrong_read) {
+  const bool is_wrong_value = read.kind == Violation::Kind::wrong_read;
+  if (!is_wrong_value) {
     read = {.property = is_stored ? properties::kNoOrphanedKeys : properties::kNoKeyLoss,
             .kind = is_stored ? Violation::Kind::unserved_copy : Violation::Kind::general,
             .key = read.key,
@@ -214,7 +217,6 @@ Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& membe
     return node.view && node.view->myself().master &&
            cluster::has_copy(read.key, ClusterSnapshot{{node}}) == true;
   };
-  const bool is_wrong_value = read.kind == Violation::Kind::wrong_read;
   if (is_wrong_value && std::ranges::count_if(members.nodes, stores_key) < 2) return read;
   if (!is_stored || !read.excuse.empty()) return read;  // lost permanently, or excused already
   // If the slot is open, its migration can make the key readable, so this is unfinished work.
@@ -234,7 +236,7 @@ void RunChecks::check_key_coverage(const ClusterSnapshot& snapshot) {
     }
     return std::string();
   };
-  const auto has_moved = [&](protocol::Slot slot) {
+  const auto has_moved = [&](protocol::Slot slot) {  // by a migration, not only by failovers
     std::string from = find_claimant(initial_, slot);
     const std::string to = find_claimant(snapshot, slot);
     for (const cluster::Failover& failover : monitor_.history().failovers()) {
@@ -290,7 +292,8 @@ void RunChecks::check_end_state(bool must_be_complete) {
   }
   for (const Violation& defect : result.defects) outcome.add(attribute(defect));
   for (const Violation& slot : find_unserved_slots(result.members)) outcome.add({slot});
-  for (const TestViolation& each : invariants_.resolved()) {  // violations that have ended
+  // A violation that has ended still counts if its property must hold at all times.
+  for (const TestViolation& each : invariants_.resolved()) {
     if (invariants_.is_invariant(each.property) && each.origin != Origin::initial_state)
       outcome.add(each);
   }

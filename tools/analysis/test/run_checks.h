@@ -83,7 +83,7 @@ class RunChecks final : private cluster::Participants {
   bool starts_without_slots_ = false, must_be_complete_ = true;
   std::optional<protocol::Slot> last_slot_;  // of the last mutating command
   bool affects_keys_ = true;                 // false if that slot has no keys
-  unsigned remaining_samples_ = 1;
+  unsigned remaining_samples_ = 1;           // calls of sample() until it does nothing
 };
 
 }  // namespace slotlab::test

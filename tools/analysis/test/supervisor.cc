@@ -1,5 +1,7 @@
 // The server calls admit_command() and prepare_command() for each command, and the frontend calls
 // wait() while the program sleeps. admit_command() and wait() may stop it; see find_ending().
+// There are two clocks. Cluster time is simulated, and advances with the program's commands and
+// sleeps; find_ending() uses it. The timeout is in wall-clock time; see classify_timeout().
 #include "tools/analysis/test/supervisor.h"
 
 #include <functional>
@@ -180,7 +182,7 @@ void Supervisor::wait(sim::Duration time, bool is_real) {
   const sim::Instant end = now().time + time;
   for (sim::Duration step = sim::milliseconds(1); now().time + step < end; step = step + step) {
     server_.advance(step);
-    if (!checks_.sample()) break;
+    if (!checks_.sample()) break;  // it has taken enough samples since the last mutation
   }
   if (now().time < end) server_.advance(end - now().time);
   // The clock of model nodes stops early if they have no pending timer.
@@ -203,7 +205,7 @@ void Supervisor::follow_controller() {
   const bool may_have_lost_goal = goal_topology_ && follows_mutation;
   if (now().time < next_goal_check_ && !may_have_lost_goal) return;
   next_goal_check_ = now().time + kGoalCheckInterval;
-  std::optional<std::string> topology = checks_.observe_goal();
+  std::optional<std::string> topology = checks_.observe_goal();  // nullopt unless the goal holds
   if (!topology || topology != goal_topology_) stable_since_ = now();
   goal_topology_ = std::move(topology);
 }
@@ -220,8 +222,8 @@ bool Supervisor::has_mostly_kept_goal() const {
   return goal_topology_ && 2 * (now().time - stable_since_.time).us >= idle.us;
 }
 
-// Stopping the program is itself a fault, and must not be what loses a slot. So this waits while a
-// slot has no owner, and for up to kShortenedTail further commands while one is open.
+// To save time, a long run may stop kShortenedTail commands after its last fault. This must not
+// cause damage, so it waits while a slot has no owner, and up to twice as long while one is open.
 bool Supervisor::should_shorten() const {
   const std::uint64_t count = server_.command_count();
   if (!run_.request.shorten || count < last_fault_command_ + kShortenedTail) return false;

@@ -43,6 +43,8 @@ void TestRunner::prepare_cluster(std::uint64_t seed) {
   args_ = expand_placeholders(options_.program, server(), directory_.path().string());
 }
 
+// Runs the program once. Then searches whether some order of the remaining gossip loses the slot of
+// its last SETSLOT or MIGRATE, unless it is a controller or the test has cut it short.
 Invocation TestRunner::invoke() {
   server().set_pace(sim::milliseconds(1));  // the virtual time that a command takes
   const Invocation invocation = supervisor_->invoke(args_);
@@ -52,7 +54,7 @@ Invocation TestRunner::invoke() {
   }
   const auto slot = supervisor_->last_slot();
   if (slot && !options_.controller && invocation.ending != Ending::shortened) {
-    search_.check(server(), *slot, run_.outcome);  // explores the gossip orders from this state
+    search_.check(server(), *slot, run_.outcome);
   } else {
     run_.outcome.search_skipped = true;
   }
@@ -70,7 +72,8 @@ void TestRunner::check_fault_free_exit(const Invocation& invocation) {
   }
 }
 
-// Describes the work that the program skipped, if any. Call it before the nodes recover.
+// Describes how the program did less than in the fault-free run, if it did: a command has failed,
+// an additional slot stays open, or a command was not sent. Call it before the nodes recover.
 std::optional<std::string> TestRunner::find_skipped_work(const TestRun& baseline) {
   if (auto failure = find_failed_change(log_->commands(), baseline)) return failure;
   auto opening = find_extra_opening(log_->commands(), baseline);
@@ -98,6 +101,7 @@ void TestRunner::check_reported_success(const std::optional<std::string>& skippe
 }
 
 // Runs a program that exits, and lets the nodes recover. With `rerun`, then runs it a second time.
+// A fault excuses an unfinished task, unless the program reports success or gets that second run.
 void TestRunner::run_tool(const TestRun* baseline) {
   Invocation invocation = invoke();
   run_.first_command_count = server().command_count();
@@ -133,12 +137,14 @@ void TestRunner::run_controller() {
   Invocation invocation = invoke();
   run_.first_command_count = server().command_count();
   if (invocation.ending == Ending::goal_reached) {
-    // Count at least two commands, at which to inject faults, even if the goal holds at the start.
+    // Other runs inject a fault at each of the first `first_command_count` commands. Omit those
+    // that follow the goal, but keep two in case the goal holds from the start.
     const std::size_t count = std::max<std::size_t>(supervisor_->goal_command(), 2);
     run_.first_command_count = std::min(run_.first_command_count, count);
   }
-  if (run_.request.faults.empty()) check_fault_free_exit(invocation);
-  for (unsigned i = 0; i < kMaxControllerRestarts && !run_.request.faults.empty(); ++i) {
+  const bool has_faults = !run_.request.faults.empty();
+  if (!has_faults) check_fault_free_exit(invocation);
+  for (unsigned i = 0; has_faults && i < kMaxControllerRestarts; ++i) {
     if (invocation.ending != Ending::exited && invocation.ending != Ending::killed) break;
     checks_->settle();
     if (supervisor_->recover_nodes()) checks_->settle();
@@ -159,7 +165,8 @@ void TestRunner::check_faults_fired() {
   for (const serve::UnfiredFault& fault : server().unfired_faults()) {
     // A generated fault may be impossible at its command. Its command may also never come: in real
     // time, the number of commands for which a program polls varies between runs.
-    if (options_.requested.empty() && (fault.reached || run_.outcome.used_real_time())) {
+    const bool is_generated = options_.requested.empty();  // the user has named no faults
+    if (is_generated && (fault.reached || run_.outcome.used_real_time())) {
       run_.outcome.inapplicable.push_back(fault.text);
     } else {
       run_.outcome.add_inconclusive("fault never fired: " + printable(fault.text));

@@ -19,8 +19,8 @@ constexpr sim::Duration kFinalReplyWait = sim::seconds(200);   // exceeds the cl
 constexpr std::size_t kDefaultKeysPerSlot = 4;
 
 bool has_values(const protocol::Args& args) { return args[0].ends_with("SET"); }  // SET or MSET
-// Returns the distance between the keys in `args`.
-std::size_t find_key_step(const protocol::Args& args) { return has_values(args) ? 2 : 1; }
+// Returns the number of arguments per key: 2 in "MSET k1 v1 k2 v2", and 1 in "DEL k1 k2".
+std::size_t count_args_per_key(const protocol::Args& args) { return has_values(args) ? 2 : 1; }
 
 // Returns another key of the same slot, or nullopt if the key's braces prevent that.
 std::optional<std::string> derive_new_key(const std::string& key) {
@@ -79,12 +79,13 @@ void Traffic::add_default_client() {
 // Adds a GET of each key. For a write, also adds a PTTL of each key, and then the write itself.
 void Traffic::add_command(protocol::Args command) {
   command[0] = to_upper(command[0]);
-  for (std::size_t i = 1; i < command.size(); i += find_key_step(command)) {
+  const bool is_write = !command[0].ends_with("GET");  // neither GET nor MGET
+  for (std::size_t i = 1; i < command.size(); i += count_args_per_key(command)) {
     values_.registers.try_emplace(command[i]);
     commands_.push_back({"GET", command[i]});
-    if (!command[0].ends_with("GET")) commands_.push_back({"PTTL", command[i]});
+    if (is_write) commands_.push_back({"PTTL", command[i]});
   }
-  if (!command[0].ends_with("GET")) commands_.push_back(std::move(command));
+  if (is_write) commands_.push_back(std::move(command));
 }
 
 bool Traffic::await_reply(sim::Duration limit) {
@@ -127,7 +128,7 @@ void Traffic::on_reply(const cluster::Exchange& exchange) {
     return report(violation);
   }
   if (exchange.succeeded()) ++acknowledged_writes_;
-  for (std::size_t i = 1; i < args.size(); i += find_key_step(args)) {
+  for (std::size_t i = 1; i < args.size(); i += count_args_per_key(args)) {
     const auto value = args[0] == "DEL" ? std::nullopt : std::optional(args[i + 1]);
     cluster::record_write(values_.registers.at(args[i]), value, exchange.reply);
   }

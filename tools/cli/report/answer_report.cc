@@ -1,3 +1,7 @@
+// A report has a banner (the opening PASS or FAIL paragraph), a table of the reported run, and
+// labelled lines such as "Fix:". Start at AnswerWriter::write(). A goal is a `sometimes` property,
+// and a witness is a run that reaches it. A scenario that lists no properties has the default
+// checks, which fail only on permanent damage; milder violations are `tolerated`.
 #include "tools/cli/report/answer_report.h"
 
 #include <fmt/format.h>
@@ -32,7 +36,7 @@ namespace {
 constexpr std::size_t kAnswerColumns = 100;
 constexpr std::size_t kMaxRunRows = 36;
 constexpr std::size_t kRunIndent = 2, kMaxRunKindWidth = 12;
-constexpr std::ptrdiff_t kMaxBannerLines = 4;  // A banner is the opening PASS or FAIL paragraph.
+constexpr std::ptrdiff_t kMaxBannerLines = 4;
 constexpr const char* kDecisiveMark = "<- decisive";
 
 std::string format_answer_line(const char* label, const std::string& text) {
@@ -157,7 +161,7 @@ class AnswerWriter {
   }
 
  private:
-  bool is_sample() const {
+  bool is_delay_bounded() const {
     return std::ranges::count(properties_, sim::Verdict::bounded, &sim::PropertyResult::verdict) >
            0;
   }
@@ -171,7 +175,7 @@ class AnswerWriter {
 
   // Returns the banners and the table of the run.
   std::string format_result() const {
-    std::string text = format_undecided();
+    std::string text = format_inconclusive();
     if (result_.answer == Answer::documented_loss) return format_documented_loss() + text;
     if (result_.status == Status::failed && !shows_reason_for_failure()) {
       text += format_banner("FAIL", red, list_mismatches());
@@ -240,7 +244,7 @@ class AnswerWriter {
   }
 
   // Returns a suffix such as " (permanent, Redis 8)", where `detail` is "permanent".
-  std::string format_origin(const std::string& detail = {}) const {
+  std::string format_version(const std::string& detail = {}) const {
     if (!target_.scenario) return {};
     return fmt::format(" ({}{}{}{})", detail, detail.empty() ? "" : ", ",
                        modified_rules_.empty() ? "" : "modified ",
@@ -248,7 +252,7 @@ class AnswerWriter {
   }
 
   // Returns the INCONCLUSIVE banner with each distinct reason, or "" if the result is known.
-  std::string format_undecided() const {
+  std::string format_inconclusive() const {
     if (result_.status != Status::inconclusive && parts_.server_problem.empty()) return {};
     std::vector<std::string> reasons;
     const auto add = [&](const std::string& clause) {
@@ -322,7 +326,7 @@ class AnswerWriter {
     const ViolationSummary& violation = *result_.violations[index];
     std::string detail = severity_name(*property.severity);
     if (property.severity == sim::Severity::documented) detail += " risk";
-    const std::string headline = make_sentence(violation.headline + format_origin(detail));
+    const std::string headline = make_sentence(violation.headline + format_version(detail));
     std::string text = violation.cause.empty() ? headline : headline + "\n" + violation.cause;
     // The cause has a paragraph of its own, unless that makes the banner too long.
     if (std::ranges::count(format_banner("FAIL", red, text), '\n') > kMaxBannerLines) {
@@ -344,7 +348,7 @@ class AnswerWriter {
 
   std::string format_witness(std::size_t index) const {
     const sim::PropertyResult& property = properties_[index];
-    std::string text = make_sentence("a run reaches " + property.name + format_origin());
+    std::string text = make_sentence("a run reaches " + property.name + format_version());
     if (!target_.scenario) return format_banner("FOUND", green, text);
     const std::string& description = target_.scenario->description;
     if (!description.empty() && !result_.selected_property) text += "\n" + description;
@@ -355,7 +359,7 @@ class AnswerWriter {
 
   // Returns the subject of a sentence on all searched runs, such as "no run with up to 1 delay".
   std::string format_searched_runs() const {
-    if (!is_sample()) return "no run";
+    if (!is_delay_bounded()) return "no run";
     const std::string runs = "no run " + sim::format_delay_bound(*result_.bounded);
     if (result_.bounded->walks == 0) return runs;
     return fmt::format("{}, and none of {} with more,", runs,
@@ -374,7 +378,7 @@ class AnswerWriter {
       add(losses, properties::format_violation(each));
       add(reasons, format_excuse(each.excuse));
     }
-    std::string text = make_sentence(join_with_and(losses) + format_origin("documented risk"));
+    std::string text = make_sentence(join_with_and(losses) + format_version("documented risk"));
     for (const std::string& reason : reasons) text += "\n" + make_sentence(reason);
     if (result_.status != Status::inconclusive) {
       text += format_procedure_notes();
@@ -385,10 +389,11 @@ class AnswerWriter {
 
   std::string format_pass() const {
     const std::string scope = format_searched_runs();
-    const char* const word = answer_name(is_sample() ? Answer::no_failure_found : Answer::pass);
+    const char* const word =
+        answer_name(is_delay_bounded() ? Answer::no_failure_found : Answer::pass);
     if (has_default_checks_) {
       std::string answer =
-          make_sentence(scope + " loses a slot or does other permanent damage" + format_origin());
+          make_sentence(scope + " loses a slot or does other permanent damage" + format_version());
       const bool can_stop = std::ranges::count(target_.scenario->faults, sim::FaultKind::abort,
                                                &scenario::FaultSpec::kind) > 0;
       if (can_stop ||
@@ -407,11 +412,9 @@ class AnswerWriter {
       text += info->description;
       if (property.modality == sim::Modality::eventually_always) text += " (In the end.)";
     }
-    return format_banner(
-        word, green,
-        text.empty()
-            ? make_sentence("no run reaches the goal, as expected" + format_origin())
-            : make_sentence(scope + " violates these properties" + format_origin()) + text);
+    const std::string headline = text.empty() ? "no run reaches the goal, as expected"
+                                              : scope + " violates these properties";
+    return format_banner(word, green, make_sentence(headline + format_version()) + text);
   }
 
   // Lists the results other than the reported one: further violations, violations that are expected
@@ -427,13 +430,15 @@ class AnswerWriter {
         reported_ && result_.violations[*reported_] ? &*result_.violations[*reported_] : nullptr;
     for (std::size_t i = 0; i < properties_.size(); ++i) {
       const auto& violation = result_.violations[i];
-      if (violation && i != reported_ &&
-          (shown == nullptr || violation->headline != shown->headline)) {
+      const bool repeats_shown = violation && shown && violation->headline == shown->headline;
+      if (violation && !repeats_shown) {
         add(violation->headline,
             properties_[i].name + ", " + severity_name(*properties_[i].severity));
       }
-      if (target_.has_expectations && properties_[i].verdict != sim::Verdict::inconclusive &&
-          target_.expected[i] != find_expected_verdict(target_, i, properties_[i].verdict)) {
+      const sim::Verdict verdict = properties_[i].verdict;
+      if (!target_.has_expectations || verdict == sim::Verdict::inconclusive) continue;
+      const bool is_fixed_here = target_.expected[i] != find_expected_verdict(target_, i, verdict);
+      if (is_fixed_here) {
         add(properties_[i].name + " is not violated", "unlike in " + target_.expected_dialect);
       }
     }
@@ -460,7 +465,7 @@ class AnswerWriter {
     if (result_.varies_ids) varied.emplace_back("node IDs");
     if (!varied.empty()) limits += ", in every order of " + join_with_and(varied);
     std::string text;
-    if (result_.search.complete && !is_sample()) {
+    if (result_.search.complete && !is_delay_bounded()) {
       text = fmt::format("all runs {} ({})", limits, format_count(result_.search.states, "state"));
     } else if (result_.bounded && !result_.bounded->level_states.empty()) {
       const auto delays = static_cast<std::uint32_t>(result_.bounded->level_states.size() - 1);
@@ -477,7 +482,7 @@ class AnswerWriter {
   const std::vector<sim::PropertyResult>& properties_;
   const bool has_default_checks_;
   const std::vector<std::string> modified_rules_;
-  std::optional<std::size_t> reported_;
+  std::optional<std::size_t> reported_;  // The index of the property whose run is shown.
 };
 
 }  // namespace

@@ -17,7 +17,7 @@ struct CompareInvocation {
 
 std::string format_comparison(const compare::Comparison& result,
                               const CompareInvocation& invocation);
-// Returns a "slotlab-compare/2" object.
+// Returns a "slotlab-compare/3" object.
 Json comparison_to_json(const compare::Comparison& result, const CompareInvocation& invocation);
 // Returns JUnit XML with one test case per difference, and one for the coverage.
 std::string format_comparison_junit(const compare::Comparison& result,

@@ -19,6 +19,7 @@ bool claims_slot(const properties::LocalView& view, protocol::Slot slot) {
   return view.find_owner(slot) == &view.myself();
 }
 
+// Returns all contents of a key with this value: its existence, the whole value and each element.
 std::set<std::string> list_value_elements(const protocol::Reply& value) {
   const std::multiset<std::string> parts = extract_elements(value);
   std::set<std::string> elements(parts.begin(), parts.end());
@@ -37,8 +38,8 @@ std::optional<std::string> query_setting(Cluster& cluster, const std::string& no
 
 bool History::NodeRecord::holds(const std::string& key, const KeyContent& content) const {
   const auto entry = keys.find(key);
-  if (entry == keys.end()) return !content;
-  return content && entry->second.contains(*content);
+  if (!content) return entry == keys.end();  // nullopt stands for the absence of the key
+  return entry != keys.end() && entry->second.contains(*content);
 }
 
 bool History::NodeRecord::owns(const std::string& key) const {
@@ -170,8 +171,8 @@ bool History::is_healthy_owner(const std::string& name, const std::string& key) 
   return !cluster_.is_partitioned(name) || std::ranges::none_of(nodes_, is_rival);
 }
 
-// Dismisses the risks that have passed, so that they cannot excuse the next command or fault. A
-// risk passes when an owner that has the content is seen to be healthy, so only those are read.
+// Observes each owner that was last seen with a content at risk. If it is healthy now, observe()
+// dismisses that risk, which could otherwise excuse a loss that the next command or fault causes.
 void History::observe_keys_at_risk() {
   for (const auto& [name, record] : nodes_) {
     std::vector<std::string> keys;
@@ -261,6 +262,7 @@ void History::record_failover(const std::string& name, const std::string& succes
       .holder_failed = cluster_.status(name) != sim::Status::up || was_flagged,
       .failover_was_forced = promoted.is_forcing_failover,
       .was_unreplicated = true};
+  // A coordinated failover of a healthy master must lose nothing, so it adds no risk.
   const bool excuses_loss = !properties::classify(facts).excuse.empty();
   for (const std::string& key : keys_) {
     if (!excuses_loss || promoted.unreadable.contains(key)) continue;
@@ -276,6 +278,7 @@ void History::record_failover(const std::string& name, const std::string& succes
   failovers_.push_back({.master = name, .successor = successor, .follows_fault = master.had_fault});
 }
 
+// Records a failover for each node that, as last observed, claims a slot of the promoted node.
 void History::on_promotion(const std::string& name) {
   NodeRecord& promoted = nodes_.at(name);
   promoted.replacement.reset();
@@ -373,9 +376,10 @@ void History::record_reply(const Exchange& exchange) {
     for (std::size_t i = 1; i < args.size(); ++i) last_reads_[args[i]] = exchange;
     return;
   }
-  const auto write = [&](const protocol::Args& read, const KeyContent& content) {
-    if (read_commands_.try_emplace(read[1], read).second) keys_.push_back(read[1]);
-    record_write(exchange.node, read[1], content);
+  const auto write = [&](const protocol::Args& read_command, const KeyContent& content) {
+    const std::string& key = read_command[1];
+    if (read_commands_.try_emplace(key, read_command).second) keys_.push_back(key);
+    record_write(exchange.node, key, content);
   };
   if (command == "DEL") {
     for (std::size_t i = 1; i < args.size(); ++i) write({"GET", args[i]}, std::nullopt);

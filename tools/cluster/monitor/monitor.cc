@@ -238,15 +238,16 @@ void Monitor::select_formed_cluster() {
   };
   if (std::ranges::any_of(scenario_.nodes, is_original_member)) return;
   const bool had_members = std::ranges::any_of(scenario_.nodes, &scenario::NodeSpec::joined);
-  const auto count_peers = [&](const NodeSnapshot& node) -> std::size_t {
+  // Returns the number of nodes that a candidate with slots knows, and 0 for any other node.
+  const auto rank = [&](const NodeSnapshot& node) -> std::size_t {
     const bool is_reused = removed_.contains(node.name) && node.status == sim::Status::up;
     const bool is_candidate = is_reused || !had_members;
     const bool owns_slots = node.view && !node.view->myself().slots.empty();
     return is_candidate && owns_slots ? node.view->nodes.size() : 0;
   };
   const ClusterSnapshot all = cluster_.snapshot();
-  const NodeSnapshot& owner = *std::ranges::max_element(all.nodes, {}, count_peers);
-  if (count_peers(owner) == 0) return;  // no candidate owns slots
+  const NodeSnapshot& owner = *std::ranges::max_element(all.nodes, {}, rank);
+  if (rank(owner) == 0) return;  // no candidate owns slots
   if (had_members) {
     removed_.erase(owner.name);  // the script has formed the new cluster from removed nodes
     return;
@@ -270,6 +271,7 @@ Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
   return result;
 }
 
+// Finds an initial key of which no member has a copy. Prefers a loss without an excuse.
 SnapshotResult Monitor::find_lost_key(const ClusterSnapshot& members) const {
   SnapshotResult worst{sim::Verdict::holds};
   bool is_known = true;
@@ -340,7 +342,8 @@ SnapshotResult Monitor::evaluate_check(const scenario::CheckSpec& check,
   const bool has_premise_held = awaited_.contains(check.name());
   if (!is_violated(consequent) || has_premise_held) return consequent;
   if (is_satisfied(evaluate(check.property.value, members))) return consequent;
-  // sample_premises() cannot miss a P about the actors, because only steps and faults change them.
+  // P was never seen to hold. That is conclusive only for a P about operators or clients, as they
+  // change only in steps and faults, and sample_premises() runs after each of those.
   if (properties::find_property(check.property.value)->input == properties::Input::actors) {
     return {sim::Verdict::holds};
   }
@@ -358,8 +361,9 @@ void Monitor::sample_premises() {
   }
 }
 
-// Returns the slots whose loss the permanent crash of `owner` excuses. An operator who has begun
-// to reassign them, after FORGET or with ADDSLOTS, must reassign all, so none is excused then.
+// Returns the slots that may lack an owner because `owner` is permanently down: those that no other
+// node has taken. If an operator has reassigned some by hand (after FORGET, or with ADDSLOTS),
+// leaving out the rest is the operator's mistake, and the result is empty.
 SlotRanges Monitor::list_lost_slots(const NodeSnapshot& owner,
                                     const ClusterSnapshot& members) const {
   const protocol::NodeLine& line = owner.view->myself();
@@ -375,6 +379,7 @@ SlotRanges Monitor::list_lost_slots(const NodeSnapshot& owner,
 // without their slots. Otherwise an unfinished task or a partition may excuse it.
 properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
   const std::string& property = violation.row();
+  // find_lost_key() has already rated a lost key, and evaluate() a slot that may stay open.
   const bool is_rated = property == properties::kNoKeyLoss || !violation.excuse.empty();
   if (is_rated) return {violation.severity, violation.excuse};
   if (const auto rating = participants_->rate(property)) return *rating;
@@ -385,7 +390,7 @@ properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapsh
   std::map<protocol::Slot, properties::Rating> excuses;  // by the first slot of each lost master
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !node.view) continue;
-    if (history_.is_shut_down(node.name)) continue;
+    if (history_.is_shut_down(node.name)) continue;  // by an operator, which is no excuse
     const SlotRanges owned = list_lost_slots(node, members);
     const properties::Rating rating =
         properties::classify({.holder = node.name,
@@ -521,7 +526,7 @@ void Monitor::check_replicas(const ClusterSnapshot& members, Judgement& result) 
     for (const NodeSnapshot& master : members.nodes) {
       if (master.status != sim::Status::up || !master.view) continue;
       if (master.view->myself().id != replica.view->myself().master_id) continue;
-      if (!cluster_.query(replica.name, {"PING"})) continue;  // model nodes have no digest
+      if (!cluster_.query(replica.name, {"PING"})) continue;  // only binaries answer query()
       if (replica.in_sync == true) {
         check_replica(replica.name, master.name, result);
       } else {
@@ -564,7 +569,7 @@ Judgement Monitor::check_topology(const ClusterSnapshot& members) {
     if (node.status != sim::Status::up || !node.view) continue;
     if (cluster_.is_partitioned(node.name)) is_connected = false;
     const auto slots = cluster_.query(node.name, {"CLUSTER", "SLOTS"});
-    if (!slots && !cluster_.query(node.name, {"PING"})) continue;  // a model node
+    if (!slots && !cluster_.query(node.name, {"PING"})) continue;  // only binaries answer query()
     has_binaries = true;
     add(result, check_own_address(cluster_, node));
     const auto shards = cluster_.query(node.name, {"CLUSTER", "SHARDS"});
@@ -584,7 +589,7 @@ bool Monitor::is_healthy() {
   const ClusterSnapshot members = take_final_members();
   for (const scenario::CheckSpec& check : checks_) {
     const SnapshotResult found = evaluate_check(check, members);
-    // What has an excuse at this point, such as a lost key, does not end with time.
+    // Waiting does not end an excused violation, such as a lost key or an interrupted migration.
     if (is_violated(found) && found.violation.excuse.empty()) return false;
   }
   Judgement result = check_topology(members);

@@ -142,11 +142,11 @@ class Monitor {
   History history_;
   Values values_;
   std::set<std::string> awaited_;  // the checks whose P has held, but whose Q has not since
-  std::set<std::string> unjoined_, removed_;              // see select_members() in quiescence.h
+  std::set<std::string> unjoined_, removed_;              // started outside the cluster; taken out
   std::set<std::string> incomplete_logs_;                 // see has_incomplete_log()
   std::vector<std::vector<std::string>> links_;           // see record_link()
   std::vector<properties::NodeSnapshot> old_identities_;  // see record_new_identity()
-  std::set<std::string> down_at_addslots_;  // their slots are being reassigned by hand
+  std::set<std::string> down_at_addslots_;  // the nodes that were down when ADDSLOTS was sent
   bool has_forgotten_node_ = false;         // it may return when the ban of CLUSTER FORGET expires
 };
 

@@ -68,7 +68,8 @@ void ProgramRunner::stop_skipping_sleeps() {
 // Completes the pending sleep at once, but only when no other thread or process of the program is
 // runnable. A shell, for example, may not yet have begun to wait for its `sleep` child.
 void ProgramRunner::try_skip_sleep() {
-  // Each io_.poll() handles input of the program, which may end the sleep or the program.
+  // The first attempt handles the input that was sent before the sleep, and only then marks the
+  // sleep as begun. Any io_.poll() may end the sleep or the program, hence the is_sleeping() tests.
   if (!has_sleep_begun()) io_.poll();
   const os::ChildProcess::Activity activity = process_.read_activity();
   if (!is_sleeping()) return;
@@ -76,7 +77,7 @@ void ProgramRunner::try_skip_sleep() {
   const bool is_computing = activity.cpu_time.us > sleep_cpu_time_->us + kMaxCpuDuringSleep.us;
   if (is_computing) return stop_skipping_sleeps();
   if (activity.is_runnable) return;
-  io_.poll();
+  io_.poll();  // Input that arrives now is from another thread; end_wait() then stops the skipping.
   if (!is_sleeping()) return;
   const os::SleepInterceptor::Sleep sleep = *std::exchange(sleep_, std::nullopt);
   sleep_cpu_time_.reset();
@@ -109,11 +110,11 @@ sim::Duration ProgramRunner::poll() {
   if (sleep_) {
     try_skip_sleep();
     if (!sleep_) return std::min(measure_elapsed(), kSampleInterval);
-    io_.run_one_for(boost::asio::chrono::milliseconds(1));
+    io_.run_one_for(boost::asio::chrono::milliseconds(1));  // a thread still runs; retry soon
     return {};
   }
   const sim::Duration interval = is_waiting_ ? kWaitingSampleInterval : kSampleInterval;
-  // Output does not postpone a sample, because a program may log while it waits.
+  // A command postpones the next sample. Printed text does not: a program may log while it waits.
   const std::uint64_t due = std::max(wait_start_us_, sampled_us_) + interval.us;
   const sim::Duration remaining = sim::microseconds(due > start ? due - start : 0);
   const bool had_event = io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0;

@@ -7,6 +7,8 @@
 //   3. collect_findings() repeats and records each shrunk run that no simpler one explains.
 // A failure's origin tells whether the old binary (--against) has it too. Workers are threads or
 // MPI ranks; members() lists the fields of a result that are sent between ranks.
+// A group is kSeedsPerGroup consecutive seeds. They share a Runner, which starts the servers once.
+// A coverage goal is something that at least one run must do for a pass, such as complete a step.
 #include "tools/analysis/fuzz/server/campaign.h"
 
 #include <fmt/format.h>
@@ -206,7 +208,7 @@ class Campaign {
     }
     const scenario::Scenario scenario = make_scenario(options_.seed);
     require_bound_binaries(scenario, options_.binaries);
-    result_.checks = list_checks(scenario, !options_.scenario);
+    result_.checks = list_checks(scenario, /*is_generated=*/!is_from_file());
     result_.assumptions = list_assumptions(options_);
   }
 
@@ -223,7 +225,7 @@ class Campaign {
           kind == "partition" || kind == "pause" || kind == "delay" || kind == "reset";
       kinds.insert(delays_messages ? "message-delay" : kind);
     }
-    if (options_.scenario) kinds.insert("scenario '" + options_.scenario->title + "'");
+    if (is_from_file()) kinds.insert("scenario '" + options_.scenario->title + "'");
     signature.operations.assign(kinds.begin(), kinds.end());
     return signature;
   }
@@ -247,7 +249,7 @@ class Campaign {
     });
   }
   template <class Value>
-  void check_completion(const TaskResult<Value>& task) {
+  void propagate_error_or_stop(const TaskResult<Value>& task) {
     if (!task.error.empty()) throw InputError(task.error);
     if (task.stopped_by && !is_interrupted()) result_.stopped_by = task.stopped_by;
   }
@@ -264,7 +266,7 @@ class Campaign {
       summary.operations.insert(summary.operations.end(), count, kind);
     }
     summary.has_verdict = outcome.has_final_state || !outcome.violations.empty();
-    if (options_.scenario) {
+    if (is_from_file()) {
       summary.errors.assign(outcome.errors.begin(), outcome.errors.end());
       for (const auto& [index, text] : outcome.ignored_errors) {
         summary.ignored_errors.push_back({index, text});
@@ -330,7 +332,7 @@ class Campaign {
     }
   }
 
-  // Runs the seeds in batches. A worker's task is a group: consecutive seeds that share one Runner.
+  // Runs the seeds in batches. A worker's task is one group.
   void search() {
     const std::uint64_t first_group = options_.seed / kSeedsPerGroup;
     const std::uint64_t groups = last_seed() / kSeedsPerGroup - first_group + 1;
@@ -345,11 +347,16 @@ class Campaign {
           size, [&](std::size_t i, auto& runs) { run_group(first_group + done + i, runs); });
       for (const auto& task : batch) {
         for (const RunSummary& run : task.value) add_run(run);
-        check_completion(task);
+        propagate_error_or_stop(task);
         if (is_from_file() && !failures_.empty()) return;
       }
       done += size;
     }
+  }
+
+  // Shrinking removes only the faults of a user's scenario, unless a server has crashed or hung.
+  bool keeps_script(const FailingRun& failure) const {
+    return is_from_file() && !failure.violation.is_server_failure();
   }
 
   ShrunkRun shrink_run(const FailingRun& failure) const {
@@ -365,7 +372,7 @@ class Campaign {
                          options_.budget.interrupt);
     }
     // Whether the candidate still has the failure. If so, `signature` becomes that of its run.
-    const auto fails = [&](const scenario::Scenario& candidate, std::uint64_t seed) {
+    const auto reproduces = [&](const scenario::Scenario& candidate, std::uint64_t seed) {
       request.seed = seed;
       const RunOutcome outcome = runner.run(candidate, request);
       for (const RunViolation& violation : outcome.violations) {
@@ -382,18 +389,18 @@ class Campaign {
       return false;
     };
     const std::uint64_t runs = is_server_failure ? kServerFailureShrinkRuns : kViolationShrinkRuns;
-    const ReductionOptions limits{.keeps_script = is_from_file() && !is_server_failure,
+    const ReductionOptions limits{.keeps_script = keeps_script(failure),
                                   .max_runs = runs,
                                   .count_work = [&] { return runner.count_work(); },
                                   .max_work = runs * kWorkPerShrinkRun};
     // To save time, shrink first with only a short wait for the violation to disappear.
     request.is_provisional = !is_server_failure;
-    Reduction reduction = reduce_scenario(scenario, failure.seed, limits, fails);
+    Reduction reduction = reduce_scenario(scenario, failure.seed, limits, reproduces);
     // If the violation disappears during the full wait, shrink again with the full wait.
     request.is_provisional = false;
-    if (!is_server_failure && !fails(apply_reduction(scenario, reduction), reduction.seed)) {
+    if (!is_server_failure && !reproduces(apply_reduction(scenario, reduction), reduction.seed)) {
       signature = failure.signature;
-      reduction = reduce_scenario(scenario, failure.seed, limits, fails);
+      reduction = reduce_scenario(scenario, failure.seed, limits, reproduces);
     }
     return {.original = failure, .reduction = reduction, .signature = signature};
   }
@@ -402,9 +409,7 @@ class Campaign {
   // so that an interrupt keeps the result so far.
   void shrink(const FailingRun& first, ShrunkRun& best) const {
     best = {first, make_identity_reduction(make_scenario(first.seed), first.seed), first.signature};
-    // The script of a file is kept (see ReductionOptions), unless a server has crashed or hung.
-    const bool keeps_script = is_from_file() && !first.violation.is_server_failure();
-    if (is_interrupted() || (keeps_script && options_.scenario->faults.empty())) return;
+    if (is_interrupted() || (keeps_script(first) && options_.scenario->faults.empty())) return;
     for (const FailingRun& example : failures_.at(first.signature).examples) {
       ShrunkRun shrunk = shrink_run(example);
       const std::size_t size = shrunk.reduction.operations.size();
@@ -416,7 +421,7 @@ class Campaign {
   // Among the failures that no shrunk run explains, shrinks the one with the fewest kinds of
   // operation for each violation. Returns false if all failures are explained.
   bool shrink_unexplained_failures() {
-    std::vector<const FailingRun*> round;
+    std::vector<const FailingRun*> round;  // the simplest failure of each violation
     for (const auto& entry : failures_) {
       const FailingRun& failure = entry.second.examples.front();
       if (find_explanation(failure.signature)) continue;
@@ -433,7 +438,7 @@ class Campaign {
     const auto batch = run_tasks<ShrunkRun>(
         round.size(), [&](std::size_t i, ShrunkRun& shrunk) { shrink(*round[i], shrunk); });
     for (const auto& task : batch) {
-      check_completion(task);
+      propagate_error_or_stop(task);
       shrunk_runs_.push_back(task.value);
     }
     return true;
@@ -467,13 +472,13 @@ class Campaign {
     Finding finding;
     finding.signature = shrunk.signature;
     finding.occurrences.seed = shrunk.original.seed;
-    finding.operations_before = make_identity_reduction(original, 0).operations.size();
+    finding.operations_before = make_identity_reduction(original, /*seed=*/0).operations.size();
     finding.operations_after = reduction.operations.size();
     finding.scenario = apply_reduction(original, reduction);
     RunRequest request = make_request(reduction.seed);
     request.records = true;
     RunOutcome outcome =
-        Runner(original, options_.binaries, reduction.seed / kSeedsPerGroup, nullptr)
+        Runner(original, options_.binaries, reduction.seed / kSeedsPerGroup, /*interrupt=*/nullptr)
             .run(finding.scenario, request);
     const auto violation = std::ranges::find_if(outcome.violations, [&](const RunViolation& each) {
       return each.is_like(shrunk.original.violation);

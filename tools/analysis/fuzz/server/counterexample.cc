@@ -79,26 +79,45 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
   return {Status::passed, "the binary does not follow the model's counterexample: " + difference};
 }
 
+// Describes the violation of the property at `index`. REQUIRES: explain_violations() has run.
+Finding make_model_finding(const scenario::Scenario& scenario, const CheckTarget& target,
+                           const CheckResult& checked, std::size_t index) {
+  const sim::PropertyResult& property = checked.search.properties[index];
+  const sim::Severity severity = property.severity.value_or(sim::Severity::permanent);
+  Finding finding{};
+  finding.signature = {property.name, severity, "counterexample of the model", {}};
+  finding.scenario = scenario;
+  if (const std::optional<ViolationSummary>& summary = checked.violations[index]) {
+    finding.violation = summary->violation;
+    finding.cause = {.text = summary->cause,
+                     .signature = finding.signature.detail,
+                     .entry = "the scenario expects a violation"};
+  }
+  finding.trace = make_trace(target, "exhaustive", *checked.timelines[index]);
+  finding.trace.property = property.name;
+  return finding;
+}
+
 // Checks the scenario on the model with the binary's rules, and replays each counterexample until
 // the binary follows one. An inconclusive result outweighs a later pass.
 CounterexampleTest test_counterexamples(const CampaignOptions& options,
                                         const cluster::ServerBinaries& binaries,
                                         const AnalysisContext& context) {
   const scenario::Scenario& scenario = *options.scenario;
+  const cluster::ServerBinary& binary = binaries.at("");  // the default binary
   constexpr auto kViolated = scenario::Expectation::violated;
   if (!std::ranges::count(scenario.expects, kViolated, &scenario::ExpectSpec::expectation))
     return {};
   if (!can_replay(scenario)) {  // that matters only if this binary is expected to fail
     for (const scenario::CheckSpec& check : scenario.checks) {
-      if (find_expectation(scenario, check, binaries.at("").dialect) != kViolated) continue;
+      if (find_expectation(scenario, check, binary.dialect) != kViolated) continue;
       return {Status::inconclusive, "nothing, because the model cannot run this scenario"};
     }
     return {};
   }
   const std::atomic<bool>* interrupt = options.budget.interrupt;
-  context.on_progress("measuring the rules of " + binaries.at("").description());
-  CheckTarget target =
-      make_target(scenario, replay::measure_dialect(binaries.at(""), interrupt).name);
+  context.on_progress("measuring the rules of " + binary.description());
+  CheckTarget target = make_target(scenario, replay::measure_dialect(binary, interrupt).name);
   prune_bystanders(target);
   SearchOptions search;
   search.threads = options.threads;
@@ -123,17 +142,8 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
     if (replayed.status == Status::passed && test.status == Status::inconclusive) continue;
     test = std::move(replayed);
     if (test.status != Status::failed) continue;
-    test.finding.signature = {property.name, severity, "counterexample of the model", {}};
-    test.finding.scenario = scenario;
     explain_violations(target, options.budget, checked);
-    if (const std::optional<ViolationSummary>& summary = checked.violations[i]) {
-      test.finding.violation = summary->violation;
-      test.finding.cause = {.text = summary->cause,
-                            .signature = test.finding.signature.detail,
-                            .entry = "the scenario expects a violation"};
-    }
-    test.finding.trace = make_trace(target, "exhaustive", *checked.timelines[i]);
-    test.finding.trace.property = property.name;
+    test.finding = make_model_finding(scenario, target, checked, i);
     break;
   }
   if (interrupt != nullptr && *interrupt) throw os::Interrupted();
@@ -160,7 +170,8 @@ CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_
   if (test.status == Status::failed) remaining.runs = 0;  // skip the random runs
   CampaignResult result = fuzz_servers(remaining, context);
   if (!is_replay_first && result.status == Status::passed) test = test_new_binary(options, context);
-  if (test.status == Status::inconclusive && !result.findings.empty()) return result;  // decided
+  // An inconclusive replay is not reported if the random runs have found a violation.
+  if (test.status == Status::inconclusive && !result.findings.empty()) return result;
   result.counterexample = test.text;
   if (test.status == Status::failed) {
     result.findings.push_back(std::move(test.finding));

@@ -1,7 +1,8 @@
 // The sample_*() functions run between steps; check_end_state() reports the worst violation.
-// To rate a violation is to set its severity and its documented excuse, if any. A register is the
-// history of a key, from which its valid values follow. A check counts as covered once it has
-// reached a verdict, and a pass requires that each check is covered in some run.
+//   rate      to set a violation's severity, and its excuse if Redis documents such a loss
+//   register  the reads and writes of one key, from which its valid values follow
+//   members   a snapshot of the nodes that belong to the cluster
+//   covered   a check has reached a verdict; a pass requires that of each check in some run
 #include "tools/analysis/fuzz/server/property_checks.h"
 
 #include <fmt/format.h>
@@ -51,7 +52,8 @@ const client::Clients& get_clients(const properties::ActorRoles& roles, const Ac
   return dynamic_cast<const client::Clients&>(actors.actor(roles.clients));
 }
 
-// At equal severity, a loss or a tool's false success says more than the state that it leaves.
+// The violation with the greatest rank is reported. At equal severity, a leftover state such as an
+// open slot ranks below the others, unless a tool has left the slot open and reported success.
 std::pair<sim::Severity, bool> rank_violation(const Violation& violation) {
   const bool is_leftover_state = violation.row() == properties::kNoOpenSlots ||
                                  violation.row() == properties::kReplicasHaveMaster ||
@@ -108,7 +110,7 @@ cluster::SlotRanges PropertyChecks::list_slots(const ClusterSnapshot& members) c
 // Tells whether the operators' work was interrupted, which may excuse a violation of `property`.
 properties::LossFacts PropertyChecks::describe_task(const std::string& property) const {
   const auto holds = [&](const char* goal) {
-    return monitor_.evaluate(goal, {}).verdict == Verdict::holds;
+    return monitor_.evaluate(goal, /*members=*/{}).verdict == Verdict::holds;
   };
   const bool has_aborted = holds(properties::kOperatorAborted);
   if (property != properties::kSlotsMoved)
@@ -203,6 +205,7 @@ bool PropertyChecks::has_redirection_loop() const {
   return false;
 }
 
+// Rates the two properties of clients. For any other, returns nullopt, and the monitor rates it.
 std::optional<properties::Rating> PropertyChecks::rate(const std::string& property) {
   if (property == properties::kBoundedRedirects && !has_redirection_loop()) {
     return properties::classify({.has_recovered = true});
@@ -215,6 +218,7 @@ std::optional<properties::Rating> PropertyChecks::rate(const std::string& proper
   return properties::Rating{worst->second.severity, worst->second.excuse};
 }
 
+// Gives the clients' registers to the monitor, and returns the client for its final reads.
 cluster::RoutingClient& PropertyChecks::prepare_reads() {
   if (reader_) return *reader_;
   for (const std::string& key : scenario::list_client_keys(context_.scenario)) {
@@ -231,6 +235,7 @@ cluster::RoutingClient& PropertyChecks::prepare_reads() {
   return reader_.emplace(context_.loop, [this](const auto& each) { context_.observe_reply(each); });
 }
 
+// Adds the workloads' wrong values, and the first slot that a tool left open and that still is.
 void PropertyChecks::add_own_checks(const ClusterSnapshot& members, cluster::Judgement& result) {
   for (cluster::Workload& workload : context_.workloads) {
     cluster::ValueCheck values = workload.check_values();
@@ -238,8 +243,8 @@ void PropertyChecks::add_own_checks(const ClusterSnapshot& members, cluster::Jud
       result.unchecked.emplace(properties::kWorkloadValues, "no node serves a key");
     for (Violation& anomaly : values.anomalies) {
       if (anomaly.kind == Violation::Kind::lost_element) {
-        anomaly.rate(
-            monitor_.history().rate_loss(anomaly.key, anomaly.values[0], /*is_final=*/true));
+        const std::string& element = anomaly.values[0];
+        anomaly.rate(monitor_.history().rate_loss(anomaly.key, element, /*is_final=*/true));
       }
       result.violations.push_back(anomaly);
     }

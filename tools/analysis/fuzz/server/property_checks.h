@@ -30,6 +30,7 @@ class PropertyChecks final : private cluster::Participants {
   void check_end_state();
 
  private:
+  // The monitor calls these while it checks the cluster.
   cluster::SlotRanges list_slots(const properties::ClusterSnapshot& members) const override;
   properties::LossFacts describe_task(const std::string& property) const override;
   cluster::RoutingClient& prepare_reads() override;

@@ -41,6 +41,18 @@ std::string describe_injection(const sim::Fault& fault) {
   return fault.power_loss ? text + " (power loss)" : text;
 }
 
+// Sets the cause if a slot has no owner because the script has shut that node down.
+void blame_shut_down_owner(RunContext& context, RunViolation& violation) {
+  if (violation.row() != properties::kSlotHasOwner || !violation.slots) return;
+  for (const Timeline::Node& node : context.timeline.nodes()) {
+    const bool is_owner = cause::is_claimed(node.view, violation.slots->first);
+    if (!is_owner || !context.monitor.history().is_shut_down(node.name)) continue;
+    violation.cause = {"The script shuts down " + node.name + ", which still has slots.",
+                       "An owner is shut down"};
+    return;
+  }
+}
+
 }  // namespace
 
 RunContext::RunContext(const scenario::Scenario& run_scenario,
@@ -111,13 +123,7 @@ void RunContext::explain_violations() {
   for (RunViolation& violation : outcome.violations) {
     if (!violation.key.empty()) timeline.record_other_databases(violation.key);
     violation.cause = find_server_cause(timeline, violation);
-    for (const Timeline::Node& node : timeline.nodes()) {
-      const bool is_owner = violation.slots && cause::is_claimed(node.view, violation.slots->first);
-      if (!violation.cause.text.empty() || violation.row() != properties::kSlotHasOwner) break;
-      if (!is_owner || !monitor.history().is_shut_down(node.name)) continue;
-      violation.cause = {"The script shuts down " + node.name + ", which still has slots.",
-                         "An owner is shut down"};
-    }
+    if (violation.cause.text.empty()) blame_shut_down_owner(*this, violation);
     violation.cause.text = printable(binding.replace_ids_with_names(violation.cause.text));
     if (!request.records || violation.kind != RunViolation::Kind::lost_element) continue;
     if (const auto write = timeline.find_write(violation.key, violation.values[0])) {
@@ -137,6 +143,8 @@ void RunContext::call(const std::string& caller, const std::string& node,
     record({sim::EventKind::command, caller, node, args},
            fmt::format("{} -> {}: {}", caller, node, summarize(join_with_spaces(shown))));
   }
+  // Any command may write. To see whether this one does, on_result compares the node's keys with
+  // their state now: their digests, or on a node outside the tested cluster only their number.
   const DirectWrites::Digests digests = direct_writes.read_digests(node, args);
   const bool may_write = scenario::may_write_keys(args[0]);
   const std::int64_t keys_before =

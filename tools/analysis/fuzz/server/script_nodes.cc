@@ -1,4 +1,5 @@
-// The steps of a script that act on a node's process, address, files or log.
+// The steps of a script that act on a node's process, address, files or log. A Task is a running
+// step. It ends in finish_part(), in fail_assertion(), or in skip() if it cannot be executed.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -18,6 +19,8 @@ constexpr std::size_t kMaxLogBytes = std::size_t{4} << 20;
 
 }  // namespace
 
+// Injects a fault, or a recovery such as a restart. The step then passes through wait_for_exit()
+// (only after SIGTERM), schedule_recovery() and wait_for_new_id().
 void ScriptRunner::execute(Task& task, const scenario::FaultAction& action) {
   const sim::Fault& fault = action.fault;
   if (fault.recovery) {
@@ -123,6 +126,7 @@ std::map<std::string, std::size_t> ScriptRunner::measure_logs() const {
 }
 
 void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
+  // There is no pattern if the text names a previous ID, such as "B.old", that does not exist.
   if (list_patterns(log.assertion.text).empty()) return skip(task, kNoOldId);
   for (const std::string& node : log.nodes) {
     const bool expects_absence = log.assertion.test == oper::Condition::Test::lacks;
@@ -130,13 +134,15 @@ void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
       return skip(task, fmt::format("the log level of {} may hide the line", node));
     }
   }
-  task.open_parts = log.nodes.size();
+  task.open_parts = log.nodes.size();  // one call of finish_part() per node
   for (const std::string& node : log.nodes) {
     const std::size_t start = log_positions_.at(log.since).at(node);
     search_log(task, log, node, start, start);
   }
 }
 
+// Tests the log from byte `start` on; earlier polls have found no match before byte `next`. The
+// assertion `contains` polls for up to `log.within`, and `lacks` is decided at once.
 void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const std::string& node,
                               std::size_t start, std::size_t next) {
   const std::string& text = context_.cluster.log(node);
@@ -156,12 +162,14 @@ void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const 
     if (std::ranges::any_of(patterns, is_found)) match = read(next, end);
     next = end + 1;
   }
-  const bool is_wanted = condition.test == oper::Condition::Test::contains;
-  if (match && is_wanted) {
-    log_positions_[task.index + 1][node] = next;  // by step number, which counts from 1
+  const bool expects_match = condition.test == oper::Condition::Test::contains;
+  if (!match && !expects_match) return finish_part(task);
+  if (match && expects_match) {
+    // A later step whose `since` names this step, counting from 1, searches after this line.
+    log_positions_[task.index + 1][node] = next;
     record(task, fmt::format("finds in the log of {}: {}", node, context_.summarize(*match)));
+    return finish_part(task);
   }
-  if (match.has_value() == is_wanted) return finish_part(task);  // `lacks` does not wait
   if (context_.cluster.now() < task.start + log.within) {
     return context_.loop.schedule(kNodePollInterval, [this, &task, &log, node, start, next] {
       search_log(task, log, node, start, next);

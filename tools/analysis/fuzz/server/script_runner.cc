@@ -1,6 +1,7 @@
 // Sequences the steps of a script, and executes those that send commands or run tools. A goal, such
 // as the success of step 3, is something that at least one run must achieve for a pass;
-// `outcome.covered` lists those that this run has achieved.
+// `outcome.covered` lists those that this run has achieved. `interrupted_slots` are the slots that
+// may stay open without a violation, because their migration was cut short.
 #include "tools/analysis/fuzz/server/script_runner.h"
 
 #include <fmt/format.h>
@@ -45,6 +46,9 @@ bool moves_slots(const std::string& subcommand) {
 bool contains_any(const std::string& text, const std::vector<std::string>& parts) {
   return std::ranges::any_of(parts, [&](const auto& part) { return text.find(part) != text.npos; });
 }
+
+// Whether "<A.old.id>", the ID of A before a reset, remains unexpanded because A has had only one.
+bool lacks_old_id(const std::string& expanded) { return contains_any(expanded, {".old.id>"}); }
 
 bool is_syntax_error(const std::string& error) {
   return contains_any(to_lower(error),
@@ -101,6 +105,7 @@ void ScriptRunner::finish_part(Task& task, const std::string& error) {
   const auto* migrate = std::get_if<scenario::MigrateAction>(&step.action);
   if (migrate != nullptr && task.procedure) note_migration_end(task, *migrate);
   std::set<std::string>& covered = context_.outcome.covered;
+  // Even a step that may fail must be well-formed, so that a typo does not pass as its failure.
   if (!is_syntax_error(task.error)) covered.insert(make_syntax_goal(task.index));
   if (task.error.empty()) {
     covered.insert(make_step_goal(task.index));
@@ -158,8 +163,8 @@ std::string ScriptRunner::expand_placeholders(std::string text) const {
 
 std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) const {
   const std::string literal = expand_placeholders(text);
-  if (literal.find(".old.id>") != std::string::npos) return {};  // <A.old.id> has no value
-  constexpr std::size_t kMaxPatterns = 256;                      // further names stand only for IDs
+  if (lacks_old_id(literal)) return {};
+  constexpr std::size_t kMaxPatterns = 256;  // beyond this, a name expands only to its ID
   const protocol::Directory& nodes = context_.binding.nodes;
   std::vector<std::string> patterns = {""};
   // A token is a word, "NODE.old" or one other character. Each of its forms extends every pattern.
@@ -196,7 +201,7 @@ void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const s
   protocol::Args args = context_.binding.resolve(send.command.args);
   for (std::string& arg : args) {
     arg = expand_placeholders(arg);
-    if (arg.find(".old.id>") != std::string::npos) return skip(task, kNoOldId);
+    if (lacks_old_id(arg)) return skip(task, kNoOldId);
   }
   const auto on_result = [this, &task, &send, node, args](const auto& reply) {
     if (reply && !reply->is_error()) note_accepted_command(task, node, args);
@@ -205,6 +210,8 @@ void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const s
   context_.call(task.name, node, args, task.connection, on_result);
 }
 
+// Remembers the commands whose effect note_operations() verifies at the end: CLUSTER FAILOVER,
+// MEET ip port, MIGRATESLOTS SLOTSRANGE slot, MIGRATION IMPORT slot, and SETSLOT slot NODE id.
 void ScriptRunner::note_accepted_command(const Task& task, const std::string& node,
                                          const protocol::Args& args) {
   const std::string command = to_upper(join_with_spaces(args));
@@ -227,7 +234,7 @@ void ScriptRunner::note_accepted_command(const Task& task, const std::string& no
 
 void ScriptRunner::note_call(Task& task, const protocol::Args& command) {
   note_accepted_command(task, /*node=*/"", command);
-  if (!is_call_of(command, "CLUSTER MEET", 2)) return;
+  if (!is_call_of(command, "CLUSTER MEET", /*min_operands=*/2)) return;
   for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
     if (node.address() == command[2] + ":" + command[3]) task.nodes.push_back(node.name);
   }
@@ -365,7 +372,7 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
     return context_.loop.schedule(kAssertionInterval,
                                   [this, &task, &send, node] { send_to(task, send, node); });
   }
-  if (matches) return finish_part(task, outcome);  // vacuous: the step fails, not the assertion
+  if (matches) return finish_part(task, outcome);  // an error reply fails only the step
   const std::string assertion = fmt::format("{}: {}", send.command.command_text.value,
                                             oper::format_condition(*send.assertion));
   const std::string excerpt = node + " replied " + select_excerpt(result.text, condition);
@@ -419,9 +426,9 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
     const protocol::NodeId removed = context_.binding.nodes.by_id(args.back());
     if (removed != protocol::kNoNode) task.removed_node = context_.binding.nodes[removed].name;
   } else {
-    context_.monitor.history().observe_all();  // the monitor does not see the tool's commands
+    context_.monitor.history().observe_all();  // reads all keys, as the tool may move them unseen
   }
-  if (subcommand == "fix") assignments_.clear();  // it chooses the owners
+  if (subcommand == "fix") assignments_.clear();  // `fix` may overrule an earlier SETSLOT NODE
   if (moves_slots(subcommand)) {
     for (const RunContext::LeftOpenSlot& open : list_open_slots()) {
       if (subcommand != "fix") task.already_open.insert(open.slot);  // `fix` must close all
@@ -431,6 +438,7 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
     if (std::ranges::count(args, node.address()) > 0) task.nodes.push_back(node.name);
   }
+  // In "--cluster call NODE COMMAND...", the command starts at args[3].
   if (subcommand == "call" && args.size() > 3) note_call(task, {args.begin() + 3, args.end()});
   context_.timeline.record_tool_start(task.name, subcommand, task.nodes);
   args.emplace_back("--cluster-yes");

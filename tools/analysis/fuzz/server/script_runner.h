@@ -47,7 +47,7 @@ class ScriptRunner {
   struct Operation {
     const Task* task = nullptr;
     std::string node;                         // empty if a tool has sent the command to all nodes
-    std::optional<protocol::Slot> slot = {};  // the first one of a migration
+    std::optional<protocol::Slot> slot = {};  // a migration's first slot; unset for a failover
   };
 
   struct Meeting {  // an accepted CLUSTER MEET
@@ -97,7 +97,8 @@ class ScriptRunner {
   bool has_taken_effect(const Operation& operation) const;
   void check_assignment(protocol::Slot slot, const Assignment& assignment);
   bool is_pending(const Operation& operation) const;
-  // Nullopt unless a node lists the slot's newest migration in `state`; else its errors, or "".
+  // Returns nullopt if no node lists the slot's newest atomic migration in `state`. Otherwise,
+  // returns "; A reports: ERROR" for each node that lists an error, or "" if none does.
   std::optional<std::string> find_migration(protocol::Slot slot, const char* state) const;
   void note_error(const Task& task, const std::string& error);
   // Notes the MEET or the migration that `--cluster call` sends to every node.

@@ -1,6 +1,8 @@
 // After each event, update() reads the new log lines and the nodes.conf (the view) of each server
 // that has run. The view shows what has changed, and the log shows why. For example, "Failover
 // election won" sets Node::promotion, which compare_views() uses once the view shows a master.
+// The functions from join_clusters() on detect accidental merges. An accepted CLUSTER MEET gives
+// both sides one Node::cluster, so a merge is accidental if a node learns of a peer with another.
 #include "tools/analysis/fuzz/server/timeline.h"
 
 #include <algorithm>
@@ -94,9 +96,9 @@ bool Timeline::has_met(const std::string& node, const protocol::Args& meet,
   const std::string address = meet[2] + ":" + meet[3];
   const cause::SharedView& view = find_node(node)->view;  // nodes.conf omits pending handshakes
   if (view && std::ranges::count(view->nodes, address, format_line_address) > 0) return true;
+  if (cluster_.find_name(address) == node) return true;  // a MEET with itself
   const auto listed = last_listed_.find({node, address});
-  return cluster_.find_name(address) == node ||
-         (listed != last_listed_.end() && listed->second > since);
+  return listed != last_listed_.end() && listed->second > since;
 }
 
 void Timeline::update() {
@@ -278,10 +280,12 @@ cause::SharedView Timeline::read_view(Node& node) {
   }
 }
 
+// Reads the node's nodes.conf, and records how it differs from the previous one.
 void Timeline::compare_views(Node& node) {
   const cause::SharedView view = read_view(node);
-  const cause::SharedView before = view ? set_view(node, view) : nullptr;
-  if (!before) return;
+  if (!view) return;
+  const cause::SharedView before = set_view(node, view);
+  if (!before) return;  // this is the node's first view
   for (const auto& line : before->nodes)
     last_listed_[{node.name, format_line_address(line)}] = now();
   Server& server = get_server(node);
@@ -313,7 +317,7 @@ std::optional<std::set<std::string>> Timeline::read_keys(const Node& node,
 // Keys that a MIGRATE has moved are not lost when the source gives up the slot.
 void Timeline::record_moved_keys(Node& source, const protocol::Args& migrate) {
   Node* const target = find_mutable_node(cluster_.find_name(migrate[1] + ":" + migrate[2]));
-  for (const std::string& key : migrate) {
+  for (const std::string& key : migrate) {  // any argument that names a key of the source
     if (target == nullptr || !source.keys.contains(key)) continue;
     const auto stored = read_keys(source, {key});
     if (!stored || stored->contains(key)) continue;

@@ -60,8 +60,7 @@ class Timeline : public cause::History {
     sim::Instant update_time = {};
     std::size_t log_offset = 0;
     std::string config = {}, address = {};  // its nodes.conf and address when last read
-    // Nodes have the same Node::cluster once they were asked to meet, and the same `component` once
-    // they have met. If two nodes meet while their `cluster` differs, the merge is accidental.
+    // Equal for nodes that have met. Node::cluster is also equal if they were only asked to meet.
     unsigned component = 0;
     Change::Reason failover = Change::Reason::election;  // the kind of failover that it has begun
     bool has_candidacy = false;    // it has begun an election since its last start or role change

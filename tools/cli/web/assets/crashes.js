@@ -1,4 +1,6 @@
 // The crash map: the answer of `check` for each fault at each step. A failure replays its run.
+// A row is a `process` (a node or the operator) and a `kind` of fault: "A crashes". A cell is one
+// response of the engine; its `lines` are the console commands that reproduce its failure, if any.
 
 import { byId, el, hues, keepFocus, nodeName, rich, setChildren } from "./dom.js";
 import { play } from "./controls.js";
@@ -18,13 +20,14 @@ function describeCrashCell({ answer, meaning, delays }) {
 
 function makeCrashRequest() {
   const { level, place } = app;
+  // The procedure is the one that the learner has written, or else the level's own steps.
   const text = level.procedure ? app.accepted : level.steps.map(([, line]) => line).join("\n");
   const source = catalog.levels[Number(place.level) || 0].text;
   return { op: "crashes", level: source, dialect: place.dialect, text };
 }
 
 // Sends one request per cell, so that the cells appear one by one and the learner's commands can
-// run in between.
+// run in between. The engine numbers the cells of a process row by row, and marks the `last`.
 async function addCrashRows(map, request, process) {
   let previous = null;
   for (let index = 0; !previous?.last; ++index) {
@@ -50,11 +53,12 @@ async function computeCrashMap() {
   drawCrashMap();
 }
 
+// Plays the cell's run in a new session. `back` keeps the learner's session for leaveReplay().
 const replayCrash = (cell, title) => enqueue(async () => {
   const source = { name: "crash map", scenario: cell.scenario, dialect: app.place.dialect };
   const response = await callEngine({ op: "open", ...source, lines: cell.lines });
   const { info, root, current } = app;
-  const back = app.replay?.back ?? { source: app.source, info, root, current }; // for leaveReplay()
+  const back = app.replay?.back ?? { source: app.source, info, root, current };
   const kind = CRASH_CLASSES[cell.answer] ?? "warn";
   app.replay = { cell, title, kind, text: describeCrashCell(cell), back };
   adopt(source, response);

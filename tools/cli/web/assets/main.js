@@ -30,7 +30,7 @@ function updateLink() {
     if (lines.length < app.run.lines.length) place.at = lines.length;
   } else if (lines.length > 0) {
     place.do = lines.join("\n");
-    if (app.run?.isReordered) {
+    if (app.run?.hasOwnScenario) { // the lines replay only on that variant, so the link includes it
       delete place.finding;
       place.scenario = app.run.scenario;
     }
@@ -46,7 +46,8 @@ function drawProgress() {
   })));
 }
 
-// Redraws. With `isArriving`, an animation of the current entry follows and calls it again.
+// Redraws the page for `app.current`, the result of the latest line. `isArriving` means that the
+// events of that line are about to be animated; another call without it follows the animation.
 app.onChange = ({ isArriving } = {}) => {
   if (!app.current) return drawTask();
   if (app.level) saveProgress();
@@ -99,6 +100,7 @@ function listDialects() {
   if (rules.length === 0) {
     return [...new Set([...catalog.dialects, app.info.dialect])].map((name) => [name, name]);
   }
+  // The dialect "NAME-RULE" is the dialect NAME without that rule.
   const base = rules.reduce((name, rule) => name.replace(`-${rule}`, ""), app.info.dialect);
   return [[base, "All rules"], ...rules.map((rule) => [`${base}-${rule}`, `No ${rule}`])];
 }
@@ -114,16 +116,18 @@ async function load({ do: typedLines, at, ...place }, { searches } = {}) {
   if (searches || (place.finding && !typedLines)) {
     giveFeedback("", "The checker is searching for a counterexample…");
     run = await callEngine({ op: "search", ...source });
-    run.isReordered = run.scenario !== source.scenario; // it needs another order of epochs or IDs
+    // The checker may find its run in a variant of the scenario, with other epochs or node IDs.
+    run.hasOwnScenario = run.scenario !== source.scenario;
     source.scenario = run.scenario;
   }
-  const lines = (hasEngine && typedLines?.split("\n")) || (run?.lines ?? []);
+  let lines = run?.lines ?? [];
+  if (hasEngine && typedLines !== undefined) lines = typedLines.split("\n");
   // The page embeds the response for its own run, so that the run can be shown without an engine.
   const response = lines === catalog.run?.lines ? catalog.opened
     : await callEngine({ op: "open", ...source, lines });
   Object.assign(app, { place, run, level: response.info.level, verdict: null });
   app.accepted = app.replay = null;
-  adopt(source, response);
+  adopt(source, response); // builds the history of the session, and selects its end
   if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
   drawNewSession();
 }

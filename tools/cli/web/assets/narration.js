@@ -3,6 +3,7 @@
 // and a rank, and narrateEntry() picks the highest. An explain* function returns nothing if it does
 // not apply. `before` and `after` are the cluster around the event, and `was` and `now` the
 // affected node in each. Its `keys` are [key, value, slot], and its `master` is set on a replica.
+// shows("epochs") tells whether the level displays that part; sentences omit the hidden parts.
 import { listNames } from "./dom.js";
 import { findNode, formatRange, listSegments, lookUp, summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
@@ -134,8 +135,9 @@ function explainOwnerChange(event, was, now, after, lostKeys) {
   if (owner === now.name) {
     return say(RANK.newClaim, `**${owner}** takes over ${slots}. The other nodes do not know yet.`);
   }
-  const [winner, loser] = [now.epochs[owner], now.epochs[old] ?? was.epochs[old]];
-  const why = shows("epochs") && winner > loser ? `, because epoch ${winner} beats ${loser}` : "";
+  const [newEpoch, oldEpoch] = [now.epochs[owner], now.epochs[old] ?? was.epochs[old]];
+  const why = shows("epochs") && newEpoch > oldEpoch
+    ? `, because epoch ${newEpoch} beats ${oldEpoch}` : "";
   if (old === now.name) {
     return say(RANK.slotLoss, `**${old}** loses ${slots} to **${owner}**${why}.` +
       (lostKeys.length > 0 ? ` It deletes ${listKeys(lostKeys)}.` : ""));
@@ -153,8 +155,8 @@ function explainMigrationJob(was, now) {
   if (JSON.stringify(was.jobs) === JSON.stringify(now.jobs)) return null;
   const name = `**${now.name}**`;
   if (!job) {
-    const after = was.writes_paused ? " It accepts writes for the slot again." : "";
-    return say(RANK.command, `${name} gives up the migration.${after}`);
+    const ending = was.writes_paused ? " It accepts writes for the slot again." : "";
+    return say(RANK.command, `${name} gives up the migration.${ending}`);
   }
   if (now.writes_paused) return say(RANK.routine, `${name} pauses writes and hands the slot over.`);
   if (!job.import) {
@@ -224,21 +226,22 @@ function explainChange(event, before, after) {
     return say(RANK.demotion,
       `**${name}** becomes a replica of **${now.master}**, which has won the slots.`);
   }
-  const owners = explainOwnerChange(event, was, now, after, lostKeys);
-  const hasNotableOwnerChange = owners?.rank >= RANK.notable;
+  const ownerChange = explainOwnerChange(event, was, now, after, lostKeys);
+  const hasNotableOwnerChange = ownerChange?.rank >= RANK.notable;
   if (event.notes.includes("epoch collision: moved to a new epoch") && !hasNotableOwnerChange) {
     return say(RANK.newClaim, `**${name}** finds that **${event.from}** has the same epoch, ` +
       `${was.epoch}, and moves to epoch ${now.epoch}.`);
   }
-  const other = owners ?? explainMigrationJob(was, now);
+  const other = ownerChange ?? explainMigrationJob(was, now);
   if (other) return other;
   if (lostKeys.length > 0) {
     const why = now.master ? `, to match its master **${now.master}**` : "";
     const isFullSync = now.master && event.args[0] !== "replicate";
-    const rank = isFullSync ? RANK.demotion : RANK.minor;
+    const rank = isFullSync ? RANK.demotion : RANK.minor; // as important as a demotion
     return say(rank, `**${name}** deletes ${listKeys(lostKeys)}${why}.`);
   }
-  const written = now.keys.filter((key) => !was.keys.some((old) => `${old}` === `${key}`));
+  const isUnchanged = ([key, value]) => was.keys.some(([k, v]) => k === key && v === value);
+  const written = now.keys.filter((each) => !isUnchanged(each));
   if (written.length > 0) {
     const how = now.master ? "copies" : "receives";
     return say(RANK.minor, `**${name}** ${how} ${listKeys(written)} from **${event.from}**.`);
@@ -249,6 +252,8 @@ function explainChange(event, before, after) {
 // Converts a reply to a scenario's operator, such as "-ASK 7 ...", to the console's format.
 export const formatOperatorReply = (reply) => reply.replace(/^-/, ERROR).replace(/^\+/, "");
 
+// In order of preference: a fault, a major change of a node, the reply to a typed command, any
+// other change, and the reply to a command of the scenario's operator or clients.
 export function narrateFrame(frame, before) {
   const after = frame.cluster;
   const fault = explainFault(frame);
@@ -299,7 +304,7 @@ export function narrateEntry(entry) {
 
 // Returns [a short label, details] for a message. `args` are its type and its fields.
 export function labelMessage({ args, text }) {
-  const [type, , epoch] = args;
+  const [type, , epoch] = args; // `epoch` applies only to heartbeats
   const suspicion = args.find((arg) => /^p?fail=/.test(arg))?.split("=")[1];
   const claim = shows("epochs") ? `, epoch ${epoch}` : "";
   if (["HEARTBEAT", "PING", "PONG"].includes(type)) {
@@ -312,7 +317,7 @@ export function labelMessage({ args, text }) {
     UPDATE: ["update", ` about ${about}`],
     AUTH_REQUEST: ["vote for me", ""],
     AUTH_ACK: ["vote", ""],
-    replicate: [args[2], ` ${args[3] ?? ""}`],
+    replicate: [args[2], ` ${args[3] ?? ""}`], // "replicate OFFSET SET k v" becomes "SET k"
     "RESTORE-ASKING": ["key", ` ${args[1]}`],
     status: [args[1], ""],
     "job-start": ["request", " for the slot"],

@@ -24,15 +24,18 @@ export const app = {
 // Whether a part of the page is visible. A level can hide parts; solving it reveals the state.
 export const shows = (part) =>
   !app.level?.hide.includes(part) || (part === "state" && isSolved());
-export const isSolved = () =>
-  Boolean(app.accepted || (app.replay?.back ?? app).current.progress?.solved);
+export function isSolved() {
+  const learnerSession = app.replay?.back ?? app; // a replay from the crash map solves nothing
+  return Boolean(app.accepted || learnerSession.current.progress?.solved);
+}
+// The numbers of the solved levels. flat() gives an array even if the stored value is not one.
 export const listSolved = () => [loadStored("solved", [])].flat();
 
 export function saveProgress() {
   if (isSolved()) store("solved", [...new Set([...listSolved(), Number(app.place.level)])]);
 }
 
-export function listPath(entry = app.current) {
+export function listPath(entry = app.current) { // the entries from the root to `entry`
   const path = [];
   for (; entry; entry = entry.parent) path.unshift(entry);
   return path;
@@ -53,12 +56,13 @@ export function listLeaves() { // the last entry of each branch
   return leaves;
 }
 
-export function select(entry) {
+export function select(entry) { // makes `entry` current, and its branch the one that redo follows
   for (const each of listPath(entry)) if (each.parent) each.parent.next = each;
   app.current = entry;
   app.feedback = null;
 }
 
+// Returns the child of `parent` for these console lines, and creates it from `entry` if it is new.
 export function addEntry(parent, entry, lines = [entry.line]) {
   const known = parent.children.find((each) => each.lines.join("\n") === lines.join("\n"));
   if (known) return known;

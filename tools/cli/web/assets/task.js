@@ -1,4 +1,6 @@
 // The task panel: a level's text, goals, steps and hints, or the checker's result for a scenario.
+// In most levels the learner types commands. In a level with a `procedure`, the learner edits a
+// list of steps for the checker instead. state.js describes `app`.
 
 import { byId, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit, store } from "./dom.js";
 import { fillConsole } from "./console.js";
@@ -12,11 +14,13 @@ import { select } from "./state.js";
 // In a session entry, such as `app.current`, bit i of `progress.goals` or `progress.steps` is set
 // if goal or step i is done.
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
-const action = (id, label, onclick, kind = "quiet") =>
-  el("button", { id, class: kind, "data-key": id, onclick }, label);
+const button = (id, label, onclick, style = "quiet") =>
+  el("button", { id, class: style, "data-key": id, onclick }, label);
 export const toSentence = (text) => `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`;
 
-export function giveFeedback(kind, text, lines) { // the `kind` "stuck" adds an undo button
+// Shows a message. `kind` is "" (neutral), "bad", or "stuck" (bad, with an undo button). The
+// optional `lines` are commands to suggest.
+export function giveFeedback(kind, text, lines) {
   app.feedback = { kind, text, lines };
   drawTask();
 }
@@ -34,11 +38,11 @@ function giveHint({ result, lines }, count) {
   }
 }
 
-// Whether the level asks to remove a rule, and the learner has not yet done so.
-const hasAllRules = () => app.level.without.length > 0 && byId("dialect").selectedIndex === 0;
+// Whether the level asks to remove a rule, and the dialect menu still shows "All rules".
+const mustRemoveRule = () => app.level.without.length > 0 && byId("dialect").selectedIndex === 0;
 
 const requestHint = (count) => enqueue(async () => {
-  if (hasAllRules()) return giveFeedback("", "First remove a rule, in the menu at the top.");
+  if (mustRemoveRule()) return giveFeedback("", "First remove a rule, in the menu at the top.");
   giveFeedback("", "Searching…");
   giveHint(await askAboutSession({ op: "hint" }), count);
 });
@@ -51,13 +55,14 @@ export function scheduleReachabilityCheck() {
   const entry = app.current;
   const progress = entry.progress;
   if (!entry.parent || !progress || progress.solved || progress.mistake) return;
-  if (app.level.goals.length === 0 || app.level.procedure || hasAllRules()) return;
+  if (app.level.goals.length === 0 || app.level.procedure || mustRemoveRule()) return;
   reachabilityTimer = setTimeout(async () => {
     const hint = await askAboutSession({ op: "hint", quick: true }).catch(() => ({}));
     if (entry === app.current && !app.feedback && hint.result === "unreachable") giveHint(hint);
   }, 800);
 }
 
+// Checks the learner's procedure, shows the verdict, and plays the counterexample if there is one.
 const checkProcedure = () => enqueue(async () => {
   app.isPlaying = false;
   giveFeedback("", "Searching for a counterexample…");
@@ -121,9 +126,9 @@ function drawFeedback(feedback) {
     text && el("p", {}, rich(text)),
     lines && el("div", { class: "row" }, lines.map((line) =>
       el("button", { class: "line", onclick: () => fillConsole(line) }, line))),
-    lines?.length > 1 && action("run-solution", "Run it", () => lines.forEach(runLine), ""),
-    apply && action("apply-hint", "Do it", apply, ""),
-    kind === "stuck" && action("undo-mistake", "↶ Undo that", () => goTo(findLastGood), "primary"));
+    lines?.length > 1 && button("run-solution", "Run it", () => lines.forEach(runLine), ""),
+    apply && button("apply-hint", "Do it", apply, ""),
+    kind === "stuck" && button("undo-mistake", "↶ Undo that", () => goTo(findLastGood), "primary"));
 }
 
 // Returns the index of the step that the default button runs, or -1. A level offers only the steps
@@ -149,8 +154,8 @@ function drawStep([text, line], i, doneSteps, offeredStep) {
 // drawLevel(), drawCrashReplay() and drawScenario() fill the task panel and return its buttons.
 function drawLevel() {
   const { level } = app;
-  const { goals = 0, steps = 0, mistake } = app.current.progress ?? {};
-  const number = Number(app.place.level);
+  const { goals: doneGoals = 0, steps: doneSteps = 0, mistake } = app.current.progress ?? {};
+  const number = Number(app.place.level); // NaN for the sandbox
   const solved = isSolved();
   const last = catalog.levels.length - 1;
   byId("kicker").textContent =
@@ -159,25 +164,26 @@ function drawLevel() {
   setChildren(byId("intro"), solved && el("h3", {}, "What you have learned"),
     paragraphs(solved ? level.lesson : level.intro));
   setChildren(byId("goals"), level.goals.map((text, i) =>
-    drawGoal(text, solved || hasBit(goals, i))));
-  const next = solved || mistake ? -1 : findOfferedStep(level, steps);
-  setChildren(byId("steps"), level.steps.map((step, i) => drawStep(step, i, steps, next)));
-  const restart = action("restart", "Restart", () => goTo(() => app.root));
+    drawGoal(text, solved || hasBit(doneGoals, i))));
+  const next = solved || mistake ? -1 : findOfferedStep(level, doneSteps);
+  setChildren(byId("steps"), level.steps.map((step, i) => drawStep(step, i, doneSteps, next)));
+  const restart = button("restart", "Restart", () => goTo(() => app.root));
   if (solved) {
     const [href, label] = number < last ? [number + 1, "Next level →"] : ["sandbox", "Sandbox →"];
     return [el("a", { id: "next-level", class: "button primary", href: `#level=${href}` }, label),
-      level.procedure ? action("check", "Check again", checkProcedure) : restart];
+      level.procedure ? button("check", "Check again", checkProcedure) : restart];
   }
   if (level.procedure) {
     const reveal = () => (byId("procedure-text").value = level.solution.join("\n"));
-    return [action("check", "Check it", checkProcedure, "primary"),
-      action("hint", "Hint", requestProcedureHint, ""), action("solution", "Solution", reveal)];
+    return [button("check", "Check it", checkProcedure, "primary"),
+      button("hint", "Hint", requestProcedureHint, ""), button("solution", "Solution", reveal)];
   }
-  const runNext = () => runLine(level.steps[next][1]);
+  const [, nextLine] = level.steps[next] ?? [];
+  const runNext = () => runLine(nextLine);
   return [
-    next >= 0 && action("run-step", `Run step ${next + 1}`, runNext, "primary"),
-    number > 0 && !mistake && [action("hint", "Hint", () => requestHint(1), ""),
-      action("solution", "Solution", () => requestHint(Infinity))],
+    next >= 0 && button("run-step", `Run step ${next + 1}`, runNext, "primary"),
+    number > 0 && !mistake && [button("hint", "Hint", () => requestHint(1), ""),
+      button("solution", "Solution", () => requestHint(Infinity))],
     restart,
   ];
 }
@@ -195,9 +201,9 @@ function drawCrashReplay() {
       "slider to move through the run."));
   setChildren(byId("goals"));
   setChildren(byId("steps"));
-  return [action("leave-replay", "← Back", leaveReplay, "primary"),
-    action("skip", "Skip to the end", () => goTo(findLast)),
-    action("replay", "Replay", replayFromStart)];
+  return [button("leave-replay", "← Back", leaveReplay, "primary"),
+    button("skip", "Skip to the end", () => goTo(findLast)),
+    button("replay", "Replay", replayFromStart)];
 }
 
 function drawScenario() {
@@ -221,8 +227,8 @@ function drawScenario() {
       el("button", { "data-key": `command ${i}`, onclick: () => runLine(line) },
         el("span", { class: "mark", "aria-hidden": "true" }, "▸"), el("code", {}, text)))));
   return [
-    app.root.next && action("replay", "Replay from the start", replayFromStart, "primary"),
-    hasEngine && !run && action("search", "Find a counterexample", findCounterexample, ""),
+    app.root.next && button("replay", "Replay from the start", replayFromStart, "primary"),
+    hasEngine && !run && button("search", "Find a counterexample", findCounterexample, ""),
   ];
 }
 

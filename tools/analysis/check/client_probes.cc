@@ -1,6 +1,7 @@
 #include "tools/analysis/check/client_probes.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "models/protocol/key_slot.h"
@@ -33,13 +34,31 @@ bool can_affect_every_slot(const oper::Command& command) {  // such as FLUSHALL
   return command.slots.empty() && !scenario::is_query(command);
 }
 
+bool is_in_any(const std::vector<protocol::SlotRange>& ranges, int slot) {
+  return std::ranges::any_of(ranges,
+                             [&](auto each) { return each.first <= slot && slot <= each.last; });
+}
+
+// Returns the node's last slot outside `named`, if there is one.
+std::optional<protocol::Slot> find_unnamed_slot(const scenario::NodeSpec& node,
+                                                const std::vector<protocol::SlotRange>& named) {
+  for (const auto& owned : node.slots | std::views::reverse) {
+    for (int slot = owned.value.last; slot >= owned.value.first; --slot) {
+      if (!is_in_any(named, slot)) return static_cast<protocol::Slot>(slot);
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 ClientProbes list_client_probes(const scenario::Scenario& scenario) {
-  scenario::Scenario without_nodes = scenario;
-  without_nodes.nodes.clear();
+  scenario::Scenario procedure = scenario;
+  procedure.nodes.clear();
+  procedure.clients = {};
+  const std::vector<protocol::SlotRange> named = named_slots(procedure);
   std::set<protocol::Slot> moving, lowest;
-  for (const protocol::SlotRange range : named_slots(without_nodes)) moving.insert(range.first);
+  for (const protocol::SlotRange range : named) moving.insert(range.first);
   ClientProbes probes;
   const std::vector<scenario::Involvement> involvement = find_involvement(scenario);
   for (std::size_t i = 0; i < involvement.size(); ++i) {
@@ -47,11 +66,16 @@ ClientProbes list_client_probes(const scenario::Scenario& scenario) {
     if (involvement[i] < scenario::Involvement::source || node.slots.empty()) continue;
     for (const scenario::KeysInSlot& keys : node.keys) {
       if (keys.names.empty() || is_used_by_operator(scenario, keys.names.front().value)) continue;
-      probes.all.push_back({"GET", keys.names.front().value});
+      const std::string& key = keys.names.front().value;
+      probes.all.push_back({"GET", key});
+      if (!is_in_any(named, keys.slot.value)) continue;
+      probes.all.push_back({"SET", key, "new"});
+      probes.all.push_back({"DEL", key});
     }
     lowest.insert(node.slots.front().value.first);
-    if (sends_any(scenario, can_affect_every_slot))
-      probes.all.push_back(make_new_key_write(node.slots.back().value.last));
+    if (!sends_any(scenario, can_affect_every_slot)) continue;
+    if (const auto slot = find_unnamed_slot(node, named))
+      probes.all.push_back(make_new_key_write(*slot));
   }
   // A failover names no slot. Nor does a tool that selects them, which takes the lowest.
   for (const protocol::Slot slot : moving.empty() ? lowest : moving)
@@ -62,9 +86,11 @@ ClientProbes list_client_probes(const scenario::Scenario& scenario) {
 
 void add_client(scenario::Scenario& scenario, const std::vector<client::Args>& commands,
                 std::uint8_t max_attempts) {
-  scenario::SessionSpec& session = scenario.clients.sessions.emplace_back();
+  scenario::SessionSpec session;
   session.name.value = "c";
   while (scenario.node(session.name.value) != nullptr ||
+         std::ranges::count(scenario.clients.sessions, session.name, &scenario::SessionSpec::name) >
+             0 ||
          std::ranges::count(scenario.operators, session.name, &scenario::OperatorSpec::name) > 0) {
     session.name.value += "1";
   }
@@ -72,6 +98,7 @@ void add_client(scenario::Scenario& scenario, const std::vector<client::Args>& c
   for (const client::Args& command : commands) session.program.push_back({.commands = {command}});
   const protocol::Slot slot = protocol::key_slot(commands.front().at(1));
   if (const auto* owner = scenario.find_owner(slot)) session.map = {{slot, owner->name.value}};
+  scenario.clients.sessions.push_back(std::move(session));
 }
 
 }  // namespace slotlab

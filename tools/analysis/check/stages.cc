@@ -43,6 +43,8 @@ constexpr std::uint64_t kMinFollowUpWork = 20'000, kMaxFollowUpWork = 2'000'000;
 constexpr std::uint64_t kMaxWaitWork = 200'000;
 // The probes with faults get this fraction of the work so far, and at least the minimum.
 constexpr std::uint64_t kProbeWorkDivisor = 5, kMinProbeWork = 400'000;
+constexpr std::uint64_t kFaultFreeProbeWork =
+    100'000;  // each, with a delay or beside other clients
 // The highest level that is searched unless the user asks for more.
 constexpr std::uint32_t kMaxDefaultDelays = 2;
 
@@ -124,31 +126,42 @@ class StageRunner {
   }
 
  private:
-  // Returns a permanent failure that one client command adds to a scenario without clients.
+  // Returns a permanent failure that one client command adds to the scenario.
   std::optional<CheckResult> search_probes() {
-    if (!has_default_checks_ || has_failed() || !target_.scenario->clients.sessions.empty())
-      return std::nullopt;
+    if (!has_default_checks_ || has_failed()) return std::nullopt;
     const ClientProbes probes = list_client_probes(*target_.scenario);
-    for (const client::Args& command : probes.all) {
-      if (auto failure = search_probe(command, /*faults=*/0, /*delays=*/0, budget_)) return failure;
-    }
     const std::uint32_t delays = std::min(result_.max_delays.value_or(kMinDelays), kMinDelays);
+    // Stated clients multiply the runs of a probe, and have been searched with the faults.
+    const bool has_clients = !target_.scenario->clients.sessions.empty();
+    for (std::uint32_t level = 0; level <= delays; ++level) {
+      const std::uint64_t max_work = level == 0 && !has_clients ? budget_ : kFaultFreeProbeWork;
+      for (const client::Args& command : probes.all) {
+        if (auto failure = search_probe(command, /*faults=*/0, level, max_work)) return failure;
+      }
+    }
+    if (has_clients) return std::nullopt;
     const std::uint64_t work = std::max(work_ / kProbeWorkDivisor, delays * kMinProbeWork);
     for (const client::Args& command : probes.moving_writes) {
       const std::uint64_t share = work / probes.moving_writes.size();
       if (auto failure = search_probe(command, UINT32_MAX, delays, share)) return failure;
     }
-    const char* const sample = "no clients, except for one GET or SET in a sample of the runs";
+    const char* const sample = "no clients, except for single commands in a sample of the runs";
     result_.assumptions.push_back({"no-clients", probes.all.empty() ? "no clients exist" : sample});
     return std::nullopt;
   }
 
   // The properties stay those of target_, since no-lost-writes also judges the client's reply.
+  // But no-key-loss would report the key that a DEL removes, so it is replaced then.
   std::optional<CheckResult> search_probe(const client::Args& command, std::uint32_t faults,
                                           std::uint32_t delays, std::uint64_t max_work) {
     if (cancelled_by_) return std::nullopt;
     scenario::Scenario probed = *target_.scenario;
     add_client(probed, {command}, /*max_attempts=*/2);  // enough for one redirection
+    for (scenario::CheckSpec& check : probed.checks) {
+      std::string& name = check.property.value;
+      if (command.front() == "DEL" && name == properties::kNoKeyLoss)
+        name = properties::kLinearizable;
+    }
     CheckTarget target = make_target(probed, target_.dialect);
     if (target_.reduced) prune_bystanders(target);
     target.has_bystanders = target_.has_bystanders;

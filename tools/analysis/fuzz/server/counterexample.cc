@@ -93,7 +93,8 @@ Finding make_model_finding(const scenario::Scenario& scenario, const CheckTarget
                      .signature = finding.signature.detail,
                      .entry = "the scenario expects a violation"};
   }
-  finding.trace = make_trace(target, "exhaustive", *checked.timelines[index]);
+  finding.trace =
+      make_trace(find_run_target(target, checked, index), "exhaustive", *checked.timelines[index]);
   finding.trace.property = property.name;
   return finding;
 }

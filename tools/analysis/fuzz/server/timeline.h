@@ -13,6 +13,7 @@
 
 #include "tools/analysis/cause/history.h"
 #include "tools/cluster/monitor/monitor.h"
+#include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::fuzz::server {
 

@@ -49,9 +49,9 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
     for (std::size_t i = 2; i < args.size(); i += 2) {
       if (std::ranges::count(kSecretSettings, to_lower(args[i])) > 0) redact(i + 1);
     }
-  } else if (is(0, "ACL") && is(1, "SETUSER")) {  // ACL SETUSER name [>password | <password]...
+  } else if (is(0, "ACL") && is(1, "SETUSER")) {  // ACL SETUSER name [>secret | <secret | #hash]...
     for (std::size_t i = 3; i < args.size(); ++i) {
-      if (args[i].starts_with('>') || args[i].starts_with('<'))
+      if (args[i].find_first_of("><#!") == 0)
         args[i] = args[i][0] + redact_password(args[i].substr(1));
     }
   }

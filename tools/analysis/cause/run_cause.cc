@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "models/protocol/rules.h"
+#include "models/scenario/involvement.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/condition_text.h"
 #include "tools/analysis/cause/mention.h"
@@ -232,10 +233,11 @@ class ConditionFinder {
         continue;
       }
       const std::size_t index = history_.event(position - 1).operators[*op].phase;
-      const std::string& command = history_.event(position).label.description;
-      const bool only_reads = command.starts_with("CLUSTER NODES") ||
-                              command.starts_with("CLUSTER INFO") || command.starts_with("WAIT") ||
-                              command.starts_with("INFO");
+      const auto& command = scenario_.operators[*op].steps[index].send;
+      const auto is = [&](const char* name) {
+        return equals_ignore_case(command->args[0].text, name);
+      };
+      const bool only_reads = command && (scenario::is_query(*command) || is("WAIT") || is("INFO"));
       if (!only_reads && seen.emplace(*op, index).second)
         steps.push_back({.op = *op, .index = index, .position = position});
     }

@@ -262,18 +262,17 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
   const bool needs_last_kind = event <= actions_.size();
   const std::string last_kind = list_events(best->system_, best->actions_).back().kind;
   std::set<std::vector<RecordedEvent>> tried;
-  const auto try_run =
-      [&](ReplayedRun candidate) {  // replaces `best` if it is shorter and accepted
-        std::vector<RecordedEvent> events = list_events(candidate.system_, candidate.actions_);
-        while (needs_last_kind && !events.empty() && events.back().kind != last_kind)
-          events.pop_back();
-        candidate.actions_.resize(events.size());
-        if (events.empty() || events.size() >= best->actions_.size()) return false;
-        const bool is_new = tried.insert(events).second;
-        if (!is_new || !accept(candidate)) return false;
-        best = std::make_shared<ReplayedRun>(std::move(candidate));
-        return true;
-      };
+  // Replaces `best` with a candidate that is shorter and accepted.
+  const auto try_run = [&](ReplayedRun candidate) {
+    std::vector<RecordedEvent> events = list_events(candidate.system_, candidate.actions_);
+    while (needs_last_kind && !events.empty() && events.back().kind != last_kind) events.pop_back();
+    candidate.actions_.resize(events.size());
+    if (events.empty() || events.size() >= best->actions_.size()) return false;
+    const bool is_new = tried.insert(events).second;
+    if (!is_new || !accept(candidate)) return false;
+    best = std::make_shared<ReplayedRun>(std::move(candidate));
+    return true;
+  };
   // An operator cannot skip a command, so commands are removed from the script instead of from the
   // actions. The loop first drops the lines that come after the last remaining action.
   scenario::Scenario cluster = scenario_;

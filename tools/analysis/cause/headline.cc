@@ -1,3 +1,10 @@
+// The headline comes from the first case that applies:
+//   the procedure hangs           "the procedure never gets past step 3"
+//   the slot ends without owner   "slot 7 is left without an owner"
+//   a documented loss of data     the first violating state, such as "the key k is lost"
+//   a transient violation         that state, and "until A gets SETSLOT NODE"
+//   a lasting violation           the final state
+//   otherwise                     the outcome that the Classifier has found, in history.run()
 // A position is a number of events: 0 is the initial state, and history.size() the final one.
 // Damage is lasting harm, such as a lost key or an unowned slot. Its `documented_` kinds are risks
 // that Redis documents. has_row(property, NAME) tests which built-in property is being checked.

@@ -64,7 +64,9 @@ struct Conditions {
 };
 
 // Each test_*() function changes one circumstance of the scenario or the run, and replays the run.
-// If the violation is then gone, that circumstance is a condition of it.
+// If the violation is then gone, that circumstance is a condition of it. The first condition that
+// has a line in the scenario file gives the summary its line. A replay repeats the `run_.events`
+// events of the counterexample; `history_` continues beyond them, until the outcome shows.
 class ConditionFinder {
  public:
   ConditionFinder(const ExaminedRun& run, const sim::Budget& budget, ViolationSummary& summary)
@@ -113,12 +115,13 @@ class ConditionFinder {
     conditions_.events.emplace(hypothesis.position, hypothesis.text);
     if (summary_.line == 0) summary_.line = hypothesis.line;
     if (!hypothesis.advice.empty())
-      summary_.changes.push_back({hypothesis.advice, *change.scenario});
+      summary_.changes.push_back({hypothesis.advice, change.scenario.value()});
     return true;
   }
 
   bool test_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
-    Hypothesis flaw{change.difference, change.line, change.advice, position, change.is_unfinished};
+    Hypothesis flaw{change.difference, change.line, change.advice, position};
+    flaw.is_implied = change.is_unfinished;
     if (!flaw.advice.empty() && scenario_.operators.size() > 1)
       flaw.advice.insert(0, "in " + scenario_.operators[op].name.value + ", ");
     return test(flaw, {.scenario = change_plan(scenario_, op, change),
@@ -149,19 +152,25 @@ class ConditionFinder {
       const RunHistory::NodeState& state = history_.state(0, node);
       if (state.is_master()) masters.emplace(state.self().config_epoch, node);
     }
-    const auto tie = std::ranges::adjacent_find(
-        masters, [](const auto& a, const auto& b) { return a.first == b.first; });
-    if (tie == masters.end()) return;
+    std::vector<std::string> tied;
+    std::set<protocol::Epoch> shared_epochs;
+    std::uint32_t line = 0;
+    for (const auto& [epoch, node] : masters) {
+      if (masters.count(epoch) == 1) continue;
+      if (tied.empty()) line = scenario_.nodes[node].name.at.line;
+      tied.push_back(mention(history_.name(node)));
+      shared_epochs.insert(epoch);
+    }
+    if (tied.empty()) return;
     scenario::Scenario distinct = scenario_;
     protocol::Epoch next = 1;
     for (const auto& [epoch, node] : masters) {
       next = std::max(next, epoch);
       distinct.nodes[node].epoch = Sourced<protocol::Epoch>{next++, {}};
     }
-    const std::string first = mention(history_.name(tie->second));
-    const std::string second = mention(history_.name(std::next(tie)->second));
-    test({.text = first + " and " + second + " start with the same config epoch",
-          .line = scenario_.nodes[tie->second].name.at.line,
+    const char* what = shared_epochs.size() == 1 ? "the same config epoch" : "shared config epochs";
+    test({.text = join_with_and(tied) + " start with " + what,
+          .line = line,
           .advice = "wait until the masters have distinct config epochs"},
          {.scenario = distinct});
   }
@@ -409,6 +418,7 @@ class ConditionFinder {
     };
     const sim::System& system = *history_.target().system;
     if (!all_share(&Delay::kind)) return "messages are delayed";
+    if (first.kind == Delay::Kind::timers && !all_share(&Delay::to)) return "timers are late";
     if (first.kind == Delay::Kind::timers)
       return "a timer of " + mention(system.name(first.to)) + " is late";
     return fmt::format("{}{}{} is delayed", name_delayed_messages(first.kind),

@@ -7,6 +7,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/scenario/build.h"
 #include "models/scenario/involvement.h"
+#include "sim/base/text.h"
 
 namespace slotlab {
 namespace {
@@ -26,7 +27,8 @@ bool sends_any(const scenario::Scenario& scenario, const auto& matches) {
 // The client history does not know what an operator does to a key, as with EXPIRE.
 bool is_used_by_operator(const scenario::Scenario& scenario, const std::string& key) {
   return sends_any(scenario, [&](const oper::Command& command) {
-    return command.args.size() > 1 && command.args[1].text == key;
+    if (equals_ignore_case(command.args[0].text, "MIGRATE")) return false;
+    return std::ranges::count(command.args, key, &oper::CommandArg::text) > 0;
   });
 }
 
@@ -50,20 +52,40 @@ std::optional<protocol::Slot> find_unnamed_slot(const scenario::NodeSpec& node,
   return std::nullopt;
 }
 
+// Returns the slots that the steps or the initial views name.
+std::vector<protocol::SlotRange> list_procedure_slots(scenario::Scenario scenario) {
+  scenario.nodes.clear();
+  scenario.clients = {};
+  return named_slots(scenario);
+}
+
+// Returns the masters with slots that can be the source or destination of a migration.
+std::vector<scenario::NodeSpec> list_involved_owners(const scenario::Scenario& scenario) {
+  const std::vector<scenario::Involvement> involvement = find_involvement(scenario);
+  std::vector<scenario::NodeSpec> owners;
+  for (std::size_t i = 0; i < involvement.size(); ++i) {
+    if (involvement[i] >= scenario::Involvement::source && !scenario.nodes[i].slots.empty())
+      owners.push_back(scenario.nodes[i]);
+  }
+  return owners;
+}
+
 }  // namespace
 
 ClientProbes list_client_probes(const scenario::Scenario& scenario) {
-  scenario::Scenario procedure = scenario;
-  procedure.nodes.clear();
-  procedure.clients = {};
-  const std::vector<protocol::SlotRange> named = named_slots(procedure);
-  std::set<protocol::Slot> moving, lowest;
+  const std::vector<protocol::SlotRange> named = list_procedure_slots(scenario);
+  const std::vector<scenario::NodeSpec> owners = list_involved_owners(scenario);
+  std::set<protocol::Slot> moving;
   for (const protocol::SlotRange range : named) moving.insert(range.first);
+  // A failover names no slot. Nor does a tool that selects them, which takes the lowest.
+  if (named.empty()) {
+    for (const scenario::NodeSpec& node : owners) moving.insert(node.slots.front().value.first);
+  }
   ClientProbes probes;
-  const std::vector<scenario::Involvement> involvement = find_involvement(scenario);
-  for (std::size_t i = 0; i < involvement.size(); ++i) {
-    const scenario::NodeSpec& node = scenario.nodes[i];
-    if (involvement[i] < scenario::Involvement::source || node.slots.empty()) continue;
+  for (const protocol::Slot slot : moving) probes.moving_writes.push_back(make_new_key_write(slot));
+  probes.all = probes.moving_writes;
+  for (const scenario::NodeSpec& node : owners) {
+    // Read one initial key of each slot. If that slot may move, also overwrite and delete the key.
     for (const scenario::KeysInSlot& keys : node.keys) {
       if (keys.names.empty() || is_used_by_operator(scenario, keys.names.front().value)) continue;
       const std::string& key = keys.names.front().value;
@@ -72,15 +94,10 @@ ClientProbes list_client_probes(const scenario::Scenario& scenario) {
       probes.all.push_back({"SET", key, "new"});
       probes.all.push_back({"DEL", key});
     }
-    lowest.insert(node.slots.front().value.first);
     if (!sends_any(scenario, can_affect_every_slot)) continue;
     if (const auto slot = find_unnamed_slot(node, named))
       probes.all.push_back(make_new_key_write(*slot));
   }
-  // A failover names no slot. Nor does a tool that selects them, which takes the lowest.
-  for (const protocol::Slot slot : moving.empty() ? lowest : moving)
-    probes.moving_writes.push_back(make_new_key_write(slot));
-  probes.all.insert(probes.all.begin(), probes.moving_writes.begin(), probes.moving_writes.end());
   return probes;
 }
 

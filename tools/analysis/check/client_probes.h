@@ -9,9 +9,9 @@
 namespace slotlab {
 
 struct ClientProbes {
-  std::vector<client::Args> moving_writes;  // A SET of a new key in each slot that may move.
-  // Those; a GET of an initial key in each slot, with a SET and a DEL of it if the slot may move;
-  // and SETs in other slots if they are at risk.
+  // A SET of a new key in the first slot of each range that may move.
+  std::vector<client::Args> moving_writes;
+  // `moving_writes`, and further commands for each master that can gain or lose a slot.
   std::vector<client::Args> all;
 };
 

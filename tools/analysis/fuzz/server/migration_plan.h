@@ -1,4 +1,5 @@
-// Plans the `migrate` step of a script from the current state of the cluster.
+// Turns a `migrate` step of a scenario's `script` into commands. The step names only slots and a
+// destination; the source is whichever master owns the first slot at that time.
 #pragma once
 
 #include "models/operator/tool.h"
@@ -6,7 +7,9 @@
 
 namespace slotlab::fuzz::server {
 
-// Returns the commands, or the reason why a careful tool would not start.
+// Returns the six documented steps, or the command that starts an atomic migration. If the
+// migration cannot start, returns the reason instead, such as "the slot is open on B". Reads the
+// nodes' views, and changes nothing.
 oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction& migrate);
 
 }  // namespace slotlab::fuzz::server

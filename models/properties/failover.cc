@@ -55,10 +55,6 @@ bool can_communicate(const sim::SystemView& view, sim::ActorId a, sim::ActorId b
   return !is_cut(a, b) && !is_cut(b, a);
 }
 
-std::string strip_label(std::string_view reason) {
-  return std::string(reason.substr(reason.find(": ") + 2));
-}
-
 // Returns why the replica `id` cannot replace `master`, if it cannot.
 std::optional<Violation> check_election(const ActorRoles& roles, const sim::SystemView& view,
                                         sim::ActorId id, NodeId master) {
@@ -71,7 +67,7 @@ std::optional<Violation> check_election(const ActorRoles& roles, const sim::Syst
   LaterNode replica(view.actor(id), master);
   const std::string_view obstacle =
       node::check_election_preconditions(replica.state, replica.context.settings);
-  if (!obstacle.empty()) return fail(Violation::Kind::no_election, {strip_label(obstacle)});
+  if (!obstacle.empty()) return fail(Violation::Kind::no_election, {std::string(obstacle)});
 
   protocol::Header request =
       node::build_packet(replica.context, protocol::PacketType::auth_request).header;
@@ -87,7 +83,7 @@ std::optional<Violation> check_election(const ActorRoles& roles, const sim::Syst
     request.current_epoch = ++voter.state.config.current_epoch;
     const std::string_view reason = node::check_vote_request(voter.context, request);
     if (!reason.empty()) {
-      denial = strip_label(reason);
+      denial = reason;
     } else if (++votes == needed) {
       return std::nullopt;
     }

@@ -106,40 +106,39 @@ bool tracks_vote_cooldown(Context& context, NodeId master) {
 std::string_view check_election_preconditions(const NodeState& state,
                                               const NodeSettings& settings) {
   const NodeRecord& me = state.config.nodes.at(state.config.me);
-  if (!me.replica) return "no election: this node is a master";
+  if (!me.replica) return "this node is a master";
   const auto master = state.config.nodes.find(me.master);
-  if (master == state.config.nodes.end()) return "no election: the master is unknown";
+  if (master == state.config.nodes.end()) return "the master is unknown";
   const bool manual = manual_has_started(state);
-  if (!master->second.fail && !manual) return "no election: the master has not failed";
-  if (me.no_failover && !manual) return "no election: failover is disabled on this replica";
+  if (!master->second.fail && !manual) return "the master has not failed";
+  if (me.no_failover && !manual) return "failover is disabled on this replica";
   if (!settings.dialect.has(Rule::slotless_master_failover) && !owns_slots(state, me.master)) {
-    return "no election: the master owns no slots";
+    return "the master owns no slots";
   }
-  if (state.memory.data_too_old && !manual) return "no election: this replica's data is too old";
+  if (state.memory.data_too_old && !manual) return "this replica's data is too old";
   if (state.config.handover && !handover::is_electable(state, settings)) {
-    return "no election: the shard has not admitted this replica";
+    return "the shard has not admitted this replica";
   }
   return {};
 }
 
 std::string_view check_vote_request(Context& context, const protocol::Header& header) {
   const DurableState& config = context.config();
-  if (!is_voter(context.state, context.me()))
-    return "no vote: this node is not a master with slots";
+  if (!is_voter(context.state, context.me())) return "this node is not a master with slots";
   if (context.rule(Rule::no_vote_after_restart) && !context.memory().state_ok &&
       context.memory().rejoin_delay == RejoinDelay::after_start) {
-    return "no vote: this node restarted recently";
+    return "this node restarted recently";
   }
-  if (header.current_epoch < config.current_epoch) return "no vote: stale epoch";
-  if (config.last_vote_epoch == config.current_epoch) return "no vote: already voted in this epoch";
+  if (header.current_epoch < config.current_epoch) return "stale epoch";
+  if (config.last_vote_epoch == config.current_epoch) return "already voted in this epoch";
   const NodeRecord* candidate = context.find(header.sender);
-  if (candidate == nullptr || candidate->handshake) return "no vote: unknown candidate";
-  if (!candidate->replica) return "no vote: the candidate is a master";
+  if (candidate == nullptr || candidate->handshake) return "unknown candidate";
+  if (!candidate->replica) return "the candidate is a master";
   const NodeRecord* master = context.find(candidate->master);
-  if (master == nullptr) return "no vote: the candidate's master is unknown";
-  if (!master->fail && !header.force_ack) return "no vote: its master has not failed";
+  if (master == nullptr) return "the candidate's master is unknown";
+  if (!master->fail && !header.force_ack) return "its master has not failed";
   if (peer_state(context.state, candidate->master).voted_recently) {
-    return "no vote: recently voted for a replica of this master";
+    return "recently voted for a replica of this master";
   }
   // SOURCE: Redis 7.0.15, the last check of clusterSendFailoverAuthIfNeeded.
   NodeId newer = find_newer_owner(context.state, header.slots, header.config_epoch);
@@ -148,7 +147,7 @@ std::string_view check_vote_request(Context& context, const protocol::Header& he
   }
   if (newer == kNoNode) return {};
   if (context.rule(Rule::denied_vote_updates)) send_update(context, header.sender, newer);
-  return "no vote: a slot is claimed at a greater epoch";
+  return "a slot is claimed at a greater epoch";
 }
 
 std::uint8_t election_rank(const NodeState& state, const NodeSettings& settings) {
@@ -181,7 +180,7 @@ bool can_run_election(const NodeState& state, const NodeSettings& settings) {
 
 void election_step(Context& context) {
   const std::string_view reason = check_election_preconditions(context.state, context.settings);
-  if (!reason.empty()) return context.effects.note(reason);
+  if (!reason.empty()) return context.effects.note("no election: {}", reason);
   Election& election = context.memory().election;
   if (!election.scheduled) {
     if (election.due) return context.effects.note("no election: the last attempt is too recent");
@@ -231,7 +230,7 @@ void on_config_epoch_raised(Context& context, Epoch epoch) {
 
 void on_auth_request(Context& context, const protocol::Packet& packet) {
   const std::string_view reason = check_vote_request(context, packet.header);
-  if (!reason.empty()) return context.effects.note(reason);
+  if (!reason.empty()) return context.effects.note("no vote: {}", reason);
   DurableState& config = context.config();
   const NodeId candidate = packet.header.sender;
   config.last_vote_epoch = config.current_epoch;

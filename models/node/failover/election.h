@@ -14,11 +14,10 @@ namespace slotlab::node {
 // SOURCE: Redis 7.0.15, clusterGetSlaveRank in src/cluster.c.
 std::uint8_t election_rank(const NodeState& state, const NodeSettings& settings);
 
-// Returns the reason why no election is possible ("no election: ..."), or an empty string.
+// Returns the reason why no election is possible, or an empty string.
 std::string_view check_election_preconditions(const NodeState& state, const NodeSettings& settings);
 
-// Returns the reason to deny a vote ("no vote: ..."), or an empty string. May send UPDATE to a
-// stale candidate.
+// Returns the reason to deny a vote, or an empty string. May send UPDATE to a stale candidate.
 std::string_view check_vote_request(Context& context, const protocol::Header& header);
 
 // True if an election may start or continue: this node replicates a known master with slots, and

@@ -195,6 +195,7 @@ class RunTableBuilder {
 
   void add_row(std::size_t position, std::string kind, std::string event) {
     table_.rows.push_back({std::move(kind), std::move(event), format_cells(position)});
+    row_position_ = position;
     senders_.clear();
     receivers_.clear();
     update_row(position);
@@ -215,9 +216,7 @@ class RunTableBuilder {
     const bool is_migrate = stream == protocol::kData || stream == protocol::kDataReplies;
     const RunTable::Row& last = table_.rows.back();
     // The transfer of the keys only updates the row of its MIGRATE command.
-    if (is_migrate && last.event.find("> MIGRATE ") != std::string::npos) {
-      return update_row(position);
-    }
+    if (is_migrate && is_command(row_position_, "", {"MIGRATE "})) return update_row(position);
     const bool is_gossip = stream == protocol::kOutbound || stream == protocol::kReplies;
     const char* kind = is_gossip ? "gossip" : "data";
     if (stream == protocol::kReplication) kind = "sync";
@@ -263,7 +262,8 @@ class RunTableBuilder {
 
   const RunHistory& history_;
   const protocol::SlotClass slot_;
-  std::size_t decisive_;  // the position of the event to mark; 0 once a row is marked
+  std::size_t decisive_;          // the position of the event to mark; 0 once a row is marked
+  std::size_t row_position_ = 0;  // of the event that has added the last row
   bool shows_keys_ = false, shows_epochs_ = false;
   std::vector<std::size_t> columns_;              // the nodes that are shown
   std::vector<std::string> senders_, receivers_;  // of the last row, if it has deliveries

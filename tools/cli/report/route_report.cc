@@ -69,13 +69,15 @@ std::string format_key_groups(const repair::RoutingResult& result, bool by_slot)
 std::string format_routes(const repair::RoutingResult& result) {
   std::string text;
   for (const repair::Route& route : result.routes) {
-    const std::string serving_nodes = format_serving_nodes(route.replies);
     text += fmt::format("{}  slot{} {}  {}\n", format_route_keys(route),
                         route.slots.size() > 1 ? "s" : "", fmt::join(route.slots, " and "),
-                        serving_nodes);
+                        format_serving_nodes(route.replies));
     // Omit the replies if each node either serves the keys or redirects to the serving node.
+    const auto server = std::ranges::find_if(route.replies, &NodeReplies::serves);
+    const bool has_one_server = std::ranges::count_if(route.replies, &NodeReplies::serves) == 1;
     const auto serves_or_redirects = [&](const NodeReplies& each) {
-      return each.is_uniform() && (each.serves() || each.all.ends_with(" " + serving_nodes));
+      const bool redirects = has_one_server && each.all.ends_with(" " + server->node);
+      return each.is_uniform() && (each.serves() || redirects);
     };
     if (std::ranges::all_of(route.replies, serves_or_redirects)) continue;
     for (const NodeReplies& node_replies : route.replies) {

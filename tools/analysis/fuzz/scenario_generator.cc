@@ -73,9 +73,9 @@ class ScenarioGenerator {
     std::erase(others, procedure.from);
     if (procedure.from != kNewMaster) others.emplace_back(kNewMaster);
     procedure.to = server::sample(random_, others);
-    const bool changes_owner =
-        procedure.kind == ProcedureKind::migration || procedure.kind == ProcedureKind::reshard;
-    if (changes_owner) final_owners_[procedure.slot_index] = procedure.to;
+    const bool is_undone = procedure.kind == ProcedureKind::aborted_migration ||
+                           procedure.kind == ProcedureKind::cancelled_atomic_migration;
+    if (!is_undone) final_owners_[procedure.slot_index] = procedure.to;
     return procedure;
   }
 

@@ -19,6 +19,10 @@ bool claims_slot(const properties::LocalView& view, protocol::Slot slot) {
   return view.find_owner(slot) == &view.myself();
 }
 
+bool is_failover_command(const protocol::Args& args) {
+  return args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER FAILOVER";
+}
+
 // Returns all contents of a key with this value: its existence, the whole value and each element.
 std::set<std::string> list_value_elements(const protocol::Reply& value) {
   const std::multiset<std::string> parts = extract_elements(value);
@@ -335,10 +339,11 @@ void History::record_command(const std::string& node, const protocol::Args& args
   const std::string command = to_upper(args[0]);
   NodeRecord& record = nodes_.at(node);
   if (command == "SHUTDOWN") return on_fault({.kind = sim::FaultKind::crash, .actor = node});
-  if (command == "CLUSTER" && args.size() > 1 && equals_ignore_case(args[1], "FAILOVER")) {
+  if (is_failover_command(args)) {
     // A paused node may not have executed an earlier forced failover yet, so that one still counts.
     const bool is_pending = record.is_forcing_failover && cluster_.status(node) != sim::Status::up;
     const bool is_forced = args.size() > 2;  // any option counts, such as FORCE or TAKEOVER
+    record.was_forcing_failover = record.is_forcing_failover;
     record.is_forcing_failover = is_forced || is_pending;
     was_disrupted_ = was_disrupted_ || is_forced;
   }
@@ -368,6 +373,10 @@ void History::record_key(const std::string& node, const std::string& key) {
 
 void History::record_reply(const Exchange& exchange) {
   const protocol::Args& args = exchange.args;
+  if (exchange.reply && exchange.reply->is_error() && is_failover_command(args)) {
+    NodeRecord& record = nodes_.at(exchange.node);
+    record.is_forcing_failover = record.was_forcing_failover;  // a refused command has no effect
+  }
   if (!exchange.succeeded()) return;
   const std::string command = to_upper(args[0]);
   if (command == "SAVE") nodes_.at(exchange.node).saved_keys = nodes_.at(exchange.node).keys;

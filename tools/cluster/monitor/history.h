@@ -82,6 +82,7 @@ class History final : private ClusterListener {
     bool is_master = true;
     bool had_fault = false;
     bool is_forcing_failover = false;             // it got CLUSTER FAILOVER FORCE or TAKEOVER
+    bool was_forcing_failover = false;            // before the last CLUSTER FAILOVER
     std::optional<Replacement> replacement = {};  // set from its replacement until it is promoted
     // What survives a crash:
     bool has_aof = true, syncs_aof = true;  // appendonly yes, appendfsync always

@@ -230,7 +230,7 @@ script:
 """ % moves)
     args = ["fuzz", path, "--server", install_server(catalog.VALKEY[-1]), "--runs", 1]
     if 1 in databases:
-        slotlab.expect(0, "NO FAILURE FOUND", *args)
+        slotlab.expect(3, "the keys outside database 0", *args)  # the assertions hold
     else:
         slotlab.expect(1, "'DBSIZE: is 1', but D replied 0", *args)
 

@@ -412,12 +412,76 @@ def test_write_after_the_copy_is_lost(run, commands, status):
         ["PEXPIRE b 90000", "PERSIST b"],
         ["MULTI", "SET b x", "APPEND b y", "EXEC"],
         ["SET f x", "DEL f"],
+        ["MULTI", "SET f x", "PEXPIRE f 10", "EXEC"],
+        ["SET f x EX 900", "EXPIRE f 90", "SET f y"],
         ["SET f x", "SADD {f}2 m", "SUNIONSTORE f {f}2"],
         ["SET f x", "EVAL redis.call([[set]],[[f]],1) 1 {f}2"],
     ],
 )
 def test_other_writes_of_the_script_raise_no_alarm(run, commands):
     assert run(*(f"{{to: A, send: '{each}'}}" for each in commands))["tolerated"] == []
+
+
+def send(node, *commands):
+    return [f"{{to: {node}, send: '{each}'}}" for each in commands]
+
+
+NO_KEYS = "title: t\ncluster: {masters: 3}\n"
+CLOSE = [*send("B", "CLUSTER SETSLOT 3300 NODE B"), "{sleep: 2s}"]
+CLOSE += send("A", "CLUSTER SETSLOT 3300 NODE B")
+
+
+@pytest.mark.parametrize(
+    "first, later",
+    [
+        ("SET b 1", ["SET b 2"]),
+        ("SET b 1", ["INCR b", "DEL b"]),
+        ("SET b 1", ["SET b 2 PX 1"]),
+        ("SET b 1", ["MULTI", "APPEND b 2", "EXEC"]),
+        ("RPUSH b 1", ["RPUSH b 2"]),
+    ],
+)
+@pytest.mark.parametrize("move, status", [("MIGRATE B b 0 1000", 0), ("PING", 1)])
+def test_later_write_does_not_hide_a_loss(run, first, later, move, status):
+    steps = [*send("A", first), *OPEN, *send("A", move), *CLOSE, *send("B", *later)]
+    report = run(*steps, cluster=NO_KEYS, status=status)
+    assert [each["property"] for each in report["findings"]] == ["no-lost-writes"] * status
+
+
+def test_loss_before_a_write_keeps_its_excuse(run):
+    steps = [*send("B", "SET c 1"), "{crash: B, for: 10ms}", "{sleep: 5s}", *send("B", "INCR c")]
+    (loss,) = run(*steps, servers="persist-keys: false")["tolerated"]
+    assert "GET c returned nil" in str(loss)
+
+
+@pytest.mark.parametrize("end, status", [("PING", 0), ("FLUSHALL", 1)])
+def test_key_that_is_copied_and_deleted_must_survive(run, end, status):
+    move = send("A", "MIGRATE B b 0 1000 COPY", "DEL b")
+    steps = [*send("A", "SET b 1"), *OPEN, *move, *CLOSE, *send("B", end)]
+    run(*steps, cluster=NO_KEYS, status=status)
+
+
+@pytest.mark.parametrize("old, new", [("EXPIRE b 90", "EXPIRE b 900"), ("PING", "EXPIRE b 900")])
+@pytest.mark.parametrize("end", ["PING", "PERSIST b"])
+@pytest.mark.parametrize("copy, status", [("MIGRATE B b 0 1000 REPLACE", 0), ("PING", 1)])
+def test_ttl_must_survive(run, old, new, end, copy, status):
+    writes = send("A", "SET b 1", old, "MIGRATE B b 0 1000 COPY", new, copy)
+    report = run(OPEN[0], *writes, *CLOSE, *send("B", end), cluster=NO_KEYS, status=status)
+    assert ["TTL" in each["outcome"] for each in report["findings"]] == [True] * status
+
+
+def test_write_that_races_with_a_migration_raises_no_alarm(slotlab, live_options, write_file):
+    steps = [*send("A", "SET b 1"), "{migrate: 3300, to: B, background: true}"]
+    for ttl in range(900, 100, -100):
+        for write in "SET b 1", "INCR b", f"EXPIRE b {ttl}":
+            steps.append(f"{{to: [A, B], send: {write}, on-error: continue}}")
+    path = write_file(f"{NO_KEYS}script: [{', '.join(steps)}]\n")
+    slotlab.output("fuzz", path, "--server", live_options.server, "--runs", 100, "--threads", 1)
+
+
+def test_unanswered_write_is_not_a_pass(run):
+    steps = [*send("B", "SET c 1"), "{crash: B}", "{to: B, send: INCR c, on-error: continue}"]
+    assert "unanswered INCR" in str(run(*steps, "{restart: B}", status=3)["unchecked"])
 
 
 def test_initial_key_must_not_get_a_ttl(run):

@@ -66,6 +66,7 @@ class Monitor {
   void set_participants(Participants& participants) { participants_ = &participants; }
   // Returns these properties. finish() also checks replicas, elections and topology replies.
   const std::vector<scenario::CheckSpec>& checks() const { return checks_; }
+  bool is_checked(const std::string& name) const;
 
   // Call as soon as a client has received a reply. Returns a violation for a wrong redirection.
   std::optional<Violation> record_reply(const Exchange& exchange);
@@ -106,7 +107,6 @@ class Monitor {
   // Whether nodes that are down at the end count as permanently down. In `test`, they can restart.
   bool is_final() const { return backend_ != properties::kToolTest; }
   properties::ClusterSnapshot take_final_members();
-  bool is_checked(const std::string& name) const;
 
   properties::SnapshotResult find_lost_key(const properties::ClusterSnapshot& members) const;
   properties::SnapshotResult evaluate_slots(const std::string& property,

@@ -18,6 +18,11 @@ struct Judgement {
   std::vector<properties::Violation> violations = {};  // with severities, in the checks' order
   // A (name, reason) pair for each check that could not be completed, and so has not passed.
   std::set<std::pair<std::string, std::string>> unchecked = {};
+
+  void merge(const Judgement& other) {
+    violations.insert(violations.end(), other.violations.begin(), other.violations.end());
+    unchecked.insert(other.unchecked.begin(), other.unchecked.end());
+  }
 };
 
 // The reason in Judgement::unchecked for a key that cannot be read because its slot is not served.

@@ -283,10 +283,9 @@ void PropertyChecks::record_coverage(const cluster::FinalJudgement& result) {
 
 void PropertyChecks::record_unchecked(const cluster::FinalJudgement& result) {
   RunOutcome& outcome = context_.outcome;
-  for (const scenario::CheckSpec& check : monitor_.checks()) {
-    if (check.name() != properties::kNoLostWrites) continue;
+  if (monitor_.is_checked(properties::kNoLostWrites)) {
     for (const auto& [key, command] : context_.direct_writes.unknown_values()) {
-      outcome.unchecked.insert(fmt::format("{}: the value of {} after {}", check.name(),
+      outcome.unchecked.insert(fmt::format("no-lost-writes: the value of {} after {}",
                                            printable(key), printable(command)));
     }
   }
@@ -352,6 +351,7 @@ void PropertyChecks::check_end_state() {
     return each.row() == properties::kNoLostWrites &&
            context_.direct_writes.may_have_expired(each.key);
   });
+  if (monitor_.is_checked(properties::kNoLostWrites)) result.merge(context_.direct_writes.finish());
   record_coverage(result);
   record_unchecked(result);
   report_worst(result);

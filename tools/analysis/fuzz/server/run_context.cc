@@ -65,7 +65,7 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       loop(servers),
       monitor(servers, run_scenario, properties::kServerFuzz, run_scenario.checks),
       timeline(servers, run_scenario, monitor.history().keys()),
-      direct_writes(servers, run_scenario, monitor.values()),
+      direct_writes(servers, run_scenario, monitor.values(), monitor.history()),
       start_(servers.now()),
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
@@ -145,7 +145,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
   }
   // Any command may write. To see whether this one does, on_result compares the node's keys with
   // their state now: their digests, or on a node outside the tested cluster only their number.
-  const DirectWrites::Digests digests = direct_writes.read_digests(node, args);
+  const DirectWrites::KeysBefore before = direct_writes.record_request(node, args);
   const bool may_write = scenario::may_write_keys(args[0]);
   const std::int64_t keys_before =
       may_write && loop.foreign_nodes.contains(node) ? count_keys(node) : 0;
@@ -163,7 +163,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
     if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
     observe_reply({node, args, reply});
     if (may_write && is_member(node)) {
-      for (const auto& key : direct_writes.record_reply({node, args, reply}, connection, digests)) {
+      for (const auto& key : direct_writes.record_reply({node, args, reply}, connection, before)) {
         monitor.history().record_key(node, key);
         timeline.record_write(node, key, /*element=*/"");
       }

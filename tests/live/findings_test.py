@@ -184,11 +184,15 @@ def test_workaround(slotlab, write_file, finding, release, fault):
     if finding.workaround == catalog.GUARDED:
         text = catalog.read_guarded("guarded")
     assert "{crash:" in text and "promoted: reached" in text
-    path = write_file(text.replace("{crash:", f"{{{fault}:"))
-    report = run_to_verdict(slotlab, "check", path, "--dialect", release)
+    text = text.replace("{crash:", f"{{{fault}:")
+    # The model has no such option: it can delay a sync for any time.
+    for_model = text.replace("servers: {options: {repl-diskless-sync-delay: 5}}", "")
+    report = run_to_verdict(slotlab, "check", write_file(for_model), "--dialect", release)
     failed = [each for each in report["properties"] if each["verdict"] not in ("holds", "bounded")]
     assert [(each["name"], each["outcome"]) for each in failed] == []
-    assert_harmless(slotlab, path, make_server_options(finding, release), catalog.RUNS)
+    # A crash seldom leads to a promotion while failover is disabled, and some run must have one.
+    runs = 5 * catalog.RUNS
+    assert_harmless(slotlab, write_file(text), make_server_options(finding, release), runs)
 
 
 def test_workaround_needs_the_final_poll(slotlab, write_file):

@@ -38,6 +38,12 @@ void notify_disconnected(Context& context) {
   for (const auto& [id, record] : context.config().nodes) {
     if (id != context.me()) context.effects.reply(context.actor_of(id), message);
   }
+  if (!context.uses_handover()) return;
+  // After a reset, the node table can lack the source of a MIGRATE.
+  std::set<sim::ActorId> others;
+  for (const auto& identity : context.settings.directory.identities) others.insert(identity.actor);
+  for (const auto& [id, record] : context.config().nodes) others.erase(context.actor_of(id));
+  for (const sim::ActorId other : others) context.effects.reply(other, message);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <tuple>
 #include <vector>
 
@@ -34,7 +35,12 @@ struct SlotRecord {
   ShardId previous = kNoShard;  // gets the slot back if `shard` is dissolved
   Assignment assignment = {};
   auto members() const { return std::tie(version, is_handover, shard, previous, assignment); }
-  auto operator<=>(const SlotRecord&) const = default;
+  bool operator==(const SlotRecord&) const = default;
+  // A later ADDSLOTS wins against any handovers that only forgotten nodes have known.
+  auto operator<=>(const SlotRecord& other) const {
+    const auto order = assignment.version <=> other.assignment.version;
+    return order != 0 ? order : members() <=> other.members();
+  }
 };
 
 // Names the master of a shard. The greatest term wins.
@@ -73,9 +79,10 @@ struct HandoverState {
   std::vector<SlotState> slots = {};  // indexed by slot class
   Terms terms = {};
   ShardId shard = kNoShard;
-  std::uint16_t incarnation = 0;  // how often this node has left a shard
-  Roster roster = {};             // the members of `shard`
-  auto members() const { return std::tie(slots, terms, shard, incarnation, roster); }
+  std::uint16_t incarnation = 0;   // how often this node has left a shard
+  Roster roster = {};              // the members of `shard`
+  std::set<ShardId> removed = {};  // FORGET has removed their last node from this node's table
+  auto members() const { return std::tie(slots, terms, shard, incarnation, roster, removed); }
   bool operator==(const HandoverState&) const = default;
 };
 

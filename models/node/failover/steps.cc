@@ -161,7 +161,9 @@ void enable_manual_failover_timeout(const NodeState& state, const NodeSettings& 
   const ManualFailover& manual = state.memory.manual;
   if (!manual.running) return;
   EnabledStep enabled = timer(make_step(StepKind::manual_failover_timeout), sim::seconds(5));
-  if (settings.replica_signals_failover_end() && manual.replica != kNoNode) {
+  const auto replica = state.config.nodes.find(manual.replica);
+  const bool was_reset = replica != state.config.nodes.end() && replica->second.no_addr;
+  if (settings.replica_signals_failover_end() && manual.replica != kNoNode && !was_reset) {
     // The replica started first, so it times out first and signals that while it is reachable.
     enabled.guard = Guard::unreachable;
     enabled.peer = settings.directory[manual.replica].actor;

@@ -47,6 +47,26 @@ void place_masters(Context& context) {
   }
 }
 
+// A failover can undo the removal of a member. The operator must then see it, to forget it again.
+void list_members(Context& context) {
+  for (const auto& [id, member] : own(context).roster) {
+    if (context.find(id) != nullptr) continue;
+    context.config().nodes[id].shard = own(context).shard;
+    save(context);
+  }
+}
+
+// The blacklist expires, and a node table also lacks running shards after CLUSTER RESET.
+void record_removed_shards(Context& context) {
+  std::set<ShardId>& removed = own(context).removed;
+  if (std::erase_if(removed, [&](ShardId each) { return !is_gone(context.state, each); }) > 0)
+    save(context);
+  if (context.memory().blacklist.empty()) return;
+  for (const auto& [shard, term] : own(context).terms) {
+    if (is_forgotten(context.state, shard) && removed.insert(shard).second) save(context);
+  }
+}
+
 void follow_master(Context& context, NodeId master) {
   const bool was_master = !context.my_record().replica;
   set_my_master(context, {.master = master, .close_slots = false});
@@ -182,6 +202,7 @@ std::string format_shard_id(const protocol::Directory& directory, ShardId shard)
 }
 
 void reset_shard(Context& context) {
+  own(context).removed.clear();
   if (is_master(context.state)) return;  // a soft reset of the only member
   context.my_record().shard = find_unused_shard(context);
   leave_shard(context);
@@ -200,6 +221,8 @@ void record_role_change(Context& context) {
     start_term(context, term);
   }
   place_masters(context);
+  if (is_master(context.state)) list_members(context);
+  record_removed_shards(context);
 }
 
 void derive_roles(Context& context) {

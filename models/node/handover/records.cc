@@ -92,7 +92,7 @@ void resolve_foreign_keys(Context& context, const HandoverGossip& gossip) {
 // True if a dissolved destination has returned the slot to a source that was removed meanwhile.
 bool has_returned_to_gone_shard(const NodeState& state, const SlotRecord& record) {
   const bool has_returned = record.version > 1 && record.is_handover && record.previous == kNoShard;
-  return has_returned && is_gone(state, record.shard);
+  return has_returned && state.config.handover->removed.contains(record.shard);
 }
 
 // Returns the owner of the lowest slot that has one, or else the master of the lowest known shard.

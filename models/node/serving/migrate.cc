@@ -129,7 +129,8 @@ void send_all(Context& context) {
 
 void close_connection(Context& context) {
   std::uint8_t& number = context.memory().data_connection;
-  number = static_cast<std::uint8_t>((number + 1) % kConnectionIdModulus);
+  const int modulus = context.uses_handover() ? 256 : kConnectionIdModulus;
+  number = static_cast<std::uint8_t>((number + 1) % modulus);
 }
 
 // Propagates all deletions to the replicas and the AOF together, at the end of the command.

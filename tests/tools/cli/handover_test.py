@@ -523,3 +523,71 @@ def test_a_reply_from_before_a_restart_acknowledges_no_other_key(play):
 )
 def test_a_destination_does_not_flush_imported_keys(play, start, flush):
     play(f"{start}; advance 20ms; B> {flush}; release B A")
+
+
+def test_two_reset_nodes_do_not_take_a_returned_slot(play):
+    assert "(error)" in play(
+        "A> CLUSTER SETSLOT 7 MIGRATING D; D> CLUSTER REPLICATE A; settle; partition A B;"
+        "partition B C; partition B D; A> CLUSTER SETSLOT 6 MIGRATING B; advance 10ms;"
+        "A> CLUSTER SETSLOT 6 NODE B; advance 10ms; B> CLUSTER RESET; D> CLUSTER RESET;"
+        "partition A D; partition C D; heal B D; D> CLUSTER MEET B; advance 10s;"
+        f"B> SET {KEY} other NX; heal A B; heal A D; heal B C; heal C D; B> CLUSTER MEET A;"
+        f"advance 100s; B> GET {KEY}",
+        A="slots: [6, 7], keys: {7: 1}",
+        B="slots: []",
+        C="slots: []",
+        D="slots: []",
+    )
+
+
+def test_the_record_of_a_forgotten_node_does_not_undo_stable(play):
+    assert '"v0"' in play(
+        "A> CLUSTER SETSLOT 6 MIGRATING B; settle; partition A B; partition C B; partition A1 B;"
+        "B> CLUSTER RESET SOFT; crash B; partition C A1; hold A1 A;"
+        "A> CLUSTER SETSLOT 6 NODE B; advance 5ms; hold A A1; release A1 A; advance 20ms;"
+        "partition A A1; crash A; C> CLUSTER RESET SOFT; A1> CLUSTER FAILOVER TAKEOVER;"
+        "advance 25s; A1> CLUSTER FORGET A; A1> CLUSTER FORGET B; A1> CLUSTER FORGET C;"
+        "A1> CLUSTER SETSLOT 6 STABLE; advance 100s; heal C A1; C> CLUSTER MEET A1; advance 300s;"
+        f"A1> GET {KEY}",
+        A="slots: [6, 7], keys: {7: 1}",
+        A1="replica-of: A",
+        B="slots: []",
+        C="slots: []",
+    )
+
+
+def test_a_member_whose_removal_is_undone_is_listed_again(play):
+    assert "cluster_known_nodes:5" in play(
+        "A> CLUSTER SETSLOT 6 MIGRATING B; settle; crash A2; advance 25s; A1> CLUSTER FORGET A2;"
+        "A> CLUSTER SETSLOT 6 NODE B; advance 3s; partition A A1; A> CLUSTER FORGET A2;"
+        "A1> CLUSTER FAILOVER TAKEOVER; heal A A1; advance 30s; A1> CLUSTER INFO",
+        A1="replica-of: A",
+        A2="replica-of: A",
+    )
+
+
+def test_a_reply_from_before_many_timeouts_acknowledges_no_other_key(play):
+    migrate = 'A> MIGRATE B "" 0 100 KEYS k2{41432}; '
+    play(
+        f'{OPEN}; hold B A; A> MIGRATE B "" 0 100 KEYS {KEY}; advance 200ms; pause B;'
+        f"advance 200ms; {(migrate + 'advance 200ms; ') * 7} {migrate} advance 5ms; release B A;"
+        "advance 5ms; crash B; restart B; advance 60s",
+        A="slots: [7, anchor], keys: {7: 2}",
+    )
+
+
+def test_the_restart_of_a_reset_destination_ends_migrate(play):
+    assert '"v0"' in play(
+        "A> CLUSTER SETSLOT 7 MIGRATING B; B> CLUSTER RESET; hold A B;"
+        f'A> MIGRATE B "" 0 5000 KEYS {KEY}; crash B; restart B; release A B; B> CLUSTER MEET A;'
+        f"advance 300s; A> GET {KEY}",
+        B="slots: []",
+    )
+
+
+def test_a_manual_failover_times_out_after_its_replica_is_reset(play):
+    assert "OK" in play(
+        "A1> CLUSTER FAILOVER; A1> CLUSTER RESET HARD; A1> CLUSTER MEET B; advance 60s;"
+        f"A> SET x{KEY} 1",
+        A1="replica-of: A",
+    )

@@ -74,8 +74,10 @@ def test_failure_without_a_fault_is_preferred(slotlab):
 def test_small_scenario_with_a_transient_violation_is_proved(slotlab, write_file, options):
     path = ROOT / "tests/data/field/own-id.yaml"
     slotlab.expect(1, "names the node itself", "check", path, *options)  # with the default client
-    harmless_client = 'clients: {sessions: {c: {program: ["GET missing{b}"]}}}\n'
-    text = slotlab.output("check", write_file(path.read_text() + harmless_client), *options)
+    # With the right names but steps 4 and 5 swapped, the slot has no owner only for a while.
+    named = path.read_text().replace("IMPORTING B", "IMPORTING A")
+    *head, fourth, fifth = named.replace("MIGRATING A", "MIGRATING B").splitlines()
+    text = slotlab.output("check", write_file("\n".join([*head, fifth, fourth])), *options)
     assert text.startswith("PASS") and "(transient)" in text
 
 

@@ -133,9 +133,13 @@ class StageRunner {
     const std::uint32_t delays = std::min(result_.max_delays.value_or(kMinDelays), kMinDelays);
     // Stated clients multiply the runs of a probe, and have been searched with the faults.
     const bool has_clients = !target_.scenario->clients.sessions.empty();
+    // A DEL is undone by the copy that a MIGRATE leaves when it times out. The report assumes that
+    // none does, but under `handover` a delayed replica is enough; see "Costs" in docs/handover.md.
+    const bool may_time_out = target_.scenario->servers.max_migrate_timeouts > 0;
     for (std::uint32_t level = 0; level <= delays; ++level) {
       const std::uint64_t max_work = level == 0 && !has_clients ? budget_ : kFaultFreeProbeWork;
       for (const client::Args& command : probes.all) {
+        if (level > 0 && command.front() == "DEL" && !may_time_out) continue;
         if (auto failure = search_probe(command, /*faults=*/0, level, max_work)) return failure;
       }
     }

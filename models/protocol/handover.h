@@ -35,12 +35,7 @@ struct SlotRecord {
   ShardId previous = kNoShard;  // gets the slot back if `shard` is dissolved
   Assignment assignment = {};
   auto members() const { return std::tie(version, is_handover, shard, previous, assignment); }
-  bool operator==(const SlotRecord&) const = default;
-  // A later ADDSLOTS wins against any handovers that only forgotten nodes have known.
-  auto operator<=>(const SlotRecord& other) const {
-    const auto order = assignment.version <=> other.assignment.version;
-    return order != 0 ? order : members() <=> other.members();
-  }
+  auto operator<=>(const SlotRecord&) const = default;
 };
 
 // Names the master of a shard. The greatest term wins.
@@ -81,7 +76,7 @@ struct HandoverState {
   ShardId shard = kNoShard;
   std::uint16_t incarnation = 0;   // how often this node has left a shard
   Roster roster = {};              // the members of `shard`
-  std::set<ShardId> removed = {};  // FORGET has removed their last node from this node's table
+  std::set<ShardId> removed = {};  // some node has forgotten their last member
   auto members() const { return std::tie(slots, terms, shard, incarnation, roster, removed); }
   bool operator==(const HandoverState&) const = default;
 };
@@ -94,7 +89,10 @@ struct HandoverGossip {
   std::uint16_t incarnation = 0;
   SlotSet prepared = {};  // it has a copy of these slots from an atomic slot migration
   SlotSet orphaned = {};  // see SlotState::has_orphans
-  auto members() const { return std::tie(records, terms, shard, incarnation, prepared, orphaned); }
+  std::set<ShardId> removed = {};
+  auto members() const {
+    return std::tie(records, terms, shard, incarnation, prepared, orphaned, removed);
+  }
 };
 
 // A part of a master's state, in its replication stream or in a snapshot.

@@ -178,6 +178,7 @@ void create_assignment(Context& context, SlotClass slot) {
 HandoverGossip make_gossip(const NodeState& state) {
   const HandoverState& mine = *state.config.handover;
   HandoverGossip gossip{.terms = mine.terms, .shard = mine.shard, .incarnation = mine.incarnation};
+  gossip.removed = mine.removed;
   gossip.records.reserve(mine.slots.size());
   for (SlotClass slot = 0; slot < mine.slots.size(); ++slot) {
     const SlotState& each = mine.slots[slot];
@@ -194,6 +195,9 @@ void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossi
   context.find(sender)->no_addr = false;  // a late packet of its former ID can have set this
   const auto dissolved = std::ranges::count_if(mine.terms, is_last_term);
   if (merge_terms(context, gossip.terms)) leave_replication(context);
+  for (const ShardId shard : gossip.removed) {
+    if (is_gone(context.state, shard) && mine.removed.insert(shard).second) save(context);
+  }
   if (mine.roster.contains(sender) && mine.roster.at(sender).incarnation < gossip.incarnation) {
     remove_member(context, sender);
   }

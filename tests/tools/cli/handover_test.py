@@ -540,20 +540,49 @@ def test_two_reset_nodes_do_not_take_a_returned_slot(play):
     )
 
 
-def test_the_record_of_a_forgotten_node_does_not_undo_stable(play):
+def test_a_stable_that_no_node_has_heard_of_does_not_undo_a_handover(play):
     assert '"v0"' in play(
-        "A> CLUSTER SETSLOT 6 MIGRATING B; settle; partition A B; partition C B; partition A1 B;"
-        "B> CLUSTER RESET SOFT; crash B; partition C A1; hold A1 A;"
-        "A> CLUSTER SETSLOT 6 NODE B; advance 5ms; hold A A1; release A1 A; advance 20ms;"
-        "partition A A1; crash A; C> CLUSTER RESET SOFT; A1> CLUSTER FAILOVER TAKEOVER;"
-        "advance 25s; A1> CLUSTER FORGET A; A1> CLUSTER FORGET B; A1> CLUSTER FORGET C;"
-        "A1> CLUSTER SETSLOT 6 STABLE; advance 100s; heal C A1; C> CLUSTER MEET A1; advance 300s;"
-        f"A1> GET {KEY}",
-        A="slots: [6, 7], keys: {7: 1}",
+        "A> CLUSTER SETSLOT 7 MIGRATING B; settle; partition B A; partition B A1; partition B C;"
+        "partition B D; partition B R; B> CLUSTER RESET SOFT; advance 25s; A> CLUSTER FORGET B;"
+        "advance 3s; hold A A1; hold A C; hold A D; partition R A1; partition R C;"
+        "partition R D; A> CLUSTER SETSLOT 7 STABLE; advance 3s; crash A; R> CLUSTER RESET SOFT;"
+        "partition A A1; partition A C; partition A D; release A A1; release A C; release A D;"
+        "advance 40s; A1> CLUSTER FAILOVER TAKEOVER; advance 2s; A1> CLUSTER FORGET A;"
+        "A1> CLUSTER FORGET R; advance 200s; heal B A1; heal B C; heal B D; B> CLUSTER MEET A1;"
+        'advance 10s; B> CLUSTER SETSLOT 7 IMPORTING A1; A1> MIGRATE B "" 0 5000 KEYS k1{41432};'
+        "advance 1s; A1> CLUSTER SETSLOT 7 NODE B; advance 5s; B> GET k1{41432};"
+        "A1> CLUSTER RESET SOFT; crash A1; C> CLUSTER FORGET A1; advance 200s; B> GET k1{41432};"
+        "heal R B; heal R C; heal R D; R> CLUSTER MEET C; advance 300s; B> CLUSTER FORGET A1;"
+        "advance 200s; B> CLUSTER NODES; B> GET k1{41432}",
+        A="slots: [7], keys: {7: 1}",
+        R="slots: []",
         A1="replica-of: A",
         B="slots: []",
-        C="slots: []",
+        D="slots: [anchor]",
     )
+
+
+def test_a_master_that_joined_after_forget_takes_a_returned_slot(play):
+    assert '"v0"' in play(
+        "partition B1 A; partition B1 B; partition B1 C; partition B1 N;"
+        "A> CLUSTER SETSLOT 6 MIGRATING B; A> CLUSTER SETSLOT 6 NODE B; advance 2s;"
+        "A> CLUSTER RESET SOFT; crash A; C> CLUSTER FORGET A; B1> CLUSTER FAILOVER TAKEOVER;"
+        "advance 25s; B1> CLUSTER FORGET A; advance 200s; N> CLUSTER MEET C; advance 5s;"
+        "N> CLUSTER REPLICATE C; advance 5s; N> CLUSTER FAILOVER; advance 5s; crash B;"
+        "B1> CLUSTER FORGET B; B1> CLUSTER REPLICATE C; heal B1 C; heal B1 N; advance 30s;"
+        f"N> CLUSTER FORGET B; advance 300s; N> GET {KEY}",
+        A="slots: [6]",
+        B="slots: []",
+        B1="replica-of: B",
+        C="slots: [7, anchor], keys: {7: 1}",
+        N="joined: false",
+    )
+
+
+@pytest.mark.parametrize("question", ["--crash B --between 4,5", "--order 1,2,3,5,4,6"])
+def test_the_failures_of_the_readme_are_gone(slotlab, question):
+    text = slotlab.output("check", "--dialect", "handover", *question.split(), "--delays", 1)
+    assert text.startswith("NO FAILURE FOUND")
 
 
 def test_a_member_whose_removal_is_undone_is_listed_again(play):

@@ -44,7 +44,7 @@ bool is_electable(const NodeState& state, const NodeSettings& settings);
 bool can_forget(const NodeState& state, NodeId node);
 // Call after a node is removed. It may have sent the others something since they acknowledged.
 void restart_waits(Context& context);
-// Call after CLUSTER RESET. Makes this node the only member of a shard.
+// Call after CLUSTER RESET. Makes this node the only member of a new shard.
 void reset_shard(Context& context);
 
 // Commands. Returns nullopt if the handler of the subcommand, such as "cluster|forget", is to run.
@@ -56,6 +56,8 @@ Reply assign_slots(Context& context, const SlotSet& slots);
 void append_migration(const NodeState& state, SlotClass slot, Args& args);
 // Runs such a command. `restore` is the handler of the plain command.
 Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const Args&));
+// Call when MIGRATE has replicated its deletions.
+void finish_export(Context& context, const Migration& migration);
 // False while a member that may be promoted lacks the last SETSLOT or MIGRATE, which ended at
 // VolatileState::redirect_offset. It would not redirect to a key that a client writes after an ASK.
 bool can_redirect(const NodeState& state, const NodeSettings& settings);

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <tuple>
 #include <vector>
 
@@ -32,9 +31,8 @@ struct SlotRecord {
   std::uint32_t version = 0;  // 0: the slot has never been assigned
   bool is_handover = false;   // false: ADDSLOTS created it
   ShardId shard = kNoShard;
-  ShardId previous = kNoShard;  // gets the slot back if `shard` is dissolved
   Assignment assignment = {};
-  auto members() const { return std::tie(version, is_handover, shard, previous, assignment); }
+  auto members() const { return std::tie(version, is_handover, shard, assignment); }
   auto operator<=>(const SlotRecord&) const = default;
 };
 
@@ -56,7 +54,11 @@ struct SlotState {
   ShardId source = kNoShard;  // set while the slot is importing
   bool is_atomic = false;     // the migration ends without a further command
   bool has_orphans = false;   // the shard has keys from another assignment, which the owner lacks
-  auto members() const { return std::tie(record, target, source, is_atomic, has_orphans); }
+  bool is_promised = false;   // the destination keeps importing until it has a newer record
+  bool is_confirmed = false;  // on either side: every member of the destination has that promise
+  auto members() const {
+    return std::tie(record, target, source, is_atomic, has_orphans, is_promised, is_confirmed);
+  }
   bool operator==(const SlotState&) const = default;
 };
 
@@ -74,10 +76,10 @@ struct HandoverState {
   std::vector<SlotState> slots = {};  // indexed by slot class
   Terms terms = {};
   ShardId shard = kNoShard;
-  std::uint16_t incarnation = 0;   // how often this node has left a shard
-  Roster roster = {};              // the members of `shard`
-  std::set<ShardId> removed = {};  // some node has forgotten their last member
-  auto members() const { return std::tie(slots, terms, shard, incarnation, roster, removed); }
+  std::uint16_t incarnation = 0;  // how often this node has left a shard
+  Roster roster = {};             // the members of `shard`
+  Terms forgotten = {};           // those whose master a CLUSTER FORGET on this node has named
+  auto members() const { return std::tie(slots, terms, shard, incarnation, roster, forgotten); }
   bool operator==(const HandoverState&) const = default;
 };
 
@@ -89,9 +91,10 @@ struct HandoverGossip {
   std::uint16_t incarnation = 0;
   SlotSet prepared = {};  // it has a copy of these slots from an atomic slot migration
   SlotSet orphaned = {};  // see SlotState::has_orphans
-  std::set<ShardId> removed = {};
+  std::map<SlotClass, ShardId> offers = {};  // it needs the promise of these destinations
+  SlotSet promised = {};                     // every member of its shard has promised these slots
   auto members() const {
-    return std::tie(records, terms, shard, incarnation, prepared, orphaned, removed);
+    return std::tie(records, terms, shard, incarnation, prepared, orphaned, offers, promised);
   }
 };
 

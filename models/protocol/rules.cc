@@ -233,6 +233,8 @@ constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{
     {Rule::restore_waits_for_shard, "restore-waits-for-shard", kOwner,
      "Proposal: the source deletes a migrated key only after every member of the destination shard "
      "has it."},
+    {Rule::destination_promises, "destination-promises", kOwner,
+     "Proposal: a slot is handed over only to a shard whose members have promised to take it."},
     {Rule::join_waits_for_shard, "join-waits-for-shard", kOwner,
      "Proposal: a new replica can be promoted only after it has synced and every member of the "
      "shard knows it."},

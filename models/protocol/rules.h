@@ -104,6 +104,7 @@ enum class Rule : std::uint8_t {
   target_pinned,            // a migration keeps its destination
   setslot_waits_for_shard,  // every member must have a SETSLOT on disk
   restore_waits_for_shard,  // every member must have a migrated key
+  destination_promises,     // a record names only a shard that has promised to take the slot
   join_waits_for_shard,     // every member must know a replica before it can be promoted
 };
 // The rules of released servers come first.

@@ -41,7 +41,7 @@ class ScenarioGenerator {
   ScenarioGenerator(sim::Random random, std::string dialect)
       : random_(random), dialect_(std::move(dialect)) {}
 
-  std::string generate() {
+  std::string generate(bool removes_nodes) {
     std::string text = fmt::format("title: Generated case\ndialect: {}\n", dialect_) + make_nodes();
     text += "operators:\n";
     for (std::size_t i = random_.between(1, 3); i > 0; --i) text += make_operator(make_migration());
@@ -70,8 +70,8 @@ class ScenarioGenerator {
            fmt::format(
                "servers: {{failure-detection: true, replica-validity-factor: 0, max-elections: "
                "254, max-migrate-timeouts: 254, max-false-suspicions: 12, blacklist-ttl-ms: "
-               "unlimited, partial-resync: {}}}\n",
-               !one_in(4)) +
+               "{}, partial-resync: {}}}\n",
+               removes_nodes ? "60000" : "unlimited", !one_in(4)) +
            "check: {always: [slot-has-owner, views-agree, no-key-loss, no-lost-writes]}\n";
   }
 
@@ -250,8 +250,10 @@ struct Departure {
 
 class Run {
  public:
-  Run(const std::string& text, sim::Random random, const HandoverOptions& options)
+  Run(const std::string& text, sim::Random random, const HandoverOptions& options,
+      bool removes_nodes)
       : options_(options),
+        removes_nodes_(removes_nodes),
         random_(random),
         compiled_(scenario::build(scenario::load_text(text, "generated"))),
         world_(make_world(compiled_.system->spec())) {
@@ -272,7 +274,7 @@ class Run {
   HandoverOutcome run() {
     try {
       for (std::size_t moves = random_.between(20, 90); moves > 0; --moves) make_random_move();
-      may_lose_shard_ |= random_.bernoulli(1, 2);
+      may_lose_shard_ |= !removes_nodes_ && random_.bernoulli(1, 2);
       while (may_lose_shard_ && take_fault()) {
       }
       if (outcome_.has_seized_slot) check_keys_exist();
@@ -563,7 +565,41 @@ class Run {
     may_seize_slot_ = !outcome_.has_taken_seized_slot;
   }
 
+  // Starts a migration to the last node, if that is an empty master, and resets it unseen. Most
+  // nodes then forget it.
+  void remove_node(SlotClass slot) {
+    const ActorId id = nodes_.back();
+    const NodeId node = state(id).config.me, owner = state(id).config.owner[slot];
+    if (self(id).replica || state(id).config.owner.has(node) || owner == kNoNode) return;
+    for (const char* action : {"MIGRATING", "NODE"}) {
+      send(actor_of(owner), {"CLUSTER", "SETSLOT", std::to_string(slot), action, identity(id).id});
+      run_promptly(random_.below(pace_));
+    }
+    send(id, {"CLUSTER", "RESET", "SOFT"});
+    if (console().reply.is_error()) return;
+    outcome_.has_removed_node = true;
+    for (std::size_t i = 0; i < held_.size(); ++i) {
+      if (world_.system().spec().links[i].from == id) held_[i] = true;
+    }
+    for (const ActorId each : nodes_) {
+      if (random_.bernoulli(7, 8)) forget_running_shard(each, node);
+    }
+  }
+
+  // No shard is lost, so each of these must be refused or harmless.
+  void act_on_removal(ActorId at, SlotClass slot) {
+    const protocol::Identity& peer = identity(pick(random_, nodes_));
+    const std::string number = std::to_string(slot);
+    send_and_wait(at,
+                  pick<Lines>(random_, {{"CLUSTER", "SETSLOT", number, "STABLE"},
+                                        {"CLUSTER", "ADDSLOTS", number},
+                                        {"CLUSTER", "MEET", peer.ip, std::to_string(peer.port)}}));
+  }
+
   void make_random_move() {
+    if (removes_nodes_ && random_.bernoulli(1, 8)) remove_node(random_.bernoulli(1, 3) ? 1 : 0);
+    if (outcome_.has_removed_node)
+      act_on_removal(pick(random_, nodes_), random_.bernoulli(1, 3) ? 1 : 0);
     if (may_seize_slot_) seize_slot(pick(random_, nodes_), random_.bernoulli(1, 3) ? 1 : 0);
     if (outcome_.has_seized_slot && random_.bernoulli(1, 3)) {
       send(pick(random_, nodes_), {"CLUSTER", "FAILOVER", "TAKEOVER"});
@@ -715,7 +751,7 @@ class Run {
     settle();
     std::vector<ActorId> masters;
     for (const auto& [shard, master] : current_) masters.push_back(master);
-    for (const ActorId id : masters) forget_gone_nodes(id);  // a late record expires the entry
+    for (const ActorId id : masters) forget_gone_nodes(id);  // a term can arrive late
     for (SlotClass slot = 0; slot < compiled_.roles->slots.count(); ++slot) {
       const std::string number = std::to_string(compiled_.roles->slots.range(slot).first);
       for (const ActorId id : masters) {
@@ -810,6 +846,7 @@ class Run {
   }
 
   const HandoverOptions& options_;
+  bool removes_nodes_;  // see remove_node()
   sim::Random random_;
   std::uint64_t pace_ = std::uint64_t{4} << random_.below(5);  // limits the events per move
   scenario::CompiledScenario compiled_;
@@ -827,8 +864,9 @@ class Run {
   std::set<ActorId> moved_;            // the nodes that have changed shards
   std::set<NodeId> voters_;            // the shards that have an anchor slot
   std::vector<Departure> dissolved_;
-  bool may_lose_shard_ = random_.bernoulli(1, 8);
-  bool may_seize_slot_ = options_.dialect == "handover" && random_.bernoulli(1, 4);
+  bool may_lose_shard_ = !removes_nodes_ && random_.bernoulli(1, 8);
+  bool may_seize_slot_ =
+      options_.dialect == "handover" && !removes_nodes_ && random_.bernoulli(1, 4);
   std::vector<std::pair<SlotClass, std::string>> keys_;  // those that must survive
   std::vector<Refinement> refinements_;
   HandoverOutcome outcome_;
@@ -839,7 +877,10 @@ class Run {
 HandoverOutcome run_handover_case(std::uint64_t seed, const HandoverOptions& options) {
   const sim::Random random(seed);
   handover_case::ScenarioGenerator generator(random.stream("scenario"), options.dialect);
-  return handover_case::Run(generator.generate(), random.stream("schedule"), options).run();
+  const bool removes_nodes = options.dialect == "handover" && random.stream("kind").bernoulli(1, 4);
+  return handover_case::Run(generator.generate(removes_nodes), random.stream("schedule"), options,
+                            removes_nodes)
+      .run();
 }
 
 }  // namespace slotlab::generators

@@ -24,8 +24,9 @@ struct HandoverOutcome {
   bool has_migration = false;  // a slot ended on another shard
   bool has_member_change = false;
   bool has_dissolved_shard = false;  // its last member left
-  bool has_lost_shard = false;   // all of its members failed, and the operator reassigned its slots
-  bool has_seized_slot = false;  // FORGET named a running owner, so only the keys were checked
+  bool has_lost_shard = false;  // all of its members failed, and the operator reassigned its slots
+  bool has_removed_node = false;  // it was reset and forgotten, and rejoined
+  bool has_seized_slot = false;   // FORGET named a running owner, so only the keys were checked
   bool has_taken_seized_slot = false;  // and ADDSLOTS succeeded
   std::size_t refined_changes = 0;
 };

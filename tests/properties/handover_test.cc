@@ -26,7 +26,7 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
   sim::Random seeds(get_parameters().seed);
   HandoverOptions options{.dialect = "handover", .checks_refinement = true};
   int cases = 0, discarded = 0, overlaps = 0, migrations = 0, member_changes = 0;
-  int dissolved_shards = 0, lost_shards = 0, seizures = 0, taken_slots = 0;
+  int dissolved_shards = 0, lost_shards = 0, seizures = 0, taken_slots = 0, removals = 0;
   std::size_t refined_changes = 0;
   while (cases < get_parameters().maxSuccess) {
     const std::uint64_t seed = seeds.bits();
@@ -48,6 +48,7 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
     migrations += outcome.has_migration;
     member_changes += outcome.has_member_change;
     dissolved_shards += outcome.has_dissolved_shard;
+    removals += outcome.has_removed_node;
     lost_shards += outcome.has_lost_shard;
     refined_changes += outcome.refined_changes;
   }
@@ -55,17 +56,19 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
       "The handover proposal keeps every slot and key, and can finish, in {} cases.\n"
       "{} had a failover during a handover, {} a completed migration, and {} a change of members.\n"
       "In {}, a shard was dissolved. In {}, one was lost, and only its own keys with it.\n"
+      "In {}, a destination was reset and forgotten, and rejoined.\n"
       "The abstract model permits {} changes of nodes during the faults, and rejects none.\n"
       "{} more cases sent FORGET and ADDSLOTS for a running shard, and deleted no key.\n"
       "In {} of them, ADDSLOTS took the slot.\n"
       "{} more cases were discarded, because a shard had no electable member left.\n",
-      cases, overlaps, migrations, member_changes, dissolved_shards, lost_shards, refined_changes,
-      seizures, taken_slots, discarded);
+      cases, overlaps, migrations, member_changes, dissolved_shards, lost_shards, removals,
+      refined_changes, seizures, taken_slots, discarded);
   if (cases < 200) return;
   EXPECT_GT(overlaps, cases / 20);
   EXPECT_GT(migrations, cases / 10);
   EXPECT_GT(dissolved_shards, 0);
   EXPECT_GT(lost_shards, 0);
+  EXPECT_GT(removals, 0);
   EXPECT_GT(taken_slots, 0);
 }
 

@@ -34,6 +34,7 @@ void prepare_import(Context& context, Job& job, const HandoverGossip& source) {
   if (!verify_records(context, job, source)) return;
   for (const SlotClass slot : to_list(job.slots)) {
     own(context).slots[slot].source = source.shard;
+    own(context).slots[slot].is_promised = true;
     own(context).slots[slot].is_atomic = true;
   }
   replicate(context, job.slots);
@@ -45,6 +46,7 @@ void commit_export(Context& context, Job& job, const HandoverGossip& target) {
   job.phase = JobPhase::granted;
   for (const SlotClass slot : to_list(job.slots)) {
     own(context).slots[slot].target = target.shard;
+    own(context).slots[slot].is_confirmed = true;
     own(context).slots[slot].is_atomic = true;
   }
   replicate(context, job.slots);

@@ -10,7 +10,7 @@
 namespace slotlab::node::handover {
 namespace {
 
-constexpr std::size_t kMigrationArgs = 7;  // the six numbers of the record, and the target
+constexpr std::size_t kMigrationArgs = 6;  // the five numbers of the record, and the target
 
 // Returns the reason for which a SETSLOT that names a node of `shard` is refused, or "".
 std::string_view check_setslot(Context& context, const SetslotRequest& request, ShardId shard) {
@@ -27,8 +27,11 @@ std::string_view check_setslot(Context& context, const SetslotRequest& request, 
   if (slot.source != kNoShard && has_keys(context.state, request.slot)) {
     return "Keys have been imported; complete the migration";
   }
+  if (slot.is_promised) return "The source is handing the slot over; complete the migration";
   if (shard == slot.target || slot.target == kNoShard) return "";
-  if (request.action == stable && is_forgotten(context.state, slot.target)) return "";
+  const bool is_target_lost =
+      is_forgotten(context.state, slot.target) && !stays(context.state, slot);
+  if (request.action == stable && is_target_lost) return "";
   return "The slot is migrating; complete that migration first";
 }
 
@@ -45,15 +48,24 @@ Reply reassign_slots(Context& context, const SlotSet& slots) {
   return block_caller(context, Purpose::reassign, slots, context.settings.node_timeout.us / 1000);
 }
 
+// Returns false if `node` is the master of no shard.
+bool forget_terms(Context& context, NodeId node) {
+  bool is_found = false;
+  for (const auto& [shard, term] : own(context).terms) {
+    if (term.master != node) continue;
+    if (is_gone(context.state, shard, node)) own(context).forgotten[shard] = term;
+    save(context);
+    is_found = true;
+  }
+  return is_found;
+}
+
 std::optional<Reply> forget_member(Context& context, NodeId node) {
   if (node == context.me() || node == context.my_record().master) return std::nullopt;
   const NodeRecord* record = context.find(node);
   if (can_forget(context.state, node)) {
-    const auto names_node = [&](const auto& entry) { return entry.second.master == node; };
-    if (record != nullptr || std::ranges::none_of(own(context).terms, names_node))
-      return std::nullopt;
-    context.memory().blacklist.insert(node);  // is_forgotten() needs the entry, which expires
-    return Reply::ok();
+    const bool was_master = forget_terms(context, node);
+    return record == nullptr && was_master ? std::optional(Reply::ok()) : std::nullopt;
   }
   if (!own(context).roster.contains(node)) {
     return err("Can't forget a master that has replicas, or is running and has slots or imports");
@@ -110,10 +122,12 @@ Reply set_slot(Context& context, const SetslotRequest& request) {
   const bool cancels = is_owner && slot.target != kNoShard && shard != slot.target;
   if (cancels && context.rule(Rule::target_pinned)) return reassign_slots(context, slots);
   // Imported keys are from the shard of the record, whichever node the command names.
-  const bool has_imported = slot.source != kNoShard && has_keys(context.state, request.slot);
+  const bool has_imported =
+      slot.is_promised || (slot.source != kNoShard && has_keys(context.state, request.slot));
   if (request.action == importing) slot.source = has_imported ? slot.record.shard : shard;
   if (request.action == migrating) slot.target = shard;
   if (request.action == stable) slot = {.record = slot.record};
+  context.todo.broadcast |= hands_over && lacks_promise(context.state, request.slot);
   replicate(context, slots);
   return block_caller(context, hands_over ? Purpose::hand_over : Purpose::setslot, slots,
                       request.timeout_ms);
@@ -122,7 +136,8 @@ Reply set_slot(Context& context, const SetslotRequest& request) {
 Reply assign_slots(Context& context, const SlotSet& slots) {
   if (!is_master(context.state)) return err("Please use ADDSLOTS only with masters.");
   for (const SlotClass slot : to_list(slots)) {
-    if (is_forgotten(context.state, own(context).slots[slot].record.shard)) continue;
+    const ShardId owner = own(context).slots[slot].record.shard;
+    if (is_forgotten(context.state, owner) || is_dissolved(context.state, owner)) continue;
     return err("The slot belongs to a shard; forget all of its nodes first");
   }
   const auto had_owner = [&](SlotClass slot) {
@@ -130,15 +145,14 @@ Reply assign_slots(Context& context, const SlotSet& slots) {
   };
   if (std::ranges::any_of(to_list(slots), had_owner)) return reassign_slots(context, slots);
   for (const SlotClass slot : to_list(slots)) create_assignment(context, slot);
-  return Reply::ok();
+  return context.in_exec ? Reply::ok() : block_caller(context, Purpose::setslot, {}, kWaitMs);
 }
 
 void append_migration(const NodeState& state, SlotClass slot, Args& args) {
   const SlotState& mine = state.config.handover->slots[slot];
-  const auto& [version, is_handover, shard, previous, origin] = mine.record;
+  const auto& [version, is_handover, shard, origin] = mine.record;
   const std::size_t numbers[kMigrationArgs] = {
-      version,        is_handover,         index(shard),      index(previous),
-      origin.version, index(origin.shard), index(mine.target)};
+      version, is_handover, index(shard), origin.version, index(origin.shard), index(mine.target)};
   for (const std::size_t number : numbers) args.push_back(std::to_string(number));
 }
 
@@ -146,9 +160,8 @@ Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const A
   const std::size_t first = args.size() - kMigrationArgs;
   const auto read = [&](std::size_t i) { return *read_number<std::uint32_t>(args[first + i]); };
   const auto read_shard = [&](std::size_t i) { return static_cast<ShardId>(read(i)); };
-  const SlotRecord record{
-      read(0), read(1) == 1, read_shard(2), read_shard(3), {read(4), read_shard(5)}};
-  const bool is_target = read_shard(6) == own(context).shard;
+  const SlotRecord record{read(0), read(1) == 1, read_shard(2), {read(3), read_shard(4)}};
+  const bool is_target = read_shard(5) == own(context).shard;
   args.resize(first);
   const SlotClass slot = *find_key_class(context.settings, args[1]);
   if (!merge_record(context, slot, record) || own(context).slots[slot].source == kNoShard ||
@@ -156,16 +169,17 @@ Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const A
     return err("The slot is not migrating to this node");
   }
   own(context).slots[slot].source = record.shard;
+  own(context).slots[slot].is_promised = true;
   // The record precedes the keys of each MIGRATE in the stream.
-  const auto is_same_batch = [&](const PendingSetslot& each) {
-    return each.purpose == Purpose::restore && each.slots.has(slot);
-  };
-  if (std::ranges::none_of(context.memory().pending, is_same_batch)) {
-    replicate(context, make_set(slot));
-  }
+  if (!is_waiting(context.state, Purpose::restore, slot)) replicate(context, make_set(slot));
   const Reply reply = restore(context, args);
   return reply.is_error() ? reply
                           : block_caller(context, Purpose::restore, make_set(slot), kWaitMs);
+}
+
+void finish_export(Context& context, const Migration& migration) {
+  context.memory().redirect_offset = context.memory().offset;
+  if (!migration.deleted_keys.empty()) own(context).slots[migration.slot].is_confirmed = true;
 }
 
 std::optional<Reply> intercept(Context& context, std::string_view subcommand, const Args& args) {

@@ -18,7 +18,8 @@ void start_term(Context& context, protocol::Term term) {
   const SlotSet all = make_set(0, context.slot_classes());
   for (const SlotClass slot : to_list(all)) {
     SlotState& mine = own(context).slots[slot];
-    if (mine.has_orphans && !has_keys(context.state, slot)) mine = {.record = mine.record};
+    if (mine.is_promised || has_keys(context.state, slot)) continue;
+    if (mine.has_orphans) mine = {.record = mine.record};
   }
   replicate(context, all);
   for (const SlotClass slot : to_list(all)) {
@@ -53,17 +54,6 @@ void list_members(Context& context) {
     if (context.find(id) != nullptr) continue;
     context.config().nodes[id].shard = own(context).shard;
     save(context);
-  }
-}
-
-// The blacklist expires, and a node table also lacks running shards after CLUSTER RESET.
-void record_removed_shards(Context& context) {
-  std::set<ShardId>& removed = own(context).removed;
-  if (std::erase_if(removed, [&](ShardId each) { return !is_gone(context.state, each); }) > 0)
-    save(context);
-  if (context.memory().blacklist.empty()) return;
-  for (const auto& [shard, term] : own(context).terms) {
-    if (is_forgotten(context.state, shard) && removed.insert(shard).second) save(context);
   }
 }
 
@@ -112,9 +102,9 @@ bool is_gone(const NodeState& state, ShardId shard, NodeId except) {
 
 bool is_forgotten(const NodeState& state, ShardId shard) {
   if (shard == kNoShard) return true;
-  const protocol::Terms& terms = state.config.handover->terms;
-  return is_gone(state, shard) && terms.contains(shard) &&
-         state.memory.blacklist.contains(terms.at(shard).master);
+  const HandoverState& mine = *state.config.handover;
+  return is_gone(state, shard) && mine.forgotten.contains(shard) &&
+         mine.forgotten.at(shard) == mine.terms.at(shard);
 }
 
 bool is_dissolved(const NodeState& state, ShardId shard) {
@@ -133,7 +123,7 @@ bool merge_terms(Context& context, const protocol::Terms& terms) {
   for (const auto& [shard, term] : terms) {
     if (mine.terms.contains(shard) && term <= mine.terms.at(shard)) continue;
     const bool is_failover = mine.terms.contains(shard) && !term.is_dissolved;
-    if (is_failover) context.memory().blacklist.erase(term.master);  // see expire_forget()
+    if (is_failover) context.memory().blacklist.erase(term.master);  // it may have rejoined
     // The sender may have left that shard, which would then seem to be gone.
     if (is_failover && context.find(term.master) == nullptr) {
       context.config().nodes[term.master].shard = shard;
@@ -202,8 +192,7 @@ std::string format_shard_id(const protocol::Directory& directory, ShardId shard)
 }
 
 void reset_shard(Context& context) {
-  own(context).removed.clear();
-  if (is_master(context.state)) return;  // a soft reset of the only member
+  own(context).forgotten.clear();
   context.my_record().shard = find_unused_shard(context);
   leave_shard(context);
 }
@@ -222,7 +211,6 @@ void record_role_change(Context& context) {
   }
   place_masters(context);
   if (is_master(context.state)) list_members(context);
-  record_removed_shards(context);
 }
 
 void derive_roles(Context& context) {

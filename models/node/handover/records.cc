@@ -40,32 +40,14 @@ SlotState advance_state(Context& context, SlotClass slot, const SlotState& old, 
   return next;
 }
 
-// True if the slot is migrating, but will end on this shard.
-bool stays(Context& context, const SlotState& slot) {
-  return slot.target == own(context).shard || is_dissolved(context.state, slot.target);
-}
-
 NodeId derive_owner(Context& context, const SlotState& slot) {
   // The source replies ASK until the destination has the record, so clients are never in a loop.
-  if (stays(context, slot) || find_master(context.state, slot.target) != kNoNode) {
+  if (stays(context.state, slot) || find_master(context.state, slot.target) != kNoNode) {
     return find_master(context.state, own(context).shard);
   }
   const NodeId master = find_master(context.state, slot.record.shard);
   if (slot.target != kNoShard || master == kNoNode) return kNoNode;  // it cannot redirect
   return context.find(master)->shard == slot.record.shard ? master : kNoNode;
-}
-
-// A shard that was dissolved before it received a slot has no keys of it. Every node derives the
-// same next record, which returns the slot.
-SlotRecord skip_dissolved_shard(const NodeState& state, const SlotRecord& record) {
-  if (record.previous == kNoShard || !is_dissolved(state, record.shard)) return record;
-  return {record.version + 1, /*is_handover=*/true, record.previous, kNoShard, record.assignment};
-}
-
-// FORGET says nothing about what a shard receives later: a node that was reset can have rejoined.
-void expire_forget(Context& context, ShardId shard) {
-  const protocol::Terms& terms = own(context).terms;
-  if (terms.contains(shard)) context.memory().blacklist.erase(terms.at(shard).master);
 }
 
 void publish_record(Context& context, SlotClass slot, const SlotRecord& record) {
@@ -89,25 +71,24 @@ void resolve_foreign_keys(Context& context, const HandoverGossip& gossip) {
   }
 }
 
-// True if a dissolved destination has returned the slot to a source that was removed meanwhile.
-bool has_returned_to_gone_shard(const NodeState& state, const SlotRecord& record) {
-  const bool has_returned = record.version > 1 && record.is_handover && record.previous == kNoShard;
-  return has_returned && state.config.handover->removed.contains(record.shard);
-}
-
-// Returns the owner of the lowest slot that has one, or else the master of the lowest known shard.
-NodeId find_heir(Context& context) {
-  for (const SlotState& slot : own(context).slots) {
-    const ShardId shard = slot.record.shard;
-    if (shard == kNoShard || is_dissolved(context.state, shard)) continue;
-    if (!has_returned_to_gone_shard(context.state, slot.record))
-      return find_master(context.state, shard);
+// A migrated key or an atomic migration carries the promise. For an empty slot, the source sends an
+// offer instead, and the destination answers once its members have the promise.
+void exchange_promises(Context& context, const HandoverGossip& gossip) {
+  for (const auto& [slot, target] : gossip.offers) {
+    SlotState& mine = own(context).slots[slot];
+    if (target != own(context).shard || mine.record != gossip.records[slot]) continue;
+    if (mine.is_confirmed || is_waiting(context.state, Purpose::promise, slot)) continue;
+    end_outdated_job(context, slot);
+    mine.source = mine.record.shard;
+    mine.is_promised = true;
+    replicate(context, make_set(slot));
+    wait_for_shard(context, Purpose::promise, make_set(slot));
   }
-  if (context.config().nodes.size() == 1) return kNoNode;  // after CLUSTER RESET
-  for (const auto& [shard, term] : own(context).terms) {
-    if (!term.is_dissolved && context.find(term.master) != nullptr) return term.master;
+  for (const SlotClass slot : to_list(gossip.promised)) {
+    SlotState& mine = own(context).slots[slot];
+    if (mine.target == gossip.shard && mine.record == gossip.records[slot])
+      mine.is_confirmed = true;
   }
-  return kNoNode;
 }
 
 }  // namespace
@@ -139,14 +120,21 @@ bool keeps_keys(const NodeState& state, SlotClass slot) {
   return is_kept_by(state.config.handover->slots[slot], state.config.handover->shard);
 }
 
+bool stays(const NodeState& state, const SlotState& slot) {
+  return slot.target == state.config.handover->shard || is_dissolved(state, slot.target);
+}
+
+bool lacks_promise(const NodeState& state, SlotClass slot) {
+  const SlotState& mine = state.config.handover->slots[slot];
+  return mine.target != kNoShard && !mine.is_confirmed && !stays(state, mine);
+}
+
 bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   SlotState& mine = own(context).slots[slot];
-  const SlotRecord newest = skip_dissolved_shard(context.state, std::max(record, mine.record));
-  if (newest == mine.record) return record == newest;
-  const SlotState old = std::exchange(mine, advance_state(context, slot, mine, newest));
-  expire_forget(context, newest.shard);
+  if (record <= mine.record) return record == mine.record;
+  const SlotState old = std::exchange(mine, advance_state(context, slot, mine, record));
   save(context);
-  if (!is_master(context.state)) return record == newest;
+  if (!is_master(context.state)) return true;
   for (PendingSetslot& pending : context.memory().pending) {
     if (pending.purpose == Purpose::reassign && pending.slots.has(slot)) pending.slots = {};
     pending.slots.remove(slot);
@@ -154,17 +142,17 @@ bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   const bool is_owner = is_ours(context, slot);
   const bool is_involved = is_kept_by(old, own(context).shard) || has_keys(context.state, slot);
   const bool affects_keys = is_owner ? old.source == kNoShard : is_involved;
-  const bool is_unrelated = old.record.assignment != newest.assignment;
+  const bool is_unrelated = old.record.assignment != record.assignment;
   if (affects_keys || is_unrelated) replicate(context, make_set(slot));
   if (!is_owner && !mine.has_orphans) delete_keys_in_slot(context, slot);  // from a failed attempt
   context.todo.broadcast |= is_owner;
   end_outdated_job(context, slot);
-  return record == newest;
+  return true;
 }
 
 void create_record(Context& context, SlotClass slot, ShardId shard) {
   const SlotRecord& old = own(context).slots[slot].record;
-  const SlotRecord next{old.version + 1, /*is_handover=*/true, shard, old.shard, old.assignment};
+  const SlotRecord next{old.version + 1, /*is_handover=*/true, shard, old.assignment};
   publish_record(context, slot, next);
 }
 
@@ -178,13 +166,16 @@ void create_assignment(Context& context, SlotClass slot) {
 HandoverGossip make_gossip(const NodeState& state) {
   const HandoverState& mine = *state.config.handover;
   HandoverGossip gossip{.terms = mine.terms, .shard = mine.shard, .incarnation = mine.incarnation};
-  gossip.removed = mine.removed;
   gossip.records.reserve(mine.slots.size());
   for (SlotClass slot = 0; slot < mine.slots.size(); ++slot) {
     const SlotState& each = mine.slots[slot];
     gossip.records.push_back(each.record);
-    if (each.is_atomic && each.source != kNoShard && is_master(state)) gossip.prepared.add(slot);
-    if (each.has_orphans && is_master(state)) gossip.orphaned.add(slot);
+    if (!is_master(state)) continue;
+    if (each.is_atomic && each.source != kNoShard) gossip.prepared.add(slot);
+    if (each.has_orphans) gossip.orphaned.add(slot);
+    if (each.is_promised && each.is_confirmed) gossip.promised.add(slot);
+    const bool is_due = each.is_atomic || is_waiting(state, Purpose::hand_over, slot);
+    if (is_due && lacks_promise(state, slot)) gossip.offers[slot] = each.target;
   }
   return gossip;
 }
@@ -195,9 +186,6 @@ void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossi
   context.find(sender)->no_addr = false;  // a late packet of its former ID can have set this
   const auto dissolved = std::ranges::count_if(mine.terms, is_last_term);
   if (merge_terms(context, gossip.terms)) leave_replication(context);
-  for (const ShardId shard : gossip.removed) {
-    if (is_gone(context.state, shard) && mine.removed.insert(shard).second) save(context);
-  }
   if (mine.roster.contains(sender) && mine.roster.at(sender).incarnation < gossip.incarnation) {
     remove_member(context, sender);
   }
@@ -208,10 +196,14 @@ void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossi
     save(context);
   }
   if (is_master(context.state) && std::ranges::count_if(mine.terms, is_last_term) > dissolved) {
-    replicate(context,
-              make_set(0, context.slot_classes()));  // before any write to a slot that stays
+    // The members must know that before a write to a slot that stays, and before its next record.
+    replicate(context, make_set(0, context.slot_classes()));
+    restart_waits(context);
   }
-  if (is_master(context.state)) resolve_foreign_keys(context, gossip);
+  if (is_master(context.state)) {
+    resolve_foreign_keys(context, gossip);
+    exchange_promises(context, gossip);
+  }
   reconcile(context);
 }
 
@@ -247,31 +239,20 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
     mine.source = state.source;
     mine.is_atomic = state.is_atomic;
     mine.has_orphans = state.has_orphans;
-    if (mine.target != state.target) expire_forget(context, state.target);
+    mine.is_promised = state.is_promised;
+    mine.is_confirmed = state.is_confirmed;
     if (is_new_member || is_ours(context, slot)) mine.target = state.target;
     if (!is_ours(context, slot)) continue;
-    if (state.is_atomic && !stays(context, state)) delete_keys_in_slot(context, slot);
+    if (state.is_atomic && !stays(context.state, state)) delete_keys_in_slot(context, slot);
   }
   save(context);
-}
-
-void assign_abandoned_slots(Context& context) {
-  if (find_heir(context) != context.me()) return;
-  const std::vector<SlotState>& slots = own(context).slots;
-  SlotSet returned;
-  for (SlotClass slot = 0; slot < slots.size(); ++slot) {
-    if (is_dissolved(context.state, slots[slot].record.shard)) create_assignment(context, slot);
-    if (has_returned_to_gone_shard(context.state, slots[slot].record)) returned.add(slot);
-  }
-  for (const PendingSetslot& pending : context.memory().pending) returned.remove_all(pending.slots);
-  if (!returned.empty()) wait_for_shard(context, Purpose::reassign, returned);
 }
 
 void derive_slot_table(Context& context) {
   DurableState& config = context.config();
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
     const SlotState& state = own(context).slots[slot];
-    const ShardId target = stays(context, state) ? kNoShard : state.target;
+    const ShardId target = stays(context.state, state) ? kNoShard : state.target;
     config.migrating_to[slot] = find_master(context.state, target);
     config.importing_from[slot] = find_master(context.state, state.source);
     const NodeId owner = derive_owner(context, state);

@@ -40,8 +40,8 @@ inline std::vector<SlotClass> to_list(const SlotSet& slots) {
 
 // records.cc
 
-// Keeps the greater record, or its successor if its shard is dissolved. Returns true if the node
-// then has `record`. A master replicates each change that decides what becomes of its keys.
+// Keeps the greater record, and returns true if the node then has `record`. A master replicates
+// each change that decides what becomes of its keys.
 bool merge_record(Context& context, SlotClass slot, SlotRecord record);
 void create_record(Context& context, SlotClass slot, ShardId shard);
 // Gives the slot to this node's shard without a handover. No shard deletes a key for that record.
@@ -49,8 +49,10 @@ void create_assignment(Context& context, SlotClass slot);
 // Saves the state, and appends `slots`, the terms and the roster to the replication stream.
 void replicate(Context& context, const SlotSet& slots);
 void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossip);
-// One master takes the slots whose source and destination have both left.
-void assign_abandoned_slots(Context& context);
+// True if the slot is migrating, but will end on this node's shard.
+bool stays(const NodeState& state, const SlotState& slot);
+// True if the slot is migrating from this node's shard to one that may still leave the cluster.
+bool lacks_promise(const NodeState& state, SlotClass slot);
 void derive_slot_table(Context& context);
 
 // members.cc
@@ -60,8 +62,8 @@ NodeId find_master(const NodeState& state, ShardId shard);
 bool is_master(const NodeState& state);  // of this node's newest term
 // True if the node table has no node of the shard, other than `except`.
 bool is_gone(const NodeState& state, ShardId shard, NodeId except = kNoNode);
-// True for kNoShard, and for a shard that is gone because its master was recently forgotten. A live
-// shard can be missing from the node table too, after CLUSTER RESET or a change of its members.
+// True for kNoShard, and for a gone shard whose master FORGET has named on this node. Gossip does
+// not count: it names only a node, which may have been reset and have joined another shard since.
 bool is_forgotten(const NodeState& state, ShardId shard);
 bool is_dissolved(const NodeState& state, ShardId shard);
 bool can_join(Context& context, NodeId member);  // its shard is known, and is not dissolved
@@ -77,9 +79,10 @@ void derive_roles(Context& context);
 // waits.cc
 
 // Waits until every member has acknowledged the stream so far. A `timeout_ms` of 0 is unlimited.
-// Purpose::reassign waits for every node instead, until it has the same view as this one.
+// Purpose::reassign also waits for every node, until it has the same view as this one.
 void wait_for_shard(Context& context, Purpose purpose, const SlotSet& slots,
                     std::uint64_t timeout_ms = 0, const Caller& caller = {});
+bool is_waiting(const NodeState& state, Purpose purpose, SlotClass slot);
 // True if every other member is an online replica that has acknowledged `offset`.
 bool has_shard_reached(const NodeState& state, std::uint64_t offset);
 Reply make_no_replicas_error();

@@ -18,7 +18,8 @@ struct PurposeRow {
 constexpr PurposeRow kPurposes[] = {
     {"SETSLOT", Rule::setslot_waits_for_shard}, {"handover", Rule::setslot_waits_for_shard},
     {"RESTORE", Rule::restore_waits_for_shard}, {"imported keys", Rule::restore_waits_for_shard},
-    {"new member", Rule::join_waits_for_shard}, {"reassignment", Rule::slot_records}};
+    {"new member", Rule::join_waits_for_shard}, {"reassignment", Rule::slot_records},
+    {"promise", Rule::destination_promises}};
 const PurposeRow& find_row(Purpose purpose) { return kPurposes[static_cast<std::size_t>(purpose)]; }
 
 // Offsets are comparable only under one replication ID, and the model's links outlive it.
@@ -67,20 +68,33 @@ void reply_once_replicated(Context& context, const PendingSetslot& pending) {
   wait_for_shard(context, Purpose::setslot, {}, pending.timeout_ms, get_caller(pending));
 }
 
+bool needs_promise(Context& context, const SlotSet& slots) {
+  const auto is_lacking = [&](SlotClass slot) { return lacks_promise(context.state, slot); };
+  return context.rule(Rule::destination_promises) &&
+         std::ranges::any_of(to_list(slots), is_lacking);
+}
+
 // Every member knows that the slots are empty and where they go, so none can create another record.
+// If the destination has left, a handover to this shard itself cancels the migration.
 void hand_over(Context& context, const PendingSetslot& pending) {
+  bool has_left = false;
   for (const SlotClass slot : to_list(pending.slots)) {
     const ShardId target = own(context).slots[slot].target;
-    if (target != kNoShard) create_record(context, slot, target);
+    if (target == kNoShard) continue;
+    has_left = is_dissolved(context.state, target);
+    create_record(context, slot, has_left ? own(context).shard : target);
   }
-  reply_once_replicated(context, pending);
+  if (!has_left || pending.caller == sim::kNoActor) return reply_once_replicated(context, pending);
+  send_reply(context, get_caller(pending), err("The destination has left its shard"));
 }
 
 // A new record of any of the slots has emptied `pending.slots`.
 void finish_reassignment(Context& context, const PendingSetslot& pending) {
   const auto is_lost = [&](SlotClass slot) {
     const SlotState& mine = own(context).slots[slot];
-    return is_gone(context.state, is_ours(context, slot) ? mine.target : mine.record.shard);
+    if (is_ours(context, slot)) return is_gone(context.state, mine.target);
+    return is_gone(context.state, mine.record.shard) ||
+           is_dissolved(context.state, mine.record.shard);
   };
   const std::vector<SlotClass> slots = to_list(pending.slots);
   if (slots.empty() || !std::ranges::all_of(slots, is_lost)) return fail_wait(context, pending);
@@ -102,6 +116,11 @@ void finish_wait(Context& context, const PendingSetslot& pending) {
         send_job_message(context, *job, JobMessage::Kind::request);
       }
       return;
+    case Purpose::promise:
+      for (const SlotClass slot : to_list(pending.slots))
+        own(context).slots[slot].is_confirmed = true;
+      context.todo.broadcast = true;
+      return;
     case Purpose::admit:
       for (auto& [id, member] : own(context).roster) member.is_admitted = true;
       return replicate(context, {});
@@ -110,7 +129,9 @@ void finish_wait(Context& context, const PendingSetslot& pending) {
 
 void finish_ready_waits(Context& context) {
   const auto is_ready = [&](const PendingSetslot& each) {
-    if (each.purpose == Purpose::reassign) return have_all_nodes_acknowledged(context, each);
+    if (each.purpose == Purpose::reassign && !have_all_nodes_acknowledged(context, each))
+      return false;
+    if (each.purpose == Purpose::hand_over && needs_promise(context, each.slots)) return false;
     return !context.rule(find_row(each.purpose).rule) ||
            has_shard_reached(context.state, each.offset);
   };
@@ -139,8 +160,8 @@ void start_background_waits(Context& context) {
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
     const SlotState& mine = own(context).slots[slot];
     if (!is_ours(context, slot)) continue;
-    // A handover to a dissolved shard returns the slot at once, which cancels the migration.
-    if (mine.is_atomic || is_dissolved(context.state, mine.target)) due.add(slot);
+    const bool is_automatic = mine.is_atomic || is_dissolved(context.state, mine.target);
+    if (is_automatic && !needs_promise(context, make_set(slot))) due.add(slot);
   }
   bool needs_admission = std::ranges::any_of(
       own(context).roster, [](const auto& entry) { return !entry.second.is_admitted; });
@@ -186,6 +207,12 @@ void wait_for_shard(Context& context, Purpose purpose, const SlotSet& slots,
                         .slots = slots});
 }
 
+bool is_waiting(const NodeState& state, Purpose purpose, SlotClass slot) {
+  return std::ranges::any_of(state.memory.pending, [&](const PendingSetslot& each) {
+    return each.purpose == purpose && each.slots.has(slot);
+  });
+}
+
 void restart_waits(Context& context) {
   for (PendingSetslot& pending : context.memory().pending) {
     pending.offset = context.memory().offset;
@@ -223,9 +250,12 @@ bool is_outdated(const NodeState& state, const sim::Message& sent) {
 
 void fail_wait(Context& context, const PendingSetslot& pending) {
   if (pending.caller != sim::kNoActor) {
-    const Reply error = pending.purpose == Purpose::reassign
-                            ? err("Not every node has confirmed that the slot's shard is gone")
-                            : make_no_replicas_error();
+    Reply error = make_no_replicas_error();
+    if (pending.purpose == Purpose::reassign) {
+      error = err("Not every node has confirmed that the slot's shard is gone");
+    } else if (pending.purpose == Purpose::hand_over && needs_promise(context, pending.slots)) {
+      error = err("Not every member of the destination's shard is reachable");
+    }
     send_reply(context, get_caller(pending), error);
   } else if (Job* job = find_active_job(context, pending.slots)) {
     fail_job(context, *job, "Not every member of the shard is reachable (the slots may yet move)");
@@ -235,7 +265,6 @@ void fail_wait(Context& context, const PendingSetslot& pending) {
 void reconcile(Context& context) {
   record_role_change(context);
   drop_waits_without_job(context);
-  if (context.todo.update_state) assign_abandoned_slots(context);
   if (!is_master(context.state)) {
     for (const auto& each : std::exchange(context.memory().pending, {})) fail_wait(context, each);
   } else if (!context.memory().manual.running) {  // a manual failover needs a constant offset

@@ -140,7 +140,7 @@ Reply finish_migrate(Context& context, Reply reply) {
     context.state.unlogged.erase(key);
     propagate_delete(context, migration.slot, key);
   }
-  if (context.uses_handover()) context.memory().redirect_offset = context.memory().offset;
+  if (context.uses_handover()) handover::finish_export(context, migration);
   update_write_offset(context, migration.caller, !migration.deleted_keys.empty());
   migration.deleted_keys.clear();
   return reply;

@@ -74,7 +74,7 @@ def test_a_reset_node_cannot_take_a_slot(play):
         "B> CLUSTER RESET HARD; B> CLUSTER MEET C",
     ],
 )
-def test_an_empty_slot_returns_from_a_destination_that_leaves(play, step_5, departure):
+def test_an_empty_slot_stays_if_the_destination_leaves(play, step_5, departure):
     assert "(nil)" in play(
         f"hold A B; hold C B; hold D B; A> CLUSTER SETSLOT 6 MIGRATING B; {step_5}; {departure};"
         f"release A B; release C B; release D B; settle; advance 60s; A> GET {KEY_OF_6}",
@@ -106,7 +106,7 @@ def test_a_source_stays_until_the_destination_has_the_record(play, departure):
     )
 
 
-def test_the_only_slot_returns_to_a_source_that_tried_to_leave(play):
+def test_the_only_slot_stays_on_a_source_that_tried_to_leave(play):
     assert "(nil)" in play(
         "partition A B; partition B C; A> CLUSTER SETSLOT 6 MIGRATING B; B> CLUSTER REPLICATE C;"
         "A> CLUSTER SETSLOT 6 NODE B; A> CLUSTER RESET HARD; A> CLUSTER MEET C; advance 3s;"
@@ -467,16 +467,28 @@ def test_the_last_copy_does_not_migrate_to_an_orphaned_master(play, other, then)
 
 
 @pytest.mark.parametrize("heartbeats", ["merged", "ping-pong"])
-@pytest.mark.parametrize("removal", ["A> CLUSTER RESET SOFT", "A> CLUSTER RESET HARD", "A> PING"])
-def test_a_slot_that_returns_to_a_removed_source_gets_an_owner(play, removal, heartbeats):
-    forget = "CLUSTER FORGET " + "1" * 40
-    assert "cluster_state:ok" in play(
+@pytest.mark.parametrize("removal", ["RESET SOFT", "RESET HARD"])
+def test_a_source_keeps_a_slot_that_a_member_of_the_destination_has_not_promised(
+    play, removal, heartbeats
+):
+    assert "(nil)" in play(
         "partition B1 A; partition B1 B; partition B1 C; A> CLUSTER SETSLOT 6 MIGRATING B;"
-        f"A> CLUSTER SETSLOT 6 NODE B; advance 2s; {removal}; crash A; C> {forget}; advance 2s;"
-        f"crash B; B1> CLUSTER FAILOVER TAKEOVER; advance 25s; B1> CLUSTER FORGET B; B1> {forget};"
-        "B1> CLUSTER REPLICATE C; heal B1 C; advance 200s; C> CLUSTER INFO",
+        f"A> CLUSTER SETSLOT 6 NODE B; advance 3s; A> CLUSTER {removal}; crash B;"
+        "B1> CLUSTER FAILOVER TAKEOVER; advance 25s; B1> CLUSTER FORGET B; B1> CLUSTER REPLICATE C;"
+        f"heal B1 C; heal B1 A; advance 200s; A> GET {KEY_OF_6}",
         heartbeats,
-        A=f"slots: [6], id: '{'1' * 40}'",
+        A="slots: [6]",
+        B="slots: []",
+        B1="replica-of: B",
+    )
+
+
+@pytest.mark.parametrize("failover", ["advance 1ms", "B1> CLUSTER FAILOVER TAKEOVER"])
+def test_a_destination_cannot_withdraw_its_promise(play, failover):
+    master = "B1" if "B1" in failover else "B"
+    assert "handing the slot over" in play(
+        "A> CLUSTER SETSLOT 6 MIGRATING B; hold B A; A> CLUSTER SETSLOT 6 NODE B; advance 20ms;"
+        f"{failover}; release B A; {master}> CLUSTER SETSLOT 6 STABLE",
         B="slots: []",
         B1="replica-of: B",
     )
@@ -540,42 +552,34 @@ def test_two_reset_nodes_do_not_take_a_returned_slot(play):
     )
 
 
-def test_a_stable_that_no_node_has_heard_of_does_not_undo_a_handover(play):
+def test_a_forgotten_destination_that_rejoins_gets_no_key_of_the_old_migration(play):
     assert '"v0"' in play(
         "A> CLUSTER SETSLOT 7 MIGRATING B; settle; partition B A; partition B A1; partition B C;"
-        "partition B D; partition B R; B> CLUSTER RESET SOFT; advance 25s; A> CLUSTER FORGET B;"
-        "advance 3s; hold A A1; hold A C; hold A D; partition R A1; partition R C;"
-        "partition R D; A> CLUSTER SETSLOT 7 STABLE; advance 3s; crash A; R> CLUSTER RESET SOFT;"
+        "partition B D; B> CLUSTER RESET SOFT; advance 25s; A> CLUSTER FORGET B; advance 3s;"
+        "hold A A1; hold A C; hold A D; A> CLUSTER SETSLOT 7 STABLE; advance 3s; crash A;"
         "partition A A1; partition A C; partition A D; release A A1; release A C; release A D;"
-        "advance 40s; A1> CLUSTER FAILOVER TAKEOVER; advance 2s; A1> CLUSTER FORGET A;"
-        "A1> CLUSTER FORGET R; advance 200s; heal B A1; heal B C; heal B D; B> CLUSTER MEET A1;"
-        'advance 10s; B> CLUSTER SETSLOT 7 IMPORTING A1; A1> MIGRATE B "" 0 5000 KEYS k1{41432};'
-        "advance 1s; A1> CLUSTER SETSLOT 7 NODE B; advance 5s; B> GET k1{41432};"
-        "A1> CLUSTER RESET SOFT; crash A1; C> CLUSTER FORGET A1; advance 200s; B> GET k1{41432};"
-        "heal R B; heal R C; heal R D; R> CLUSTER MEET C; advance 300s; B> CLUSTER FORGET A1;"
-        "advance 200s; B> CLUSTER NODES; B> GET k1{41432}",
+        "advance 100s; heal B A1; heal B C; heal B D; B> CLUSTER MEET A1; advance 10s;"
+        f'B> CLUSTER SETSLOT 7 IMPORTING A1; A1> MIGRATE B "" 0 5000 KEYS {KEY}; advance 1s;'
+        "hold A1 B; hold A1 C; hold A1 D; heal A A1; restart A; advance 3s; release A1 B;"
+        f"release A1 C; release A1 D; heal A B; heal A C; heal A D; A1> GET {KEY}",
         A="slots: [7], keys: {7: 1}",
-        R="slots: []",
         A1="replica-of: A",
         B="slots: []",
         D="slots: [anchor]",
     )
 
 
-def test_a_master_that_joined_after_forget_takes_a_returned_slot(play):
-    assert '"v0"' in play(
-        "partition B1 A; partition B1 B; partition B1 C; partition B1 N;"
-        "A> CLUSTER SETSLOT 6 MIGRATING B; A> CLUSTER SETSLOT 6 NODE B; advance 2s;"
-        "A> CLUSTER RESET SOFT; crash A; C> CLUSTER FORGET A; B1> CLUSTER FAILOVER TAKEOVER;"
-        "advance 25s; B1> CLUSTER FORGET A; advance 200s; N> CLUSTER MEET C; advance 5s;"
-        "N> CLUSTER REPLICATE C; advance 5s; N> CLUSTER FAILOVER; advance 5s; crash B;"
-        "B1> CLUSTER FORGET B; B1> CLUSTER REPLICATE C; heal B1 C; heal B1 N; advance 30s;"
-        f"N> CLUSTER FORGET B; advance 300s; N> GET {KEY}",
+@pytest.mark.parametrize("command", ["ADDSLOTS 6", "SETSLOT 6 STABLE"])
+def test_a_forgotten_destination_that_rejoins_is_no_second_owner(play, command):
+    assert "(error)" in play(
+        "partition B A; partition B C; partition B D; B> CLUSTER RESET SOFT;"
+        "A> CLUSTER SETSLOT 6 MIGRATING B; A> CLUSTER SETSLOT 6 NODE B; advance 25s;"
+        f"A> CLUSTER FORGET B; advance 3s; hold A C; hold A D; A> CLUSTER {command}; advance 3s;"
+        "heal B C; heal B D; B> CLUSTER MEET C; B> CLUSTER MEET D; advance 7s;"
+        f"A> SET {KEY_OF_6} a; release A C; release A D; heal A B; B> SET {KEY_OF_6} b",
         A="slots: [6]",
         B="slots: []",
-        B1="replica-of: B",
-        C="slots: [7, anchor], keys: {7: 1}",
-        N="joined: false",
+        D="slots: [anchor]",
     )
 
 

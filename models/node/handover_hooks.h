@@ -60,7 +60,8 @@ Reply import_key(Context& context, Args args, Reply (*restore)(Context&, const A
 void finish_export(Context& context, const Migration& migration);
 // False while a member that may be promoted lacks the last SETSLOT or MIGRATE, which ended at
 // VolatileState::redirect_offset. It would not redirect to a key that a client writes after an ASK.
-bool can_redirect(const NodeState& state, const NodeSettings& settings);
+// Also false while the destination may lack the record, at whose arrival it would delete that key.
+bool can_redirect(const NodeState& state, const NodeSettings& settings, SlotClass slot);
 // True if this node's shard owns or imports the slot.
 bool keeps_keys(const NodeState& state, SlotClass slot);
 

@@ -56,8 +56,10 @@ struct SlotState {
   bool has_orphans = false;   // the shard has keys from another assignment, which the owner lacks
   bool is_promised = false;   // the destination keeps importing until it has a newer record
   bool is_confirmed = false;  // on either side: every member of the destination has that promise
+  NodeId informed = kNoNode;  // a master of `target` that has announced `record`
   auto members() const {
-    return std::tie(record, target, source, is_atomic, has_orphans, is_promised, is_confirmed);
+    return std::tie(record, target, source, is_atomic, has_orphans, is_promised, is_confirmed,
+                    informed);
   }
   bool operator==(const SlotState&) const = default;
 };
@@ -71,6 +73,10 @@ struct ShardMember {
 };
 using Roster = sim::FlatMap<NodeId, ShardMember>;
 
+// How often each node has tried to take the slots of a lost shard. Every node passes on the
+// greatest counts, so a packet shows whether it was sent after a node's latest attempt.
+using Attempts = sim::FlatMap<NodeId, std::uint16_t>;
+
 // The addition to nodes.conf.
 struct HandoverState {
   std::vector<SlotState> slots = {};  // indexed by slot class
@@ -79,7 +85,10 @@ struct HandoverState {
   std::uint16_t incarnation = 0;  // how often this node has left a shard
   Roster roster = {};             // the members of `shard`
   Terms forgotten = {};           // those whose master a CLUSTER FORGET on this node has named
-  auto members() const { return std::tie(slots, terms, shard, incarnation, roster, forgotten); }
+  Attempts attempts = {};
+  auto members() const {
+    return std::tie(slots, terms, shard, incarnation, roster, forgotten, attempts);
+  }
   bool operator==(const HandoverState&) const = default;
 };
 
@@ -87,6 +96,7 @@ struct HandoverState {
 struct HandoverGossip {
   std::vector<SlotRecord> records = {};  // indexed by slot class
   Terms terms = {};
+  Attempts attempts = {};
   ShardId shard = kNoShard;  // this and the rest describe the sender
   std::uint16_t incarnation = 0;
   SlotSet prepared = {};  // it has a copy of these slots from an atomic slot migration
@@ -94,7 +104,8 @@ struct HandoverGossip {
   std::map<SlotClass, ShardId> offers = {};  // it needs the promise of these destinations
   SlotSet promised = {};                     // every member of its shard has promised these slots
   auto members() const {
-    return std::tie(records, terms, shard, incarnation, prepared, orphaned, offers, promised);
+    return std::tie(records, terms, attempts, shard, incarnation, prepared, orphaned, offers,
+                    promised);
   }
 };
 

@@ -551,16 +551,16 @@ class Run {
     if (shard == self(heir).shard) return;
     outcome_.has_seized_slot = true;
     refinements_.clear();
-    for (std::size_t i = 0; i < held_.size(); ++i) {
-      const sim::LinkSpec& link = world_.system().spec().links[i];
-      if (link.from != heir || index(link.to) >= nodes_.size()) continue;
-      held_[i] = random_.bernoulli(self(link.to).replica ? 1 : 7, 8);
-    }
     for (const ActorId id : nodes_) {
       if (self(id).shard != shard) forget_running_shard(id, owner);
     }
     forget_gone_nodes(heir);
     send_and_wait(heir, {"CLUSTER", "ADDSLOTS", std::to_string(slot)});
+    for (std::size_t i = 0; i < held_.size(); ++i) {
+      const sim::LinkSpec& link = world_.system().spec().links[i];
+      if (link.from != heir || index(link.to) >= nodes_.size()) continue;
+      held_[i] = random_.bernoulli(self(link.to).replica ? 1 : 7, 8);
+    }
     outcome_.has_taken_seized_slot |= properties::claims(state(heir).config, slot);
     may_seize_slot_ = !outcome_.has_taken_seized_slot;
   }

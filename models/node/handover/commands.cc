@@ -45,6 +45,9 @@ Reply block_caller(Context& context, Purpose purpose, const SlotSet& slots,
 // Takes the slots of a lost shard once no node can have, or still receive, a newer record of them.
 Reply reassign_slots(Context& context, const SlotSet& slots) {
   if (context.in_exec) return err("ADDSLOTS cannot wait for the other nodes in a transaction");
+  ++own(context).attempts[context.me()];
+  save(context);
+  context.todo.broadcast = true;
   return block_caller(context, Purpose::reassign, slots, context.settings.node_timeout.us / 1000);
 }
 
@@ -77,22 +80,22 @@ std::optional<Reply> forget_member(Context& context, NodeId node) {
   return record == nullptr ? std::optional(Reply::ok()) : std::nullopt;
 }
 
-// A master may leave its shard only if nothing depends on it.
-bool can_leave_shard(Context& context) {
-  if (!is_master(context.state)) return true;
-  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
-    if (keeps_keys(context.state, slot)) return false;
-    // No other node may have the record of its last handover yet.
-    if (own(context).slots[slot].target != kNoShard) return false;
-  }
-  return own(context).roster.size() == 1;
-}
-
 bool is_importing(Context& context) {
   const auto is_import = [](const Job& job) { return job.active() && job.is_import; };
   const auto has_source = [](const SlotState& slot) { return slot.source != kNoShard; };
   return std::ranges::any_of(context.state.jobs.list, is_import) ||
          std::ranges::any_of(own(context).slots, has_source);
+}
+
+// A master may leave its shard only if nothing depends on it.
+bool can_leave_shard(Context& context) {
+  if (!is_master(context.state)) return true;
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    if (is_ours(context, slot)) return false;
+    // No other node may have the record of its last handover yet.
+    if (own(context).slots[slot].target != kNoShard) return false;
+  }
+  return own(context).roster.size() == 1 && !is_importing(context);
 }
 
 }  // namespace

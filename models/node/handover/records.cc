@@ -129,6 +129,11 @@ bool lacks_promise(const NodeState& state, SlotClass slot) {
   return mine.target != kNoShard && !mine.is_confirmed && !stays(state, mine);
 }
 
+bool may_target_lack_record(const NodeState& state, const SlotState& slot) {
+  if (slot.record.version == 1 || slot.record.shard == slot.target) return false;
+  return !slot.is_confirmed && slot.informed != find_master(state, slot.target);
+}
+
 bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   SlotState& mine = own(context).slots[slot];
   if (record <= mine.record) return record == mine.record;
@@ -166,6 +171,7 @@ void create_assignment(Context& context, SlotClass slot) {
 HandoverGossip make_gossip(const NodeState& state) {
   const HandoverState& mine = *state.config.handover;
   HandoverGossip gossip{.terms = mine.terms, .shard = mine.shard, .incarnation = mine.incarnation};
+  gossip.attempts = mine.attempts;
   gossip.records.reserve(mine.slots.size());
   for (SlotClass slot = 0; slot < mine.slots.size(); ++slot) {
     const SlotState& each = mine.slots[slot];
@@ -190,10 +196,21 @@ void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossi
     remove_member(context, sender);
   }
   for (SlotClass slot = 0; slot < gossip.records.size(); ++slot) {
-    if (!merge_record(context, slot, gossip.records[slot]) || is_ours(context, slot)) continue;
-    if (find_master(context.state, mine.slots[slot].target) != sender) continue;
-    mine.slots[slot].target = kNoShard;  // the destination has the record
-    save(context);
+    if (!merge_record(context, slot, gossip.records[slot])) continue;
+    SlotState& each = mine.slots[slot];
+    if (find_master(context.state, each.target) != sender) continue;
+    // The destination has the record.
+    if (!is_ours(context, slot)) {
+      each.target = kNoShard;
+      save(context);
+    } else if (may_target_lack_record(context.state, each)) {
+      each.informed = sender;
+    }
+  }
+  for (const auto& [node, count] : gossip.attempts) {
+    if (count <= mine.attempts[node]) continue;
+    mine.attempts[node] = count;
+    context.todo.broadcast = true;
   }
   if (is_master(context.state) && std::ranges::count_if(mine.terms, is_last_term) > dissolved) {
     // The members must know that before a write to a slot that stays, and before its next record.

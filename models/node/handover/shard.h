@@ -53,6 +53,8 @@ void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossi
 bool stays(const NodeState& state, const SlotState& slot);
 // True if the slot is migrating from this node's shard to one that may still leave the cluster.
 bool lacks_promise(const NodeState& state, SlotClass slot);
+// True if the destination may still import the slot under the record of an earlier migration.
+bool may_target_lack_record(const NodeState& state, const SlotState& slot);
 void derive_slot_table(Context& context);
 
 // members.cc

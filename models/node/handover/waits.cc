@@ -29,8 +29,8 @@ struct StreamMessage final : sim::Message {
   void encode(sim::Encoder& out) const override { sim::encode(out, std::tie(history, body)); }
 };
 
-// True if the sender of a heartbeat has this node's terms and records of `slots`, and knows no
-// other node that could tell it newer ones.
+// True if the sender of a heartbeat has this node's attempts, terms and records of `slots`, and
+// knows no other node that could tell it newer ones.
 bool has_same_view(Context& context, const protocol::Packet& packet, const SlotSet& slots) {
   for (const SlotClass slot : to_list(slots)) {
     if (packet.handover->records[slot] != own(context).slots[slot].record) return false;
@@ -38,7 +38,8 @@ bool has_same_view(Context& context, const protocol::Packet& packet, const SlotS
   const auto is_known = [&](const auto& entry) {
     return context.find(entry.node) != nullptr && !context.find(entry.node)->handshake;
   };
-  return packet.handover->terms == own(context).terms &&
+  return packet.handover->attempts == own(context).attempts &&
+         packet.handover->terms == own(context).terms &&
          std::ranges::all_of(packet.gossip, is_known);
 }
 
@@ -184,7 +185,8 @@ bool has_shard_reached(const NodeState& state, std::uint64_t offset) {
   });
 }
 
-bool can_redirect(const NodeState& state, const NodeSettings& settings) {
+bool can_redirect(const NodeState& state, const NodeSettings& settings, SlotClass slot) {
+  if (may_target_lack_record(state, state.config.handover->slots[slot])) return false;
   if (!is_master(state) || !settings.dialect.has(Rule::setslot_waits_for_shard)) return true;
   for (const auto& [id, member] : state.config.handover->roster) {
     // Clients do not wait for a failed member. If it is promoted, it lacks other writes too.

@@ -131,8 +131,10 @@ std::optional<Reply> route(const Context& context, const RoutedRequest& request,
         lookup.existing > 0 && context.rule(Rule::ask_with_missing_keys_tryagain);
     if (partially_present) return try_again();
     if (lookup.migrating_to == context.me()) return std::nullopt;  // migrating to itself
-    if (context.uses_handover() && !handover::can_redirect(context.state, context.settings)) {
-      return Reply::error("TRYAGAIN The migration has not reached every replica yet");
+    if (context.uses_handover() &&
+        !handover::can_redirect(context.state, context.settings,
+                                *context.settings.slots.find_class(lookup.slot))) {
+      return Reply::error("TRYAGAIN The migration has not reached every node of its shards yet");
     }
     return redirect(context, "ASK", lookup.slot, lookup.migrating_to);
   }

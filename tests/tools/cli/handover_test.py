@@ -624,3 +624,40 @@ def test_a_manual_failover_times_out_after_its_replica_is_reset(play):
         f"A> SET x{KEY} 1",
         A1="replica-of: A",
     )
+
+
+@pytest.mark.parametrize(
+    "departure",
+    ["CLUSTER RESET HARD", "MULTI; B> CLUSTER REPLICATE A; B> CLUSTER RESET SOFT; B> EXEC"],
+)
+@pytest.mark.parametrize("slot", [6, 7])
+def test_a_destination_does_not_leave_during_an_atomic_import(play, departure, slot):
+    assert "can't leave its shard" in play(
+        f"hold B A; A> CLUSTER MIGRATESLOTS SLOTSRANGE {slot} {slot} NODE B; advance 5ms;"
+        f"release B A; B> {departure}",
+        B="slots: []",
+    )
+
+
+def test_a_heartbeat_from_before_addslots_does_not_confirm_it(play):
+    assert "(error)" in play(
+        "partition A B; hold B C; A> CLUSTER RESET SOFT; B> CLUSTER FORGET A; A> CLUSTER MEET C;"
+        "advance 3s; C> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE A; advance 3s; release B C;"
+        "advance 1s; partition A C; hold B C; advance 70s; heal A B; advance 10s;"
+        "A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 1s; A> CLUSTER REPLICATE B;"
+        "advance 1s; crash A; C> CLUSTER FORGET A; C> CLUSTER ADDSLOTS 7; deliver B C; advance 6s;"
+        f"release B C; C> SET {KEY} other NX",
+        "ping-pong",
+        A="slots: []",
+        B="slots: []",
+        C="slots: [7], keys: {7: 1}",
+    )
+
+
+@pytest.mark.parametrize(("then", "reply"), [("B> PING", "TRYAGAIN"), ("advance 10s", "ASK 7")])
+def test_no_client_is_sent_to_a_destination_that_lacks_the_record(play, then, reply):
+    assert reply in play(
+        f"hold A C; hold B C; {OPEN}; {MIGRATE}; advance 20ms; A> CLUSTER SETSLOT 7 NODE B;"
+        "advance 20ms; C> CLUSTER SETSLOT 7 IMPORTING B; B> CLUSTER SETSLOT 7 MIGRATING C;"
+        f"release A C; release B C; {then}; B> SET x{KEY} 1"
+    )

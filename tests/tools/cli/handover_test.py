@@ -146,8 +146,9 @@ def test_a_reset_node_does_not_rejoin_the_shard_that_it_created(play):
 def test_a_reassigned_slot_moves_to_the_only_copy_of_its_keys(play):
     assert '"v0"' in play(
         f"{MOVE_KEY}; crash A; advance 25s; C> CLUSTER FORGET A; settle; C> CLUSTER FORGET A;"
-        "hold C B; hold D B; C> CLUSTER ADDSLOTS 7; advance 3s; C> CLUSTER SETSLOT 7 MIGRATING D;"
-        "C> CLUSTER SETSLOT 7 NODE D; release C B; release D B;"
+        "hold B C; C> CLUSTER ADDSLOTS 7; advance 20ms; hold C B; hold D B; release B C;"
+        "advance 3s; C> CLUSTER SETSLOT 7 MIGRATING D;"
+        "C> CLUSTER SETSLOT 7 NODE D; advance 20ms; release C B; release D B;"
         f"settle; B> GET {KEY}",
         A="slots: [7], keys: {7: 1}",
         D="slots: [anchor]",
@@ -211,7 +212,8 @@ def test_a_replica_replaces_a_master_that_it_knows_second_hand(play, newcomer, p
 def test_a_replica_keeps_a_key_that_arrives_after_an_unrelated_record(play):
     assert '"v0"' in play(
         f'{OPEN}; settle; hold B B1; A> MIGRATE B "" 0 5000 KEYS {KEY}; advance 20ms; crash A;'
-        "advance 25s; C> CLUSTER FORGET A; advance 3s; hold C B; hold B1 B; C> CLUSTER ADDSLOTS 7;"
+        "advance 25s; C> CLUSTER FORGET A; advance 3s; hold B C; C> CLUSTER ADDSLOTS 7;"
+        "advance 20ms; hold C B; hold B1 B; release B C;"
         "advance 3s; release B B1; advance 100ms; crash B; release C B; release B1 B;"
         f"B1> CLUSTER FAILOVER TAKEOVER; advance 5s; restart B; advance 200s; B1> GET {KEY}",
         A="slots: [7], keys: {7: 1}",
@@ -556,7 +558,8 @@ def test_a_forgotten_destination_that_rejoins_gets_no_key_of_the_old_migration(p
     assert '"v0"' in play(
         "A> CLUSTER SETSLOT 7 MIGRATING B; settle; partition B A; partition B A1; partition B C;"
         "partition B D; B> CLUSTER RESET SOFT; advance 25s; A> CLUSTER FORGET B; advance 3s;"
-        "hold A A1; hold A C; hold A D; A> CLUSTER SETSLOT 7 STABLE; advance 3s; crash A;"
+        "hold C A; A> CLUSTER SETSLOT 7 STABLE; advance 20ms; hold A A1; hold A C; hold A D;"
+        "release C A; advance 3s; crash A;"
         "partition A A1; partition A C; partition A D; release A A1; release A C; release A D;"
         "advance 100s; heal B A1; heal B C; heal B D; B> CLUSTER MEET A1; advance 10s;"
         f'B> CLUSTER SETSLOT 7 IMPORTING A1; A1> MIGRATE B "" 0 5000 KEYS {KEY}; advance 1s;'
@@ -574,7 +577,8 @@ def test_a_forgotten_destination_that_rejoins_is_no_second_owner(play, command):
     assert "(error)" in play(
         "partition B A; partition B C; partition B D; B> CLUSTER RESET SOFT;"
         "A> CLUSTER SETSLOT 6 MIGRATING B; A> CLUSTER SETSLOT 6 NODE B; advance 25s;"
-        f"A> CLUSTER FORGET B; advance 3s; hold A C; hold A D; A> CLUSTER {command}; advance 3s;"
+        f"A> CLUSTER FORGET B; advance 3s; hold C A; A> CLUSTER {command}; advance 20ms;"
+        "hold A C; hold A D; release C A; advance 3s;"
         "heal B C; heal B D; B> CLUSTER MEET C; B> CLUSTER MEET D; advance 7s;"
         f"A> SET {KEY_OF_6} a; release A C; release A D; heal A B; B> SET {KEY_OF_6} b",
         A="slots: [6]",

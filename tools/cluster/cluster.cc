@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/base/text.h"
+
 namespace slotlab::cluster {
 
 properties::ClusterSnapshot Cluster::snapshot(const std::vector<protocol::Slot>& key_slots) {
@@ -26,6 +28,12 @@ std::size_t Cluster::find_fault_target(const std::string& node) const {
   const auto it = std::ranges::find(endpoints(), node, &Endpoint::name);
   if (it == endpoints().end()) throw FaultError("unknown node '" + node + "'");
   return static_cast<std::size_t>(it - endpoints().begin());
+}
+
+bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands) {
+  const std::vector<std::string_view> words = split(name, ' ');
+  return args.size() >= words.size() + min_operands &&
+         std::equal(words.begin(), words.end(), args.begin(), equals_ignore_case);
 }
 
 std::string format_status(sim::Status status) {

@@ -172,7 +172,13 @@ class Cluster {
   std::string find_name(const std::string& address) const;
   // Returns the position of a node in endpoints(). ERRORS: throws FaultError if there is none.
   std::size_t find_fault_target(const std::string& node) const;
+  const Endpoint& endpoint(const std::string& node) const {
+    return endpoints()[find_fault_target(node)];
+  }
 };
+
+// Whether `args` begins with the words of `name`, ignoring case, and has `min_operands` more.
+bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands = 0);
 
 // Returns "up", "paused" or "down".
 std::string format_status(sim::Status status);

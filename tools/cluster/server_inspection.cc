@@ -177,4 +177,12 @@ bool poll_until_stable(Cluster& cluster, sim::Duration limit, sim::Duration inte
   }
 }
 
+const protocol::Reply& find_map_value(const protocol::Reply& map, std::string_view name) {
+  static const protocol::Reply kMissing = protocol::Reply::nil();
+  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {  // names and values alternate
+    if (map.items[i].text == name) return map.items[i + 1];
+  }
+  return kMissing;
+}
+
 }  // namespace slotlab::cluster

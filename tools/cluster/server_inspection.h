@@ -19,4 +19,7 @@ bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line)
 // Implements Cluster::wait_until_stable() by taking a snapshot after every `interval`.
 bool poll_until_stable(Cluster& cluster, sim::Duration limit, sim::Duration interval);
 
+// Returns a value of a map that is encoded as a flat array, or nil.
+const protocol::Reply& find_map_value(const protocol::Reply& map, std::string_view name);
+
 }  // namespace slotlab::cluster

@@ -375,8 +375,9 @@ TEST(Binaries, ChangeAtARestart) {
 }
 
 TEST(Binaries, AreManagedByTheirOwnTool) {
-  ProcessCluster cluster =
-      start("cluster: {A: {slots: [3300-16383], keys: {3300: [b]}}, B: {slots: [0-3299]}}");
+  ProcessCluster cluster = start(
+      "cluster: {A: {slots: [3300-16383], keys: {3300: [b]}}, B: {slots: [0-3299]}, "
+      "C: {joined: false, epoch: 0}}");
   const auto run_tool = [&](const Args& args) {
     cluster.start_tool("cli", args, "yes\n");
     cluster.advance(seconds(30), [&] { return cluster.status("cli") == sim::Status::down; });
@@ -384,7 +385,8 @@ TEST(Binaries, AreManagedByTheirOwnTool) {
     EXPECT_TRUE(cluster.wait_until_stable(seconds(30)));
   };
   const std::string seed = cluster.endpoints()[0].address();
-  run_tool({"--cluster", "add-node", cluster.add_node("C").address(), seed});
+  run_tool({"--cluster", "add-node", cluster.endpoint("C").address(), seed});
+  cluster.advance(seconds(5));  // C was in a minority, so it waits for the rejoin delay
   run_tool({"--cluster", "reshard", seed, "--cluster-from", cluster.initial_id("A"), "--cluster-to",
             cluster.initial_id("C"), "--cluster-slots", "3"});
   run_tool({"--cluster", "fix", seed});

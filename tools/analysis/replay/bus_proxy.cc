@@ -1,3 +1,5 @@
+// Example: the model's A sends a PONG to B. collect() gets a PONG from the server A (`sent`),
+// checks it against the model's (`wanted`), and stores it until deliver() writes it to B.
 #include "tools/analysis/replay/bus_proxy.h"
 
 #include <algorithm>
@@ -43,134 +45,68 @@ bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun
 
 }  // namespace
 
-std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
-  std::vector<BusPacket> packets;
-  try {
-    packets = take_bus_packets(servers_.receive(socket));
-  } catch (const std::out_of_range&) {
-    throw Divergence{socket.node, "bus packet", "well-formed", "malformed"};
+std::size_t BusProxy::collect(const Activation& activation) {
+  poll(activation.node);
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
+    const sim::Output& output = activation.outputs[i];
+    const auto* packet = message_as<protocol::Packet>(output.message);
+    if (packet == nullptr || output.to == activation.node) continue;
+    servers_.attempt([&] {
+      const BusPacket wanted = to_bus_packet(*packet, model_.settings());
+      const BusPacket sent = pair_packet(activation, i, wanted);
+      in_flight_[{output.message, output.to}] = sent;
+      if (sent.fields == wanted.fields) return;
+      throw make_divergence(activation.node, output.to, &wanted, &sent);
+    });
+    ++count;
   }
-  for (BusPacket& packet : packets) {
-    capabilities_ = packet.capabilities;
-    packet.fields.master = servers_.to_model_ids(packet.fields.master);
-    packet.fields.subject = servers_.to_model_ids(packet.fields.subject);
-    for (const auto& [id, failing] : std::exchange(packet.gossip, {})) {
-      packet.gossip[servers_.to_model_ids(id)] = failing;
-    }
-  }
-  return packets;
-}
-
-// Accepts new links, and appends the packets that the server has sent to Link::unpaired.
-void BusProxy::poll(ActorId node) {
-  const auto read = [&](Link& link, Socket& socket) {
-    for (BusPacket& packet : read_packets(socket)) {
-      if (packet.type == PacketType::meet) link.last_meet = packet;
-      link.unpaired.push_back(std::move(packet));
-    }
-  };
-  for (InterceptedConnection& connection : servers_.accept(Port::bus)) {
-    Link& link = links_[{connection.socket.node, connection.destination}];
-    read(link, link.outbound);
-    // A second link to one address belongs to a redundant handshake, which the model omits.
-    if (servers_.is_open(link.outbound)) continue;
-    servers_.close(link.outbound);
-    link.outbound = std::move(connection.socket);
+  earlier_samples_.clear();
+  // Unpaired packets are a divergence, except heartbeats and packets to a peer that has no link in
+  // the model. The proxy opens a link at once, but the model only with its next heartbeat.
+  std::set<ActorId> unlinked;
+  for (const auto& [id, record] : activation.after.config.nodes) {
+    if (!node::has_link(activation.after, id)) unlinked.insert(model_.actor_of(id));
   }
   for (const ActorId peer : model_.nodes()) {
-    Link& link = links_[{node, peer}];
-    read(link, link.outbound);
-    for (auto& [identity, socket] : link.inbound) read(link, socket);
+    for (const BusPacket& sent : std::exchange(links_[{activation.node, peer}].unpaired, {})) {
+      if (!is_heartbeat(sent.type) && !unlinked.contains(peer))
+        servers_.report(make_divergence(activation.node, peer, nullptr, &sent));
+      drop(activation.node, peer, sent);
+    }
   }
+  return count;
 }
 
-void BusProxy::open_links(ActorId node, const node::NodeState& state) {
-  poll(node);
-  for (const auto& [id, record] : state.config.nodes) {
-    const ActorId peer = model_.actor_of(id);
-    if (peer == node || record.no_addr || servers_.is_open(links_[{node, peer}].outbound)) continue;
-    servers_.advance(node);  // runs one cron tick, in which the server connects
-    poll(node);
-  }
-}
-
-void BusProxy::end_redundant_handshakes(const Activation& activation) {
-  for (const auto& [id, record] : activation.before.config.nodes) {
-    const ActorId peer = model_.actor_of(id);
-    const auto after = activation.after.config.nodes.find(id);
-    const bool is_known = after != activation.after.config.nodes.end() && !after->second.handshake;
-    const bool is_ended_by_gossip = record.handshake && is_known && peer != activation.from;
-    if (!is_ended_by_gossip) continue;
-    const std::string sender = servers_.to_server_ids(model_.settings().directory[id].id);
-    servers_.send(links_[{activation.node, peer}].outbound,
-                  make_handshake_reply(sender, servers_.port_number(peer, Port::client),
-                                       servers_.port_number(peer, Port::bus), capabilities_));
-  }
-}
-
-void BusProxy::close_outbound(ActorId node, ActorId peer) {
-  poll(node);
-  servers_.close(links_[{node, peer}].outbound);
-}
-
-void BusProxy::reconnect(ActorId node, ActorId peer) {
-  close_outbound(node, peer);
-  servers_.advance(node);
-  poll(node);
-}
-
-void BusProxy::close_inbound(ActorId node, protocol::NodeId peer) {
-  Link& link = links_[{node, model_.actor_of(peer)}];
-  servers_.close(link.inbound[peer]);
-  const std::string sender = servers_.to_server_ids(model_.settings().directory[peer].id);
-  servers_.send(link.outbound, make_keepalive_packet(sender, 0, capabilities_));
-}
-
-void BusProxy::expect_meet(ActorId from, ActorId to) {
-  std::optional<BusPacket>& meet = links_[{from, to}].last_meet;
-  meet.reset();
-  poll(from);
-  if (!meet) servers_.report({from, "packet to " + model_.name(to), "MEET", "none"});
-}
-
-void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
-  Socket& socket = links_[{node, model_.actor_of(sender)}].inbound[sender];
-  if (!servers_.is_open(socket)) {
-    servers_.close(socket);
-    socket = servers_.connect(node, Port::bus);
-  }
-  servers_.send(socket, bytes);
-}
-
-void BusProxy::send_keepalives(ActorId node, const node::NodeState& state,
-                               protocol::NodeId except) {
-  for (const auto& [id, record] : state.config.nodes) {
-    if (id == state.config.me || id == except || record.handshake) continue;
-    const std::string sender = servers_.to_server_ids(model_.settings().directory[id].id);
-    send_inbound(node, id, make_keepalive_packet(sender, 0, capabilities_));
-  }
-}
-
-void BusProxy::set_initial_epochs(ActorId node) {
-  const node::DurableState& config = model_.state(node).config;
-  for (const auto& [id, record] : config.nodes) {
-    if (id == config.me || !record.replica) continue;
-    const std::string& sender = model_.settings().directory[id].id;
-    send_inbound(node, id, make_keepalive_packet(sender, record.config_epoch, capabilities_));
-  }
-}
-
-Divergence BusProxy::make_divergence(ActorId from, ActorId to, const BusPacket* wanted,
-                                     const BusPacket* sent) const {
-  const auto format = [&](const BusPacket* packet) {
-    return packet == nullptr ? "none" : format_bus_packet(*packet, model_.settings().directory);
+// Returns the server's packet for activation.outputs[output]. A heartbeat gossips about random
+// nodes, so this requests further ones ("samples"), and copies in the gossip closest to `wanted`.
+BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output,
+                                const BusPacket& wanted) {
+  const ActorId from = activation.node, to = activation.outputs[output].to;
+  const bool can_request = !is_blocked(activation.after);  // a server in MIGRATE does not reply
+  if (!is_heartbeat(wanted.type) || !can_request) return take_sent(from, to, wanted);
+  BusPacket best = is_sent_by_timer(activation, to, model_) ? request_heartbeat(from, to, wanted)
+                                                            : take_sent(from, to, wanted);
+  const auto learnable = learnable_.find({activation.number, output});
+  if (learnable == learnable_.end()) return best;  // never delivered, so any gossip will do
+  std::size_t best_distance = measure_gossip_distance(from, to, wanted, best, learnable->second);
+  const auto consider = [&](const BusPacket& other) {
+    const std::size_t distance =
+        measure_gossip_distance(from, to, wanted, other, learnable->second);
+    if (distance < best_distance) best = replace_gossip(std::move(best), other);
+    best_distance = std::min(best_distance, distance);
   };
-  std::optional<BusPacket> shown;  // with the type that a server uses for a merged heartbeat
-  if (wanted != nullptr && wanted->type == PacketType::heartbeat) {
-    wanted = &shown.emplace(*wanted);
-    shown->type = sent == nullptr ? PacketType::pong : sent->type;
+  std::ranges::for_each(earlier_samples_, consider);
+  for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
+    // Replies to probes may never mention some node, because of the order of the server's hash
+    // table. The second half of the attempts therefore uses PINGs on the real link.
+    const bool uses_link =
+        samples >= kMaxSamples / 2 && servers_.is_open(links_[{from, to}].outbound);
+    // Only the gossip of a sample is used, so it needs no extensions, and no link to the receiver.
+    consider(uses_link ? request_ping(from, to, wanted)
+                       : request_heartbeat(from, to, {.type = wanted.type}));
   }
-  return {from, "packet to " + model_.name(to), format(wanted), format(sent)};
+  return best;
 }
 
 // Takes the packet that equals `wanted`, or else the latest one of its type.
@@ -237,43 +173,12 @@ std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const Bu
   return distance;
 }
 
-// Returns the server's packet for activation.outputs[output]. A heartbeat gossips about random
-// nodes, so this requests further ones ("samples"), and copies in the gossip closest to `wanted`.
-BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output,
-                                const BusPacket& wanted) {
-  const ActorId from = activation.node, to = activation.outputs[output].to;
-  const bool can_request = !is_blocked(activation.after);  // a server in MIGRATE does not reply
-  if (!is_heartbeat(wanted.type) || !can_request) return take_sent(from, to, wanted);
-  BusPacket best = is_sent_by_timer(activation, to, model_) ? request_heartbeat(from, to, wanted)
-                                                            : take_sent(from, to, wanted);
-  const auto learnable = learnable_.find({activation.number, output});
-  if (learnable == learnable_.end()) return best;  // never delivered, so any gossip will do
-  std::size_t best_distance = measure_gossip_distance(from, to, wanted, best, learnable->second);
-  const auto consider = [&](const BusPacket& other) {
-    const std::size_t distance =
-        measure_gossip_distance(from, to, wanted, other, learnable->second);
-    if (distance < best_distance) best = replace_gossip(std::move(best), other);
-    best_distance = std::min(best_distance, distance);
-  };
-  std::ranges::for_each(earlier_samples_, consider);
-  for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
-    // Replies to probes may never mention some node, because of the order of the server's hash
-    // table. The second half of the attempts therefore uses PINGs on the real link.
-    const bool uses_link =
-        samples >= kMaxSamples / 2 && servers_.is_open(links_[{from, to}].outbound);
-    // Only the gossip of a sample is used, so it needs no extensions, and no link to the receiver.
-    consider(uses_link ? request_ping(from, to, wanted)
-                       : request_heartbeat(from, to, {.type = wanted.type}));
-  }
-  return best;
-}
-
 void BusProxy::anticipate(const Activation& activation) {
   for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
     const sim::Output& output = activation.outputs[i];
     anticipated_[{output.message, output.to}] = {activation.number, i};
   }
-  if (message_as<protocol::Packet>(activation.message) == nullptr) return;
+  if (activation.packet() == nullptr) return;
   protocol::NodeSet& learnable = learnable_[anticipated_.at({activation.message, activation.node})];
   const protocol::Directory& directory = model_.settings().directory;
   const node::NodeState& state = activation.before;
@@ -285,51 +190,16 @@ void BusProxy::anticipate(const Activation& activation) {
   }
 }
 
-std::size_t BusProxy::collect(const Activation& activation) {
-  poll(activation.node);
-  std::size_t count = 0;
-  for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
-    const sim::Output& output = activation.outputs[i];
-    const auto* packet = message_as<protocol::Packet>(output.message);
-    if (packet == nullptr || output.to == activation.node) continue;
-    servers_.attempt([&] {
-      const BusPacket wanted = to_bus_packet(*packet, model_.settings());
-      const BusPacket sent = pair_packet(activation, i, wanted);
-      in_flight_[{output.message, output.to}] = sent;
-      if (sent.fields == wanted.fields) return;
-      throw make_divergence(activation.node, output.to, &wanted, &sent);
-    });
-    ++count;
-  }
-  earlier_samples_.clear();
-  // Unpaired packets are a divergence, except heartbeats and packets to a peer that has no link in
-  // the model. The proxy opens a link at once, but the model only with its next heartbeat.
-  std::set<ActorId> unlinked;
-  for (const auto& [id, record] : activation.after.config.nodes) {
-    if (!node::has_link(activation.after, id)) unlinked.insert(model_.actor_of(id));
-  }
-  for (const ActorId peer : model_.nodes()) {
-    for (const BusPacket& sent : std::exchange(links_[{activation.node, peer}].unpaired, {})) {
-      if (!is_heartbeat(sent.type) && !unlinked.contains(peer))
-        servers_.report(make_divergence(activation.node, peer, nullptr, &sent));
-      drop(activation.node, peer, sent);
-    }
-  }
-  return count;
-}
-
-void BusProxy::drop(ActorId from, ActorId to, const BusPacket& packet) {
-  if (packet.type == PacketType::ping || packet.type == PacketType::meet) return;
-  dropped_[{from, to}].insert(format_bus_packet(packet, model_.settings().directory));
-}
-
-void BusProxy::drop_packets(ActorId node) {
-  poll(node);
-  for (const ActorId peer : model_.nodes()) {
-    for (const BusPacket& sent : std::exchange(links_[{node, peer}].unpaired, {})) {
-      drop(node, peer, sent);
-    }
-  }
+Divergence BusProxy::make_divergence(ActorId from, ActorId to, const BusPacket* wanted,
+                                     const BusPacket* sent) const {
+  const protocol::Directory& nodes = model_.settings().directory;
+  Divergence result{from, "packet to " + model_.name(to), "none", "none"};
+  if (sent != nullptr) result.server = format_bus_packet(*sent, nodes);
+  if (wanted == nullptr) return result;
+  BusPacket shown = *wanted;  // a merged heartbeat is shown with the type that the server uses
+  if (shown.type == PacketType::heartbeat) shown.type = sent ? sent->type : PacketType::pong;
+  result.model = format_bus_packet(shown, nodes);
+  return result;
 }
 
 void BusProxy::deliver(const Activation& activation, const protocol::Packet& packet) {
@@ -367,6 +237,134 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   const Socket& outbound = links_[{activation.node, activation.from}].outbound;
   if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, bytes);
   send_inbound(activation.node, sender, bytes);
+}
+
+std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
+  std::vector<BusPacket> packets;
+  try {
+    packets = take_bus_packets(servers_.receive(socket));
+  } catch (const std::out_of_range&) {
+    throw Divergence{socket.node, "bus packet", "well-formed", "malformed"};
+  }
+  for (BusPacket& packet : packets) {
+    capabilities_ = packet.capabilities;
+    packet.fields.master = servers_.to_model_ids(packet.fields.master);
+    packet.fields.subject = servers_.to_model_ids(packet.fields.subject);
+    for (const auto& [id, failing] : std::exchange(packet.gossip, {})) {
+      packet.gossip[servers_.to_model_ids(id)] = failing;
+    }
+  }
+  return packets;
+}
+
+// Accepts new links, and appends the packets that the server has sent to Link::unpaired.
+void BusProxy::poll(ActorId node) {
+  const auto read = [&](Link& link, Socket& socket) {
+    for (BusPacket& packet : read_packets(socket)) {
+      if (packet.type == PacketType::meet) link.last_meet = packet;
+      link.unpaired.push_back(std::move(packet));
+    }
+  };
+  for (InterceptedConnection& connection : servers_.accept(Port::bus)) {
+    Link& link = links_[{connection.socket.node, connection.destination}];
+    read(link, link.outbound);
+    // A second link to one address belongs to a redundant handshake, which the model omits.
+    if (servers_.is_open(link.outbound)) continue;
+    servers_.close(link.outbound);
+    link.outbound = std::move(connection.socket);
+  }
+  for (const ActorId peer : model_.nodes()) {
+    Link& link = links_[{node, peer}];
+    read(link, link.outbound);
+    for (auto& [identity, socket] : link.inbound) read(link, socket);
+  }
+}
+
+void BusProxy::open_links(ActorId node, const node::NodeState& state) {
+  poll(node);
+  for (const auto& [id, record] : state.config.nodes) {
+    const ActorId peer = model_.actor_of(id);
+    if (peer == node || record.no_addr || servers_.is_open(links_[{node, peer}].outbound)) continue;
+    servers_.advance(node);  // runs one cron tick, in which the server connects
+    poll(node);
+  }
+}
+
+void BusProxy::end_redundant_handshakes(const Activation& activation) {
+  for (const auto& [id, record] : activation.before.config.nodes) {
+    const ActorId peer = model_.actor_of(id);
+    const auto after = activation.after.config.nodes.find(id);
+    const bool is_known = after != activation.after.config.nodes.end() && !after->second.handshake;
+    const bool is_ended_by_gossip = record.handshake && is_known && peer != activation.from;
+    if (!is_ended_by_gossip) continue;
+    servers_.send(links_[{activation.node, peer}].outbound,
+                  make_handshake_reply(servers_.id_of(id), servers_.port_number(peer, Port::client),
+                                       servers_.port_number(peer, Port::bus), capabilities_));
+  }
+}
+
+void BusProxy::close_outbound(ActorId node, ActorId peer) {
+  poll(node);
+  servers_.close(links_[{node, peer}].outbound);
+}
+
+void BusProxy::reconnect(ActorId node, ActorId peer) {
+  close_outbound(node, peer);
+  servers_.advance(node);
+  poll(node);
+}
+
+void BusProxy::close_inbound(ActorId node, protocol::NodeId peer) {
+  Link& link = links_[{node, model_.actor_of(peer)}];
+  servers_.close(link.inbound[peer]);
+  servers_.send(link.outbound, make_keepalive_packet(servers_.id_of(peer), 0, capabilities_));
+}
+
+void BusProxy::expect_meet(ActorId from, ActorId to) {
+  std::optional<BusPacket>& meet = links_[{from, to}].last_meet;
+  meet.reset();
+  poll(from);
+  if (!meet) servers_.report({from, "packet to " + model_.name(to), "MEET", "none"});
+}
+
+void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
+  Socket& socket = links_[{node, model_.actor_of(sender)}].inbound[sender];
+  if (!servers_.is_open(socket)) {
+    servers_.close(socket);
+    socket = servers_.connect(node, Port::bus);
+  }
+  servers_.send(socket, bytes);
+}
+
+void BusProxy::send_keepalives(ActorId node, const node::NodeState& state,
+                               protocol::NodeId except) {
+  for (const auto& [id, record] : state.config.nodes) {
+    if (id == state.config.me || id == except || record.handshake) continue;
+    send_inbound(node, id, make_keepalive_packet(servers_.id_of(id), 0, capabilities_));
+  }
+}
+
+void BusProxy::set_initial_epochs(ActorId node) {
+  const node::DurableState& config = model_.state(node).config;
+  for (const auto& [id, record] : config.nodes) {
+    if (id == config.me || !record.replica) continue;
+    send_inbound(node, id,
+                 make_keepalive_packet(servers_.id_of(id), record.config_epoch, capabilities_));
+  }
+}
+
+void BusProxy::drop(ActorId from, ActorId to, const BusPacket& packet) {
+  if (packet.type == PacketType::ping || packet.type == PacketType::meet) return;
+  dropped_[{from, to}].insert(format_bus_packet(packet, model_.settings().directory));
+}
+
+void BusProxy::drop_packets(ActorId node) {
+  poll(node);
+  for (const ActorId peer : model_.nodes()) {
+    for (const BusPacket& sent : std::exchange(links_[{node, peer}].unpaired, {})) {
+      drop(node, peer, sent);
+    }
+  }
 }
 
 }  // namespace slotlab::replay

@@ -1,7 +1,6 @@
 #include "tools/analysis/replay/client_proxy.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace slotlab::replay {
 
@@ -56,7 +55,7 @@ void ClientProxy::flush(const Activation& activation) {
 
 // Reports a divergence unless the server's next reply matches `expected`. Null expects no reply.
 void ClientProxy::compare_next_reply(Session& session, const protocol::ReplyMessage* expected) {
-  session.reader.feed(std::exchange(servers_.receive(session.socket), {}));
+  session.reader.feed(servers_.take_input(session.socket));
   const std::optional<Reply> reply = session.reader.next();
   const bool expects_push = expected != nullptr && !expected->solicited;  // a Pub/Sub message
   const bool answers_command = !expects_push && !session.pending.empty();

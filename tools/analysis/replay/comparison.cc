@@ -74,13 +74,6 @@ std::optional<Divergence> compare_fields(ActorId node, Fields model, Fields serv
   return std::nullopt;
 }
 
-std::optional<Divergence> compare_state_field(ActorId node, const node::NodeState& state,
-                                              const std::string& server) {
-  const std::string model = state.memory.state_ok ? "ok" : "fail";
-  if (model == server) return std::nullopt;
-  return Divergence{node, "cluster state", model, server};
-}
-
 // Keeps the range and master of a CLUSTER SLOTS entry. Its replica list depends on their offsets.
 void trim_slots_entry(Reply& entry) {
   entry.items.resize(3);
@@ -163,13 +156,9 @@ std::optional<Divergence> Comparator::compare_view(ActorId node, const node::Nod
   Fields server = read_view(node);
   const std::string cluster_state = server.extract("cluster state").mapped();
   if (auto found = compare_fields(node, std::move(model), std::move(server))) return found;
-  if (!includes_state) return std::nullopt;
-  return compare_state_field(node, state, cluster_state);
-}
-
-std::optional<Divergence> Comparator::compare_cluster_state(ActorId node,
-                                                            const node::NodeState& state) {
-  return compare_state_field(node, state, read_view(node).at("cluster state"));
+  const std::string expected = state.memory.state_ok ? "ok" : "fail";
+  if (!includes_state || cluster_state == expected) return std::nullopt;
+  return Divergence{node, "cluster state", expected, cluster_state};
 }
 
 // Returns a field for each key of `state`. Also remembers the digest of each value, with and

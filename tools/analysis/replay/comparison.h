@@ -28,7 +28,7 @@ class Comparator {
   // of every known node. With `includes_state`, also compares the cluster state (ok or fail).
   std::optional<Divergence> compare_view(ActorId node, const node::NodeState& state,
                                          bool includes_state = false);
-  std::optional<Divergence> compare_cluster_state(ActorId node, const node::NodeState& state);
+  bool is_cluster_ok(ActorId node) { return read_view(node).at("cluster state") == "ok"; }
   // Compares the keys, even in slots of other nodes: their values and whether they have an expiry.
   std::optional<Divergence> compare_keys(ActorId node, const node::NodeState& state);
 

@@ -35,13 +35,9 @@ class DataProxy {
   // applies at once. The keys of node and server differ until the last part is delivered.
   bool awaits_remainder(ActorId node) const;
 
-  // A full sync is request_snapshot(), load_snapshot() and acknowledge_snapshot(), in this order:
-  // the master writes the snapshot, the replica loads it, and the master learns that it is loaded.
-  void request_snapshot(ActorId replica, ActorId master);
-  void load_snapshot(ActorId replica, ActorId master);
-  // Replaces those three calls if the replica cannot load the RDB version, and closes the link.
-  void reject_snapshot(ActorId replica, ActorId master);
-  void acknowledge_snapshot(ActorId replica, ActorId master);
+  void attach_replicas(ActorId master);  // performs the full syncs of the initial state
+  void synchronize(const Activation& activation, const protocol::SyncData& message);  // a full sync
+  void outdate_saved_offset(const node::NodeState& replica);  // call after a restart
   // A partial resync. The servers may choose a full sync instead, since their offsets also count
   // commands that the model lacks, such as SELECT. The proxy then carries that out.
   void resume_replication(ActorId replica, ActorId master);
@@ -61,7 +57,6 @@ class DataProxy {
     Socket initiator, acceptor;
     Purpose purpose = Purpose::unknown;  // known from the first command
     bool established = false;  // The model has begun its sync or job. A server may connect earlier.
-    std::string snapshot = {};  // the reply to PSYNC, until the replica gets it
     protocol::JobId job = {};
     std::uint8_t attempt = 0;  // distinguishes the retries of `job`
     // A job's handshake is one message in the model, but several round trips between servers. So
@@ -70,6 +65,9 @@ class DataProxy {
     std::string replies_to_discard = {};
 
     Socket& end_at(ActorId node) { return initiator.node == node ? initiator : acceptor; }
+    bool is_new_job_of(ActorId node) const {
+      return purpose == Purpose::job && !established && initiator.node == node;
+    }
   };
   // The bytes that correspond to one message of the model.
   struct Transfer {
@@ -87,17 +85,25 @@ class DataProxy {
   // Returns the newest connection that satisfies `accept`, or null.
   Connection* find(Purpose purpose, ActorId initiator, ActorId acceptor,
                    const std::function<bool(Connection&)>& accept);
+  void assign(Connection& connection, ActorId sender, const Messages& messages);
+  void collect_replication(const Activation& activation, ActorId peer);
+  void collect_restore_commands(const Activation& activation, ActorId peer);
+  void collect_restore_replies(const Activation& activation, ActorId peer);
+
+  // data_sync.cc
+  std::string request_snapshot(ActorId replica, ActorId master);
+  Connection* reconnect_replica(ActorId replica, ActorId master);
+  void load_snapshot(ActorId replica, ActorId master, const std::string& snapshot);
+  void reject_snapshot(ActorId replica, ActorId master, const std::string& snapshot);
+  void acknowledge_snapshot(ActorId replica, ActorId master);
+  void forget_remainder(ActorId replica);
+  void track_replicas(const Activation& activation);
+  void set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited);
+  bool advance_zero_offset(ActorId master);
   Connection* find_replication(ActorId replica, ActorId master);
   bool forward(Socket& from, const Socket& to);  // returns true if there were any bytes
 
-  void forget_remainder(ActorId replica);
-  void set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited);
-
-  void assign(Connection& connection, ActorId sender, const Messages& messages);
-  void collect_replication(const Activation& activation, ActorId peer);
-  void collect_migrate(const Activation& activation, ActorId peer);
-
-  // Atomic slot migration.
+  // data_jobs.cc
   std::vector<Connection*> find_job_connections(const protocol::JobMessage& message, ActorId sender,
                                                 ActorId receiver);
   void open_job(const protocol::JobMessage& message, ActorId initiator, ActorId peer);

@@ -6,11 +6,19 @@
 
 #include "models/node/node.h"
 #include "models/node/step_codes.h"
+#include "models/protocol/packet.h"
+#include "models/protocol/rules.h"
 #include "sim/system/world.h"
 
 namespace slotlab::replay {
 
 using sim::ActorId;
+
+// Returns the message as a `Type`, or null.
+template <class Type>
+const Type* message_as(const sim::MessagePtr& message) {
+  return dynamic_cast<const Type*>(message.get());
+}
 
 // One call of a node's handler. An event may cause none (a partition), one, or several (a full sync
 // or a pipeline of commands). A field marked "for crash" is set only for that Kind, and so on.
@@ -32,13 +40,13 @@ struct Activation {
   bool is_step(node::StepKind wanted) const {
     return kind == Kind::step && node::step_kind(step) == wanted;
   }
+  bool has_rule(protocol::Rule rule) const { return settings->dialect.has(rule); }
+  const protocol::Packet* packet() const { return message_as<protocol::Packet>(message); }
+  std::vector<std::string> command() const {  // empty unless the input is a command
+    const auto* received = message_as<protocol::Command>(message);
+    return received == nullptr ? std::vector<std::string>{} : received->args;
+  }
 };
-
-// Returns the message as a `Type`, or null.
-template <class Type>
-const Type* message_as(const sim::MessagePtr& message) {
-  return dynamic_cast<const Type*>(message.get());
-}
 
 // Identifies a message in flight by its object and its receiver. For lookups only: the order of the
 // keys is not deterministic.
@@ -46,6 +54,10 @@ using MessageKey = std::pair<sim::MessagePtr, ActorId>;
 
 // Whether the node is blocked in MIGRATE, during which it reads only the replies of its target.
 inline bool is_blocked(const node::NodeState& state) { return state.memory.migration.has_value(); }
+
+inline const node::NodeRecord& find_own_record(const node::NodeState& state) {
+  return state.config.nodes.at(state.config.me);
+}
 
 class ModelRun {
  public:

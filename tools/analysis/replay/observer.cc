@@ -12,20 +12,15 @@
 #include "models/protocol/server_text.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
+#include "tools/cluster/server_inspection.h"
 
 namespace slotlab::replay {
 namespace {
 
+using cluster::find_map_value;
+
 constexpr std::size_t kNodeIdLength = 40;
 constexpr std::size_t kMaxObservedKeys = 3;
-
-// Returns a value of a map that is encoded as a flat array, or nil.
-Reply find_map_value(const Reply& map, std::string_view name) {
-  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
-    if (map.items[i].text == name) return map.items[i + 1];
-  }
-  return Reply::nil();
-}
 
 // Returns "name value, name value" for a map that is encoded as a flat array.
 std::string format_map(const Reply& map, const std::set<std::string>& omitted = {}) {
@@ -156,7 +151,7 @@ void describe_replication(const Reply& info, const Inspection& inspection, Field
 }
 
 // Describes atomic migrations, without their names, which are random, and their timestamps.
-void describe_jobs(const Reply& reply, Fields& fields) {
+void describe_jobs(const Reply& reply, const Inspection&, Fields& fields) {
   for (std::size_t i = 0; i < reply.items.size(); ++i) {
     for (const char* name : {"operation", "state", "slots", "slot_ranges", "retries"}) {
       const Reply value = find_map_value(reply.items[i], name);
@@ -262,28 +257,24 @@ Fields describe_nodes_conf(const std::string& text, bool is_synced, const NodeNa
 Fields inspect_server(const Inspection& inspection) {
   Fields fields;
   Pipeline pipeline;
-  pipeline.add({"CLUSTER", "SLOTS"},
-               [&](const Reply& reply) { describe_slots_reply(reply, inspection, fields); });
-  pipeline.add({"CLUSTER", "SHARDS"},
-               [&](const Reply& reply) { describe_shards_reply(reply, inspection, fields); });
+  const auto add = [&](const Args& command, auto describe) {
+    pipeline.add(command,
+                 [&, describe](const Reply& reply) { describe(reply, inspection, fields); });
+  };
+  add({"CLUSTER", "SLOTS"}, describe_slots_reply);
+  add({"CLUSTER", "SHARDS"}, describe_shards_reply);
   if (!inspection.is_replay()) {  // a replay itself sets flags, opens links and syncs
-    pipeline.add({"CLUSTER", "NODES"},
-                 [&](const Reply& reply) { describe_nodes_reply(reply, inspection, fields); });
-    pipeline.add({"CLUSTER", "LINKS"},
-                 [&](const Reply& reply) { describe_links(reply, inspection, fields); });
+    add({"CLUSTER", "NODES"}, describe_nodes_reply);
+    add({"CLUSTER", "LINKS"}, describe_links);
     pipeline.add({"INFO", "stats"}, [&](const Reply& reply) {
       for (const auto& [name, count] : select_info_fields(reply, {"sync_full", "sync_partial_ok"}))
         fields["INFO stats: " + name] = count;
     });
   }
-  pipeline.add({"CLUSTER", "INFO"},
-               [&](const Reply& reply) { describe_cluster_info(reply, inspection, fields); });
-  pipeline.add({"INFO", "replication"},
-               [&](const Reply& reply) { describe_replication(reply, inspection, fields); });
-  for (const Args& command :
-       {Args{"CLUSTER", "GETSLOTMIGRATIONS"}, Args{"CLUSTER", "MIGRATION", "STATUS", "ALL"}}) {
-    pipeline.add(command, [&](const Reply& reply) { describe_jobs(reply, fields); });
-  }
+  add({"CLUSTER", "INFO"}, describe_cluster_info);
+  add({"INFO", "replication"}, describe_replication);
+  add({"CLUSTER", "GETSLOTMIGRATIONS"}, describe_jobs);
+  add({"CLUSTER", "MIGRATION", "STATUS", "ALL"}, describe_jobs);
   for (const std::string& id : inspection.peer_ids) {
     pipeline.add({"CLUSTER", "COUNT-FAILURE-REPORTS", id}, [&](const Reply& reply) {
       if (reply.is_error()) return;
@@ -322,9 +313,8 @@ void ReplayObserver::observe(std::size_t event, ActorId node) {
                         .name_of = std::bind_front(&ServerGroup::name_of, &servers_),
                         .keys = select_keys(node),
                         .histories = &histories_};
-  for (const auto& entry : model_.state(node).config.nodes) {
-    const std::string& id = model_.settings().directory[entry.first].id;
-    inspection.peer_ids.push_back(servers_.to_server_ids(id));
+  for (const auto& [id, record] : model_.state(node).config.nodes) {
+    inspection.peer_ids.push_back(servers_.id_of(id));
   }
   log_.update(event, model_.name(node), "replies", inspect_server(inspection));
   read_files(event, node);

@@ -1,3 +1,5 @@
+// The main loop of a replay. For the event "deliver A -> B: PING", for example, it lets the model's
+// B handle that packet, gives the server B the PING that the server A has sent, and compares both.
 #include "tools/analysis/replay/replay.h"
 
 #include <fmt/format.h>
@@ -5,12 +7,7 @@
 
 #include <algorithm>
 
-#include "models/node/failover/manual.h"
-#include "models/node/replication.h"
-#include "models/node/replication_history.h"
 #include "models/protocol/replication.h"
-#include "models/protocol/rules.h"
-#include "models/protocol/server_text.h"
 #include "sim/os/clock.h"
 #include "sim/system/fault_kinds.h"
 #include "tools/analysis/replay/client_proxy.h"
@@ -20,8 +17,6 @@
 namespace slotlab::replay {
 namespace {
 
-// take() executes one event in the model, which yields an activation for each handler that a node
-// runs (model_run.h). execute() then repeats each activation on that node's server.
 // Partitions and pauses need no counterpart: a server only ever receives what its model node does.
 class Replayer {
  public:
@@ -77,18 +72,26 @@ class Replayer {
         bus_.anticipate(activation);
       }
     }
-    clock_plan_.resolve_conflicts();
+    clock_plan_.extend_rejoin_delays();
+    clock_plan_.extend_setslot_timeouts();
   }
 
   void start_cluster() {
     servers_.start_all();
     for (const ActorId node : model_.nodes()) {
-      timers_.warm_up(node, model_.state(node), kWritableDelay);
+      create_timer_driver(node).warm_up(model_.state(node), kWritableDelay);
       bus_.set_initial_epochs(node);
     }
-    for (const ActorId node : model_.nodes()) servers_.attempt([&] { attach_replicas(node); });
+    for (const ActorId node : model_.nodes())
+      servers_.attempt([&] { data_.attach_replicas(node); });
     for (const ActorId node : model_.nodes()) compare(node, model_.state(node));
     observe({model_.nodes().begin(), model_.nodes().end()});
+  }
+
+  TimerDriver& create_timer_driver(ActorId node) {
+    drivers_.erase(node);
+    drivers_.try_emplace(node, node, model_, clock_plan_, servers_, bus_, data_, comparator_);
+    return drivers_.at(node);
   }
 
   void observe(const std::set<ActorId>& nodes) {
@@ -138,67 +141,13 @@ class Replayer {
                    .id = {.args = {"idle"}}});
       for (const ActorId node : model_.nodes()) {
         if (!can_idle(node)) continue;
-        timers_.run_freely(node, time);
+        drivers_.at(node).run_freely(time);
         bus_.drop_packets(node);
         observer_.read_files(result_.event, node);
       }
       servers_.take_interventions();  // discarded, as they only restore the default settings
       record_outputs();
     }
-  }
-
-  void attach_replicas(ActorId master) {
-    const protocol::NodeSet& replicas = model_.state(master).memory.attached;
-    if (replicas.empty()) return;
-    for (const protocol::NodeId replica : replicas) {
-      const std::uint8_t own = model_.settings(model_.actor_of(replica)).dialect.rdb_version;
-      if (!protocol::can_load_rdb(own,
-                                  node::select_snapshot_version(model_.settings(master), own))) {
-        throw UnsupportedEvent{model_.name(model_.actor_of(replica)) +
-                               " cannot load the initial snapshot of its newer master"};
-      }
-      synchronize(model_.actor_of(replica), master, /*acknowledges_later=*/false);
-    }
-    // Servers treat a replica at offset 0 as new, so advance the offset. Depending on the version,
-    // one of these commands is replicated; neither changes any data.
-    servers_.intervene(master, {"SCRIPT", "FLUSH"});
-    servers_.intervene(master, {"FUNCTION", "FLUSH"});
-    for (const protocol::NodeId replica : replicas)
-      data_.flush_replication(model_.actor_of(replica));
-  }
-
-  // Valkey 9.1 does not let a replica at offset 0 skip the election delay. A master's periodic PING
-  // soon advances its offset, but the replay disables that. Returns true if the offset was 0.
-  bool advance_zero_offset(ActorId master) {
-    if (!model_.settings(master).dialect.has(protocol::Rule::best_replica_skips_delay) ||
-        node::writes_are_paused(model_.state(master))) {
-      return false;
-    }
-    const Reply info = servers_.execute(master, {"INFO", "replication"});
-    if (protocol::find_info_field(info.text, "master_repl_offset") != "0") return false;
-    servers_.intervene(master, {"FUNCTION", "FLUSH"});
-    return true;
-  }
-
-  // The model assumes that a restarted replica is behind its master, if only by the periodic PING,
-  // which the replay disables. Redis 8.8 restores the replica's offset from its AOF and would be up
-  // to date, so this advances the master's offset with a command that changes nothing.
-  void outdate_saved_offset(const node::NodeState& replica) {
-    const protocol::NodeId id = replica.config.nodes.at(replica.config.me).master;
-    if (id == protocol::kNoNode || !model_.is_alive(model_.actor_of(id))) return;
-    const node::NodeState& master = model_.state(model_.actor_of(id));
-    if (is_blocked(master) || node::writes_are_paused(master) || node::has_zero_offset(master)) {
-      return;
-    }
-    servers_.intervene(model_.actor_of(id), {"FUNCTION", "FLUSH"});
-  }
-
-  // Performs a full sync. With `acknowledges_later`, the replica acknowledges it in a later event.
-  void synchronize(ActorId replica, ActorId master, bool acknowledges_later) {
-    data_.request_snapshot(replica, master);
-    if (acknowledges_later && advance_zero_offset(master)) data_.request_snapshot(replica, master);
-    data_.load_snapshot(replica, master);
-    if (!acknowledges_later) data_.acknowledge_snapshot(replica, master);
   }
 
   void start_event(sim::EventLabel label) {
@@ -210,12 +159,13 @@ class Replayer {
     }
   }
 
+  // Executes one event in the model, and repeats each of its activations (model_run.h) on a server.
   void take(sim::Action action) {
     start_event(model_.world().describe(action));
     std::set<ActorId> affected;
     for (const Activation& activation : model_.take(action)) {
       execute(activation);
-      const bool has_packet = message_as<protocol::Packet>(activation.message) != nullptr;
+      const bool has_packet = activation.packet() != nullptr;
       if (has_packet || activation.before != activation.after) affected.insert(activation.node);
     }
     for (const ActorId node : model_.nodes()) {
@@ -240,10 +190,10 @@ class Replayer {
     }
     if (activation.kind == Activation::Kind::restart) {
       servers_.start(node);
-      timers_.warm_up(node, activation.after, clock_plan_[activation].now);
-      outdate_saved_offset(activation.after);
+      create_timer_driver(node).warm_up(activation.after, clock_plan_[activation].now);
+      data_.outdate_saved_offset(activation.after);
     }
-    apply_input(activation);
+    apply_input(activation, drivers_.at(node));
     if (activation.before.config.me != activation.after.config.me) {  // CLUSTER RESET HARD
       servers_.bind_id(model_.settings().directory[activation.after.config.me].id,
                        servers_.execute(node, {"CLUSTER", "MYID"}).text);
@@ -254,23 +204,23 @@ class Replayer {
     data_.collect(activation);
   }
 
-  // Fires the timer or delivers the message. timers_.prepare() first sets the server's clock and
-  // options, and timers_.finish() restores them; neither works while MIGRATE blocks the server.
-  void apply_input(const Activation& activation) {
+  // Fires the timer or delivers the message. timers.prepare() first sets the server's clock and
+  // options, and timers.finish() restores them; neither works while MIGRATE blocks the server.
+  void apply_input(const Activation& activation, TimerDriver& timers) {
     // If the input ends a pause of writes, a MIGRATE that the pause postponed waits for flush().
     const bool resumes_migrate = clients_.withdraw_migrate(activation);
-    if (!is_blocked(activation.before)) timers_.prepare(activation);
-    if (activation.kind == Activation::Kind::step) timers_.fire(activation);
+    if (!is_blocked(activation.before)) timers.prepare(activation);
+    if (activation.kind == Activation::Kind::step) timers.fire(activation);
     if (activation.kind == Activation::Kind::receive) {
       servers_.attempt([&] { deliver(activation); });
     }
-    if (resumes_migrate) timers_.finish(activation);  // now, since flush() will block the server
+    if (resumes_migrate) timers.finish(activation);  // now, since flush() will block the server
     const bool ends_migrate = is_blocked(activation.before) && !is_blocked(activation.after);
-    if (ends_migrate) timers_.prepare_commands(activation);
+    if (ends_migrate) timers.prepare_commands(activation);
     clients_.flush(activation);  // sends the queued client commands
     // A manual failover needs the master's exact offset, so deliver the rest of the stream.
     if (activation.after.memory.manual.offset_known) data_.flush_replication(activation.node);
-    if (!is_blocked(activation.after)) timers_.finish(activation);
+    if (!is_blocked(activation.after)) timers.finish(activation);
   }
 
   void deliver(const Activation& activation) {
@@ -288,11 +238,7 @@ class Replayer {
       }
       clients_.enqueue(activation, sent);
     } else if (const auto* snapshot = message_as<protocol::SyncData>(message)) {
-      const std::uint8_t own = model_.settings(activation.node).dialect.rdb_version;
-      if (!protocol::can_load_rdb(own, snapshot->rdb_version)) {
-        return data_.reject_snapshot(activation.node, activation.from);
-      }
-      synchronize(activation.node, activation.from, after.loading);
+      data_.synchronize(activation, *snapshot);
     } else if (message_as<protocol::SyncContinue>(message) != nullptr) {
       data_.resume_replication(activation.node, activation.from);
     } else if (message_as<protocol::Disconnected>(message) != nullptr) {
@@ -365,7 +311,7 @@ class Replayer {
   BusProxy bus_{model_, servers_};
   DataProxy data_{model_, servers_};
   ClientProxy clients_{model_, servers_, comparator_};
-  TimerDriver timers_{model_, clock_plan_, servers_, bus_, data_, comparator_};
+  std::map<ActorId, TimerDriver> drivers_;
   ReplayObserver observer_{model_, servers_};
   ReplayResult result_;
   bool is_migrating_replica_ = false;  // see depends_on_hash_order()

@@ -115,7 +115,7 @@ void ServerGroup::start_all() {
   simulation_.set_directed(true);
   simulation_.set_intercepting(true);
   for (const ActorId node : model_.nodes()) {
-    Server& server = at(node);
+    ReplayedServer& server = at(node);
     server.host =
         simulation_.add_host({port_number(node, Port::client), port_number(node, Port::bus)});
     for (const auto& [path, contents] : server.setup.files) {
@@ -135,7 +135,7 @@ std::uint16_t ServerGroup::port_number(ActorId node, Port port) const {
 }
 
 void ServerGroup::start(ActorId node) {
-  Server& server = at(node);
+  ReplayedServer& server = at(node);
   const bool is_first_start = !std::exchange(server.has_started, true);
   if (!is_first_start && !model_.settings().persist_keys) remove_data_files(node);
   // An upgraded node restarts on the default binary, whose name is "".
@@ -227,18 +227,16 @@ Reply ServerGroup::await_reply(ActorId node, const Args& command, protocol::Repl
   for (int second = 0; second < kMaxSeconds; ++second) {
     set_wall_clock(node, wall_clock(node) + 1000);
     advance(node, sim::seconds(1));
-    reader.feed(std::exchange(receive(at(node).control), {}));
+    reader.feed(take_input(at(node).control));
     if (std::optional<Reply> reply = reader.next()) return *std::move(reply);
   }
   throw Divergence{node, "process", "runs", "never replies to " + name, /*is_fatal=*/true};
 }
 
 std::vector<Reply> ServerGroup::query_all(ActorId node, const std::vector<Args>& commands) {
-  std::string request;
-  for (const Args& args : commands) protocol::append_request(request, args);
-  send(at(node).control, request);
+  send_commands(at(node).control, commands);
   protocol::ReplyReader reader;
-  reader.feed(std::exchange(receive(at(node).control), {}));
+  reader.feed(take_input(at(node).control));
   std::vector<Reply> replies;
   for (const Args& command : commands) {
     std::optional<Reply> reply = reader.next();
@@ -307,6 +305,12 @@ void ServerGroup::send(const Socket& socket, std::string_view bytes) {
   settle();
 }
 
+void ServerGroup::send_commands(const Socket& socket, const std::vector<Args>& commands) {
+  std::string request;
+  for (const Args& args : commands) protocol::append_request(request, args);
+  send(socket, request);
+}
+
 std::string& ServerGroup::receive(Socket& socket) {
   if (socket.stream) socket.input += simulation_.read(*socket.stream);
   return socket.input;
@@ -335,6 +339,10 @@ std::string ServerGroup::to_server_ids(std::string text) const {
 std::string ServerGroup::to_model_ids(std::string text) const {
   for (const auto& [model_id, server_id] : server_ids_) replace_all(text, server_id, model_id);
   return text;
+}
+
+std::string ServerGroup::id_of(protocol::NodeId node) const {
+  return to_server_ids(model_.settings().directory[node].id);
 }
 
 std::string ServerGroup::name_of(const std::string& id) const {

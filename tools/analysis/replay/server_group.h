@@ -107,8 +107,10 @@ class ServerGroup {
   std::vector<InterceptedConnection> accept(Port port);
   // Runs the server until it has handled the bytes. They are lost if the socket is closed.
   void send(const Socket& socket, std::string_view bytes);
+  void send_commands(const Socket& socket, const std::vector<Args>& commands);
   // Appends the bytes that have arrived to `socket.input`, and returns that.
   std::string& receive(Socket& socket);
+  std::string take_input(Socket& socket) { return std::exchange(receive(socket), {}); }
   bool is_open(const Socket& socket) const;
   void close(Socket& socket);
 
@@ -117,13 +119,13 @@ class ServerGroup {
   void bind_id(const std::string& model_id, const std::string& server_id);
   std::string to_server_ids(std::string text) const;
   std::string to_model_ids(std::string text) const;
+  std::string id_of(protocol::NodeId node) const;  // as the servers know it
   // Returns the name of the node with this model or server ID, or the ID if no node has it.
   std::string name_of(const std::string& id) const;
 
  private:
-  using Server = ReplayedServer;
-  Server& at(ActorId node) { return servers_[index(node)]; }
-  const Server& at(ActorId node) const { return servers_[index(node)]; }
+  ReplayedServer& at(ActorId node) { return servers_[index(node)]; }
+  const ReplayedServer& at(ActorId node) const { return servers_[index(node)]; }
   Reply await_reply(ActorId node, const Args& command, protocol::ReplyReader& reader);
   void remove_data_files(ActorId node);
   void settle();  // runs the servers until they are idle, without advancing a clock
@@ -133,7 +135,7 @@ class ServerGroup {
   std::vector<Divergence> divergences_;
   std::vector<Intervention> interventions_;
   cluster::ServerBinaries binaries_;
-  std::vector<Server> servers_;
+  std::vector<ReplayedServer> servers_;
   std::shared_ptr<StartedServers> started_;
   sim::process::Simulation& simulation_;  // owned by `started_`, which replays may share
   std::map<Port, std::vector<InterceptedConnection>> intercepted_;

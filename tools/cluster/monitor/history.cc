@@ -19,10 +19,6 @@ bool claims_slot(const properties::LocalView& view, protocol::Slot slot) {
   return view.find_owner(slot) == &view.myself();
 }
 
-bool is_failover_command(const protocol::Args& args) {
-  return args.size() > 1 && to_upper(args[0] + " " + args[1]) == "CLUSTER FAILOVER";
-}
-
 // Returns all contents of a key with this value: its existence, the whole value and each element.
 std::set<std::string> list_value_elements(const protocol::Reply& value) {
   const std::multiset<std::string> parts = extract_elements(value);
@@ -84,129 +80,23 @@ History::History(Cluster& cluster, const scenario::Scenario& scenario) : cluster
 
 History::~History() { cluster_.set_listener(nullptr); }
 
-void History::add_risk(const std::string& key, const KeyContent& content,
-                       properties::LossFacts facts) {
-  facts.key = key;
-  risks_[key][content] = std::move(facts);
-}
-
-std::optional<History::Elements> History::read_elements(const std::string& name,
-                                                        const std::string& key) {
-  auto reply = cluster_.query(name, read_commands_.at(key));
-  if (reply && reply->is_error() && cluster_.query(name, {"ASKING"})) {
-    reply = cluster_.query(name, read_commands_.at(key));  // the node may be importing the slot
+void History::on_fault(const sim::Fault& fault) {
+  if (fault.recovery || !nodes_.contains(fault.actor)) return;
+  was_disrupted_ = true;
+  observe_keys_at_risk();
+  for (const std::string& name : {fault.actor, fault.peer}) {
+    if (!nodes_.contains(name)) continue;
+    NodeRecord& record = nodes_.at(name);
+    record.had_fault = true;
+    if (record.is_stale()) record.replacement->facts.holder_failed = true;
   }
-  if (!reply || reply->is_error() || reply->type == protocol::Reply::Type::nil) return std::nullopt;
-  return list_value_elements(*reply);
-}
-
-// Updates the record of a key. A node that redirects reads reveals only the digest of the value, so
-// `elements_` remembers the elements of each digest that could be read on any node.
-void History::update_key(const std::string& name, const std::string& key, const StoredKey* stored) {
-  NodeRecord& record = nodes_.at(name);
-  record.unreadable.erase(key);
-  if (stored == nullptr) {
-    record.keys.erase(key);
-  } else if (stored->value) {
-    record.keys[key] = list_value_elements(protocol::Reply::bulk(*stored->value));
-  } else if (elements_.contains(stored->digest)) {
-    record.keys[key] = elements_.at(stored->digest);
-  } else if (auto elements = record.is_master ? read_elements(name, key) : std::nullopt) {
-    record.keys[key] = elements_[stored->digest] = std::move(*elements);
-  } else {
-    record.keys[key].insert(kKeyExists);
-    record.unreadable.insert(key);
-  }
-}
-
-void History::observe(const std::string& name, const std::vector<std::string>& keys) {
-  if (cluster_.status(name) != sim::Status::up) return;
-  NodeRecord& record = nodes_.at(name);
-  const bool was_stale = record.is_stale();
-  const NodeRecord before = was_stale ? record : NodeRecord{};  // copied only if it is needed
-  auto view = cluster_.snapshot_node(name).view;
-  if (!view) return;
-  record.view = std::move(view);
-  record.is_master = record.view->myself().master;
-  if (was_stale)
-    record.replacement->has_yielded = !claims_slot(*record.view, before.replacement->slot);
-  const std::optional<StoredKeys> stored = cluster_.read_stored_keys(name, keys);
-  if (!stored) {
-    record.unreadable.insert(keys.begin(), keys.end());
-    return;
-  }
-  for (const std::string& key : keys) {
-    const auto entry = stored->find(key);
-    update_key(name, key, entry == stored->end() ? nullptr : &entry->second);
-    // A replaced master accepts writes and migrated keys until it learns of the failover.
-    if (was_stale && record.keys.contains(key) && record.is_replaced_for(key)) {
-      for (const std::string& element : record.keys.at(key)) {
-        if (!before.holds(key, element)) add_risk(key, element, record.replacement->facts);
-      }
-    }
-    dismiss_risks(name, key);
-  }
-}
-
-// Dismisses the risks of `key` whose content has survived on the node `name`.
-void History::dismiss_risks(const std::string& name, const std::string& key) {
-  if (!risks_.contains(key)) return;
-  const NodeRecord& record = nodes_.at(name);
-  for (auto& [content, facts] : risks_.at(key)) {
-    if (!record.holds(key, content)) continue;
-    if (is_healthy_owner(name, key)) facts.was_served_later = true;
-    // Unsaved data has also survived a crash if the restarted holder or its successor has it as a
-    // master, even without owning the slot, as during an import. An absent key proves nothing.
-    if (!facts.was_volatile || !content || !record.is_master || record.is_stale()) continue;
-    const std::optional<Replacement>& replacement = nodes_.at(facts.holder).replacement;
-    const bool is_successor = replacement && replacement->facts.successor == name;
-    if (name == facts.holder || is_successor) facts.was_served_later = true;
-  }
-}
-
-// Whether the node owns the key and can be expected to keep it. A partitioned owner cannot if a
-// rival also serves the key, since the rival may win the slot when the partition heals.
-bool History::is_healthy_owner(const std::string& name, const std::string& key) const {
-  const NodeRecord& record = nodes_.at(name);
-  const auto is_rival = [&](const auto& entry) {
-    return entry.first != name && !entry.second.is_stale() && entry.second.serves(key);
-  };
-  if (!record.owns(key) || record.is_stale()) return false;
-  return !cluster_.is_partitioned(name) || std::ranges::none_of(nodes_, is_rival);
-}
-
-// Observes each owner that was last seen with a content at risk. If it is healthy now, observe()
-// dismisses that risk, which could otherwise excuse a loss that the next command or fault causes.
-void History::observe_keys_at_risk() {
-  for (const auto& [name, record] : nodes_) {
-    std::vector<std::string> keys;
-    for (const auto& [key, risks] : risks_) {
-      if (!record.owns(key)) continue;
-      for (const auto& [content, facts] : risks) {
-        if (facts.was_served_later || !record.holds(key, content)) continue;
-        keys.push_back(key);
-        break;
-      }
-    }
-    if (!keys.empty() && !record.is_stale()) observe(name, keys);
-  }
-}
-
-// Masters come first, because a replica may reveal only the digest of a value; see update_key().
-void History::observe_all() {
-  for (const bool masters : {true, false}) {
-    for (const auto& [name, record] : nodes_) {
-      if (record.is_master == masters) observe(name, keys_);
-    }
-  }
-}
-
-void History::observe_persistence(const std::string& name) {
-  NodeRecord& record = nodes_.at(name);
-  if (const auto value = query_setting(cluster_, name, "appendonly")) {
-    record.has_aof = *value == "yes";
-    record.syncs_aof = query_setting(cluster_, name, "appendfsync").value_or("always") == "always";
-  }
+  if (!is_process_fault(fault.kind)) return;
+  observe(fault.actor, keys_);
+  observe_persistence(fault.actor);
+  const NodeRecord& record = nodes_.at(fault.actor);
+  const bool keeps_aof = record.has_aof && (record.syncs_aof || !fault.power_loss);
+  const bool is_durable = record.saved_at_shutdown || keeps_aof;
+  if (fault.kind == sim::FaultKind::crash && !is_durable) add_unsaved_risks(fault.actor);
 }
 
 // What a master has not written to disk is at risk. With an AOF, a restart ignores the last SAVE.
@@ -229,23 +119,40 @@ void History::record_deletion(const std::string& node) {
   add_unsaved_risks(node);
 }
 
-void History::on_fault(const sim::Fault& fault) {
-  if (fault.recovery || !nodes_.contains(fault.actor)) return;
-  was_disrupted_ = true;
-  observe_keys_at_risk();
-  for (const std::string& name : {fault.actor, fault.peer}) {
-    if (!nodes_.contains(name)) continue;
-    NodeRecord& record = nodes_.at(name);
-    record.had_fault = true;
-    if (record.is_stale()) record.replacement->facts.holder_failed = true;
+void History::on_event(const NodeEvent& event) {
+  using Kind = NodeEvent::Kind;
+  if (!nodes_.contains(event.node)) return;
+  if (event.kind == Kind::start) {
+    shut_down_.erase(event.node);
+    nodes_.at(event.node).is_forcing_failover = false;
+    nodes_.at(event.node).saved_at_shutdown = false;
+    observe(event.node, keys_);
+  } else if (event.kind == Kind::last_save) {
+    nodes_.at(event.node).saved_at_shutdown = true;
+    for (const std::string& key : keys_) dismiss_risks(event.node, key);
+  } else if (event.kind == Kind::promotion) {
+    on_promotion(event.node);
+  } else if (event.kind == Kind::follow) {
+    if (nodes_.at(event.node).is_master) on_demotion(event.node);
+  } else {
+    elections_.record(event, cluster_);
   }
-  if (!is_process_fault(fault.kind)) return;
-  observe(fault.actor, keys_);
-  observe_persistence(fault.actor);
-  const NodeRecord& record = nodes_.at(fault.actor);
-  const bool keeps_aof = record.has_aof && (record.syncs_aof || !fault.power_loss);
-  const bool is_durable = record.saved_at_shutdown || keeps_aof;
-  if (fault.kind == sim::FaultKind::crash && !is_durable) add_unsaved_risks(fault.actor);
+}
+
+// Records a failover for each node that, as last observed, claims a slot of the promoted node.
+void History::on_promotion(const std::string& name) {
+  NodeRecord& promoted = nodes_.at(name);
+  promoted.replacement.reset();
+  promoted.view.reset();  // stays empty if the node does not reply
+  observe_all();
+  if (!promoted.view) return;
+  for (const auto& [other, record] : nodes_) {
+    if (other == name || !record.view || record.is_stale()) continue;
+    const auto taken = intersect_ranges(record.view->myself().slots, promoted.view->myself().slots);
+    if (!taken.empty()) record_failover(other, name, taken.front().first);
+  }
+  for (const std::string& key : keys_) dismiss_risks(name, key);
+  promoted.is_forcing_failover = false;
 }
 
 // Adds a risk for each content that the old master `name` has and its `successor` lacks.
@@ -282,22 +189,6 @@ void History::record_failover(const std::string& name, const std::string& succes
   failovers_.push_back({.master = name, .successor = successor, .follows_fault = master.had_fault});
 }
 
-// Records a failover for each node that, as last observed, claims a slot of the promoted node.
-void History::on_promotion(const std::string& name) {
-  NodeRecord& promoted = nodes_.at(name);
-  promoted.replacement.reset();
-  promoted.view.reset();  // stays empty if the node does not reply
-  observe_all();
-  if (!promoted.view) return;
-  for (const auto& [other, record] : nodes_) {
-    if (other == name || !record.view || record.is_stale()) continue;
-    const auto taken = intersect_ranges(record.view->myself().slots, promoted.view->myself().slots);
-    if (!taken.empty()) record_failover(other, name, taken.front().first);
-  }
-  for (const std::string& key : keys_) dismiss_risks(name, key);
-  promoted.is_forcing_failover = false;
-}
-
 // A failover is undone if the promoted node finds its slot back at the master that it replaced.
 void History::on_demotion(const std::string& name) {
   observe(name, keys_);
@@ -315,31 +206,11 @@ void History::on_demotion(const std::string& name) {
   }
 }
 
-void History::on_event(const NodeEvent& event) {
-  using Kind = NodeEvent::Kind;
-  if (!nodes_.contains(event.node)) return;
-  if (event.kind == Kind::start) {
-    shut_down_.erase(event.node);
-    nodes_.at(event.node).is_forcing_failover = false;
-    nodes_.at(event.node).saved_at_shutdown = false;
-    observe(event.node, keys_);
-  } else if (event.kind == Kind::last_save) {
-    nodes_.at(event.node).saved_at_shutdown = true;
-    for (const std::string& key : keys_) dismiss_risks(event.node, key);
-  } else if (event.kind == Kind::promotion) {
-    on_promotion(event.node);
-  } else if (event.kind == Kind::follow) {
-    if (nodes_.at(event.node).is_master) on_demotion(event.node);
-  } else {
-    elections_.record(event, cluster_);
-  }
-}
-
 void History::record_command(const std::string& node, const protocol::Args& args) {
   const std::string command = to_upper(args[0]);
   NodeRecord& record = nodes_.at(node);
   if (command == "SHUTDOWN") return on_fault({.kind = sim::FaultKind::crash, .actor = node});
-  if (is_failover_command(args)) {
+  if (is_call_of(args, "CLUSTER FAILOVER")) {
     // A paused node may not have executed an earlier forced failover yet, so that one still counts.
     const bool is_pending = record.is_forcing_failover && cluster_.status(node) != sim::Status::up;
     const bool is_forced = args.size() > 2;  // any option counts, such as FORCE or TAKEOVER
@@ -353,27 +224,9 @@ void History::record_command(const std::string& node, const protocol::Args& args
   observe_keys_at_risk();
 }
 
-void History::record_write(const std::string& name, const std::string& key,
-                           const KeyContent& content) {
-  observe(name, {key});
-  // The reply of a replaced master may arrive after it has become a replica.
-  const NodeRecord& record = nodes_.at(name);
-  if (!record.is_replaced_for(key)) return;
-  const properties::LossFacts& facts = record.replacement->facts;
-  add_risk(key, content, facts);
-  if (content && !nodes_.at(facts.successor).holds(key, kKeyExists)) {
-    add_risk(key, kKeyExists, facts);  // the whole key can be lost, not only this value
-  }
-}
-
-void History::record_key(const std::string& node, const std::string& key) {
-  if (read_commands_.try_emplace(key, protocol::Args{"GET", key}).second) keys_.push_back(key);
-  if (!nodes_.at(node).holds(key, kKeyExists)) record_write(node, key, kKeyExists);
-}
-
 void History::record_reply(const Exchange& exchange) {
   const protocol::Args& args = exchange.args;
-  if (exchange.reply && exchange.reply->is_error() && is_failover_command(args)) {
+  if (exchange.reply && exchange.reply->is_error() && is_call_of(args, "CLUSTER FAILOVER")) {
     NodeRecord& record = nodes_.at(exchange.node);
     record.is_forcing_failover = record.was_forcing_failover;  // a refused command has no effect
   }
@@ -396,6 +249,149 @@ void History::record_reply(const Exchange& exchange) {
     for (std::size_t i = 2; i < args.size(); i += 2) write({"GET", args[i - 1]}, args[i]);
   } else if (const auto element = parse_element_write(args)) {
     write(element->read_command, element->element);
+  }
+}
+
+void History::record_key(const std::string& node, const std::string& key) {
+  if (read_commands_.try_emplace(key, protocol::Args{"GET", key}).second) keys_.push_back(key);
+  if (!nodes_.at(node).holds(key, kKeyExists)) record_write(node, key, kKeyExists);
+}
+
+void History::record_write(const std::string& name, const std::string& key,
+                           const KeyContent& content) {
+  observe(name, {key});
+  // The reply of a replaced master may arrive after it has become a replica.
+  const NodeRecord& record = nodes_.at(name);
+  if (!record.is_replaced_for(key)) return;
+  const properties::LossFacts& facts = record.replacement->facts;
+  add_risk(key, content, facts);
+  if (content && !nodes_.at(facts.successor).holds(key, kKeyExists)) {
+    add_risk(key, kKeyExists, facts);  // the whole key can be lost, not only this value
+  }
+}
+
+void History::add_risk(const std::string& key, const KeyContent& content,
+                       properties::LossFacts facts) {
+  facts.key = key;
+  risks_[key][content] = std::move(facts);
+}
+
+// Masters come first, because a replica may reveal only the digest of a value; see update_key().
+void History::observe_all() {
+  for (const bool masters : {true, false}) {
+    for (const auto& [name, record] : nodes_) {
+      if (record.is_master == masters) observe(name, keys_);
+    }
+  }
+}
+
+// Observes each owner that was last seen with a content at risk. If it is healthy now, observe()
+// dismisses that risk, which could otherwise excuse a loss that the next command or fault causes.
+void History::observe_keys_at_risk() {
+  for (const auto& [name, record] : nodes_) {
+    std::vector<std::string> keys;
+    for (const auto& [key, risks] : risks_) {
+      if (!record.owns(key)) continue;
+      for (const auto& [content, facts] : risks) {
+        if (facts.was_served_later || !record.holds(key, content)) continue;
+        keys.push_back(key);
+        break;
+      }
+    }
+    if (!keys.empty() && !record.is_stale()) observe(name, keys);
+  }
+}
+
+void History::observe(const std::string& name, const std::vector<std::string>& keys) {
+  if (cluster_.status(name) != sim::Status::up) return;
+  NodeRecord& record = nodes_.at(name);
+  const bool was_stale = record.is_stale();
+  const NodeRecord before = was_stale ? record : NodeRecord{};  // copied only if it is needed
+  auto view = cluster_.snapshot_node(name).view;
+  if (!view) return;
+  record.view = std::move(view);
+  record.is_master = record.view->myself().master;
+  if (was_stale)
+    record.replacement->has_yielded = !claims_slot(*record.view, before.replacement->slot);
+  const std::optional<StoredKeys> stored = cluster_.read_stored_keys(name, keys);
+  if (!stored) {
+    record.unreadable.insert(keys.begin(), keys.end());
+    return;
+  }
+  for (const std::string& key : keys) {
+    const auto entry = stored->find(key);
+    update_key(name, key, entry == stored->end() ? nullptr : &entry->second);
+    // A replaced master accepts writes and migrated keys until it learns of the failover.
+    if (was_stale && record.keys.contains(key) && record.is_replaced_for(key)) {
+      for (const std::string& element : record.keys.at(key)) {
+        if (!before.holds(key, element)) add_risk(key, element, record.replacement->facts);
+      }
+    }
+    dismiss_risks(name, key);
+  }
+}
+
+// Updates the record of a key. A node that redirects reads reveals only the digest of the value, so
+// `elements_` remembers the elements of each digest that could be read on any node.
+void History::update_key(const std::string& name, const std::string& key, const StoredKey* stored) {
+  NodeRecord& record = nodes_.at(name);
+  record.unreadable.erase(key);
+  if (stored == nullptr) {
+    record.keys.erase(key);
+  } else if (stored->value) {
+    record.keys[key] = list_value_elements(protocol::Reply::bulk(*stored->value));
+  } else if (elements_.contains(stored->digest)) {
+    record.keys[key] = elements_.at(stored->digest);
+  } else if (auto elements = record.is_master ? read_elements(name, key) : std::nullopt) {
+    record.keys[key] = elements_[stored->digest] = std::move(*elements);
+  } else {
+    record.keys[key].insert(kKeyExists);
+    record.unreadable.insert(key);
+  }
+}
+
+std::optional<History::Elements> History::read_elements(const std::string& name,
+                                                        const std::string& key) {
+  auto reply = cluster_.query(name, read_commands_.at(key));
+  if (reply && reply->is_error() && cluster_.query(name, {"ASKING"})) {
+    reply = cluster_.query(name, read_commands_.at(key));  // the node may be importing the slot
+  }
+  if (!reply || reply->is_error() || reply->type == protocol::Reply::Type::nil) return std::nullopt;
+  return list_value_elements(*reply);
+}
+
+// Dismisses the risks of `key` whose content has survived on the node `name`.
+void History::dismiss_risks(const std::string& name, const std::string& key) {
+  if (!risks_.contains(key)) return;
+  const NodeRecord& record = nodes_.at(name);
+  for (auto& [content, facts] : risks_.at(key)) {
+    if (!record.holds(key, content)) continue;
+    if (is_healthy_owner(name, key)) facts.was_served_later = true;
+    // Unsaved data has also survived a crash if the restarted holder or its successor has it as a
+    // master, even without owning the slot, as during an import. An absent key proves nothing.
+    if (!facts.was_volatile || !content || !record.is_master || record.is_stale()) continue;
+    const std::optional<Replacement>& replacement = nodes_.at(facts.holder).replacement;
+    const bool is_successor = replacement && replacement->facts.successor == name;
+    if (name == facts.holder || is_successor) facts.was_served_later = true;
+  }
+}
+
+// Whether the node owns the key and can be expected to keep it. A partitioned owner cannot if a
+// rival also serves the key, since the rival may win the slot when the partition heals.
+bool History::is_healthy_owner(const std::string& name, const std::string& key) const {
+  const NodeRecord& record = nodes_.at(name);
+  const auto is_rival = [&](const auto& entry) {
+    return entry.first != name && !entry.second.is_stale() && entry.second.serves(key);
+  };
+  if (!record.owns(key) || record.is_stale()) return false;
+  return !cluster_.is_partitioned(name) || std::ranges::none_of(nodes_, is_rival);
+}
+
+void History::observe_persistence(const std::string& name) {
+  NodeRecord& record = nodes_.at(name);
+  if (const auto value = query_setting(cluster_, name, "appendonly")) {
+    record.has_aof = *value == "yes";
+    record.syncs_aof = query_setting(cluster_, name, "appendfsync").value_or("always") == "always";
   }
 }
 

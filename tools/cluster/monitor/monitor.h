@@ -22,6 +22,8 @@ using protocol::SlotRanges;
 
 // Returns the name of the identity that a node had before it got a new ID: "A.old".
 inline std::string name_old_identity(const std::string& node) { return node + ".old"; }
+bool is_member(const std::string& name, const properties::ClusterSnapshot& members);
+inline constexpr const char* kUnknownKeys = "the keys of a node are unknown";
 
 // What only the monitor's caller knows about a run: its operators and clients (the actors), and the
 // task that they perform, such as a migration.

@@ -6,6 +6,7 @@
 #include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
 #include "tools/cluster/monitor/history.h"
+#include "tools/cluster/server_inspection.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -57,14 +58,6 @@ std::string format_reported_ranges(const ReportedRanges& ranges) {
   return text.empty() ? "no slots" : text;
 }
 
-const Reply& find_field(const Reply& map, std::string_view name) {
-  static const Reply kMissing = Reply::nil();
-  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {  // names and values alternate
-    if (map.items[i].text == name) return map.items[i + 1];
-  }
-  return kMissing;
-}
-
 // Redis 7.0.0 returns the slots of CLUSTER SHARDS as strings.
 std::int64_t to_slot_number(const Reply& reply) {
   return read_number<std::int64_t>(reply.text).value_or(reply.number);
@@ -99,22 +92,22 @@ struct TopologyComparison {
 void compare_shard(TopologyComparison& comparison, const Reply& shard,
                    std::set<std::string>& listed) {
   ReportedRanges actual, expected;
-  const std::vector<Reply>& bounds = find_field(shard, "slots").items;
+  const std::vector<Reply>& bounds = find_map_value(shard, "slots").items;
   for (std::size_t i = 0; i + 1 < bounds.size(); i += 2) {
     actual.emplace(to_slot_number(bounds[i]), to_slot_number(bounds[i + 1]));
   }
   std::vector<std::string> members;
   bool have_all_failed = true;
-  for (const Reply& member : find_field(shard, "nodes").items) {
-    const protocol::NodeLine* line = comparison.expect_node(find_field(member, "id").text);
+  for (const Reply& member : find_map_value(shard, "nodes").items) {
+    const protocol::NodeLine* line = comparison.expect_node(find_map_value(member, "id").text);
     if (line == nullptr) return;
     members.push_back(line->id);
     listed.insert(line->id);
     have_all_failed = have_all_failed && line->fail;
     expected.merge(to_reported_ranges(*line));
-    comparison.expect_equal("role", line->id, "role " + find_field(member, "role").text,
+    comparison.expect_equal("role", line->id, "role " + find_map_value(member, "role").text,
                             line->replica ? "role replica" : "role master");
-    const bool is_failed = find_field(member, "health").text.starts_with("fail");
+    const bool is_failed = find_map_value(member, "health").text.starts_with("fail");
     comparison.expect_equal("health", line->id, is_failed ? "a failure" : "no failure",
                             line->fail ? "a failure" : "no failure");
   }
@@ -130,10 +123,6 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
                                                     .holder_was_master = true,
                                                     .holder_is_gone = true,
                                                     .is_only_copy = true}));
-}
-
-const Endpoint& get_endpoint(const Cluster& cluster, const std::string& node) {
-  return cluster.endpoints()[cluster.find_fault_target(node)];
 }
 
 using NodesById = std::map<std::string, const properties::NodeSnapshot*>;
@@ -176,7 +165,7 @@ std::optional<Violation> check_redirection(Cluster& cluster, const Exchange& exc
                      .nodes = {exchange.node},
                      .values = {exchange.reply->text, join_with_spaces(exchange.args)}};
   };
-  const Endpoint& sender = get_endpoint(cluster, exchange.node);
+  const Endpoint& sender = cluster.endpoint(exchange.node);
   if (redirection->address == sender.address()) return make_violation(redirection_to_itself);
   protocol::Args query = {"COMMAND", "GETKEYS"};
   query.insert(query.end(), exchange.args.begin(), exchange.args.end());
@@ -230,7 +219,7 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
 
 std::optional<Violation> check_own_address(Cluster& cluster, const properties::NodeSnapshot& node) {
   const std::string& listed = node.view->myself().ip;
-  const Endpoint& actual = get_endpoint(cluster, node.name);
+  const Endpoint& actual = cluster.endpoint(node.name);
   if (listed.empty() || listed == actual.ip) return std::nullopt;
   if (query_setting(cluster, node.name, "cluster-announce-ip") == listed) return std::nullopt;
   Violation violation{.property = properties::kTopologyRepliesAgree,

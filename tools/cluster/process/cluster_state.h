@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,7 +33,6 @@ struct ProcessCluster::State {
   std::vector<Endpoint> endpoints, initial_endpoints;
   unsigned new_addresses = 0;  // how many new addresses move_node() has allocated
   std::map<std::string, Member> members;
-  ServerSetup empty_setup;  // for add_node()
   std::map<ConnectionKey, ClientConnection> connections;
   CallTable calls;
   // The value of Simulation::external_events() when replies were last read.

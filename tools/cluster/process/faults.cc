@@ -7,7 +7,6 @@
 
 #include "models/scenario/fault_syntax.h"
 #include "sim/base/printable.h"
-#include "sim/base/text.h"
 #include "tools/cluster/process/cluster_state.h"
 
 namespace slotlab::cluster {

@@ -203,8 +203,8 @@ bool ProcessCluster::wait_until_stable(sim::Duration limit) {
 }
 
 void ProcessCluster::start_tool(const std::string& name, const std::vector<std::string>& args,
-                                const std::string& input, const std::string& binary) {
-  const ServerBinary& server = find_binary(options_.binaries, binary);
+                                const std::string& input) {
+  const ServerBinary& server = find_binary(options_.binaries, /*name=*/"");
   if (server.cli_path.empty()) {
     throw InputError(fmt::format("there is no {}-cli next to {}; build or install it there",
                                  server.product, printable(server.path)));
@@ -215,7 +215,7 @@ void ProcessCluster::start_tool(const std::string& name, const std::vector<std::
   }
   sim::process::Program program{.path = server.cli_path, .args = args, .input = input};
   program.args.insert(program.args.begin(), server.product + "-cli");
-  state_->members[name] = {.host = simulation_.add_host(), .binary = binary};
+  state_->members[name] = {.host = simulation_.add_host()};
   simulation_.start(host(name), program);
 }
 

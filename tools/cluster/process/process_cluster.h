@@ -24,7 +24,6 @@ struct ProcessClusterOptions {
   sim::process::SimulationOptions simulation = {};
   // Trusted redis.conf settings for all nodes. They override those of the scenario.
   std::map<std::string, std::string> config = {};
-  bool directed = false;      // for directed replay: the caller delivers each message and timer
   std::string password = {};  // requirepass; send() and query() authenticate with it
   // The servers start without files, and choose their own IDs. REQUIRES: starts_empty(scenario).
   bool starts_without_files = false;
@@ -48,7 +47,7 @@ class ProcessCluster final : public Cluster {
   const std::vector<Endpoint>& endpoints() const override;
   sim::Instant now() const override { return simulation_.now(); }
   std::optional<sim::Instant> next_due() const override { return simulation_.next_due(); }
-  // The timeout is 70 s. In directed mode, use send_async() and Simulation::settle() instead.
+  // The timeout is 70 s.
   std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
                                       std::uint32_t connection = 0) override;
   // Calls on one connection may be pipelined.
@@ -80,9 +79,6 @@ class ProcessCluster final : public Cluster {
   // Opens a raw, unauthenticated connection to a node. See Simulation::connect().
   sim::process::StreamId connect(const std::string& node, bool immediate);
 
-  // Starts an empty master that knows no other node, and appends it to endpoints().
-  // ERRORS: throws InputError if the name is in use or `binary` is not a key of `binaries`.
-  Endpoint add_node(const std::string& name, const std::string& binary = {});
   // Sends SIGTERM. The node is down once it has exited. ERRORS: throws FaultError if it is down.
   void terminate(const std::string& node);
   // Moves a node to the initial address of the node `former_holder`, or to an unused address if
@@ -90,11 +86,11 @@ class ProcessCluster final : public Cluster {
   // address, that node moves to an unused one.
   // ERRORS: throws FaultError unless the node is down and no running node has the address.
   void move_node(const std::string& node, const std::string& former_holder = {});
-  // Starts the redis-cli or valkey-cli of `binary` on a host of its own. It runs as time advances.
+  // Starts the default binary's redis-cli or valkey-cli on its own host. It runs as time advances.
   // `args` excludes the program name. The name of a tool that has ended can be reused.
   // ERRORS: throws InputError if the name is in use or there is no such program.
   void start_tool(const std::string& name, const std::vector<std::string>& args,
-                  const std::string& input = {}, const std::string& binary = {});
+                  const std::string& input = {});
   ToolStatus tool_status(const std::string& name) const;
 
   sim::Status status(const std::string& node_or_tool) const override;
@@ -103,7 +99,7 @@ class ProcessCluster final : public Cluster {
   const std::string& log(const std::string& node) const;      // across restarts; untrusted
   const std::vector<ServerFailure>& failures() override;
 
-  // Gives access to raw client connections, directed mode, clocks, files, process IDs, reseeding
+  // Gives access to raw client connections, clocks, files, process IDs, reseeding
   // and digest(). Faults and snapshots must go through the cluster.
   sim::process::Simulation& simulation() { return simulation_; }
   sim::process::HostId host(const std::string& node_or_tool) const;

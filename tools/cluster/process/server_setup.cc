@@ -147,13 +147,7 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
                                             const ServerConfig& overrides) {
   for (const auto& node : original.nodes) check_dialect_binding(original, node, binaries);
   const scenario::Scenario scenario = scenario::replace_dialects_with_binaries(original);
-  for (const auto& name : scenario::list_binary_names(scenario)) {
-    try {
-      find_binary(binaries, name.value);
-    } catch (const InputError& error) {
-      throw InputError(scenario.file, name.at, error.message());
-    }
-  }
+  require_bound_binaries(scenario, binaries);
   // The dialect selects only the format of nodes.conf, which has had shard IDs since 7.2.
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = "redis-7.2"});
   const node::NodeSettings& settings = *compiled.node_settings;
@@ -183,16 +177,21 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
   return setups;
 }
 
+void require_bound_binaries(const scenario::Scenario& scenario, const ServerBinaries& binaries) {
+  for (const auto& name : scenario::list_binary_names(scenario)) {
+    try {
+      find_binary(binaries, name.value);
+    } catch (const InputError& error) {
+      throw InputError(scenario.file, name.at, error.message());
+    }
+  }
+}
+
 bool starts_empty(const scenario::Scenario& scenario) {
   return std::ranges::all_of(scenario.nodes, [](const scenario::NodeSpec& node) {
     return !node.joined && !node.id && (!node.epoch || node.epoch->value == 0) && !node.anchor &&
            node.slots.empty() && node.keys.empty();
   });
-}
-
-ServerSetup make_empty_server_setup(const scenario::Scenario& scenario,
-                                    const ServerConfig& overrides) {
-  return {.endpoint = {}, .id = {}, .config = make_server_config(scenario, {}, overrides)};
 }
 
 sim::process::Program make_server_program(const ServerBinary& binary, const ServerSetup& setup) {

@@ -35,9 +35,8 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& scenario,
 // Returns true if no node knows another, or has an ID, an epoch, slots or keys.
 bool starts_empty(const scenario::Scenario& scenario);
 
-// Returns the setup of a server that starts without files. The caller sets the endpoint.
-ServerSetup make_empty_server_setup(const scenario::Scenario& scenario,
-                                    const ServerConfig& overrides);
+// ERRORS: throws InputError, with its place in the file, if the scenario names an unknown binary.
+void require_bound_binaries(const scenario::Scenario& scenario, const ServerBinaries& binaries);
 
 // Returns the server's command line, with the settings that its version needs in a simulation. The
 // server logs to standard output.

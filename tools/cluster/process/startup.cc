@@ -86,7 +86,6 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
     options_.config["requirepass"] = options_.config["masterauth"] =
         protocol::format_quoted({options_.password});
   }
-  state_->empty_setup = make_empty_server_setup(scenario, options_.config);
   for (ServerSetup& setup : make_server_setups(scenario, options_.binaries, options_.config)) {
     if (options_.starts_without_files) setup.files.clear();
     register_node(setup);
@@ -141,7 +140,6 @@ void ProcessCluster::finish_setup(bool blocks_gossip) {
     run_setup_command(*this, node.name, {"CONFIG", "SET", option, config.at(option)});
     simulation_.hold_port(get_bus_port(node), false);
   }
-  simulation_.set_directed(options_.directed);
 }
 
 void ProcessCluster::register_node(const ServerSetup& setup) {
@@ -204,20 +202,6 @@ void ProcessCluster::start_new_node(const std::string& node) {
   const auto identified = std::make_shared<ServerSetup>(setup);
   if (const auto reply = query(node, {"CLUSTER", "MYID"})) identified->id = printable(reply->text);
   find_member(node).setup = identified;
-}
-
-Endpoint ProcessCluster::add_node(const std::string& name, const std::string& binary) {
-  if (state_->members.contains(name))
-    throw InputError("the name " + quote_input(name) + " is in use");
-  find_binary(options_.binaries, binary);  // throws if there is none
-  ServerSetup setup = state_->empty_setup;
-  setup.endpoint = std::ranges::max(endpoints(), {}, &Endpoint::port);
-  setup.endpoint.name = name;
-  ++setup.endpoint.port;
-  setup.binary = binary;
-  register_node(setup);
-  start_new_node(name);
-  return setup.endpoint;
 }
 
 }  // namespace slotlab::cluster

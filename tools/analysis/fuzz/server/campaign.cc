@@ -15,7 +15,6 @@
 
 #include <algorithm>
 
-#include "models/scenario/server_options.h"
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/os/clock.h"
@@ -92,18 +91,6 @@ Occurrences& find_counter(std::map<std::string, Occurrences>& counters, const st
   return counters[fits ? text : overflow];
 }
 
-// Rejects an unknown binary name up front, because a run would only skip the restart that uses it.
-void require_bound_binaries(const scenario::Scenario& scenario,
-                            const cluster::ServerBinaries& binaries) {
-  for (const auto& name : scenario::list_binary_names(scenario)) {
-    try {
-      cluster::find_binary(binaries, name.value);
-    } catch (const InputError& error) {
-      throw InputError(scenario.file, name.at, error.message());
-    }
-  }
-}
-
 class Campaign {
  public:
   Campaign(const CampaignOptions& options, const AnalysisContext& context)
@@ -131,10 +118,6 @@ class Campaign {
   struct RunsWithSignature {
     std::vector<FailingRun> examples;  // the first kMaxShrinkAttempts runs
     std::uint64_t runs = 0;
-
-    void add(const FailingRun& failure) {
-      if (++runs <= kMaxShrinkAttempts) examples.push_back(failure);
-    }
   };
 
   // REQUIRES: options_.runs > 0. The seeds do not wrap around.
@@ -207,7 +190,7 @@ class Campaign {
       result_.server += (name.empty() ? "" : ", " + name + " = ") + binary.description();
     }
     const scenario::Scenario scenario = make_scenario(options_.seed);
-    require_bound_binaries(scenario, options_.binaries);
+    cluster::require_bound_binaries(scenario, options_.binaries);  // a run would skip the restart
     result_.checks = list_checks(scenario, /*is_generated=*/!is_from_file());
     result_.assumptions = list_assumptions(options_);
   }
@@ -317,7 +300,8 @@ class Campaign {
   void add_failure(const FailingRun& failure, std::uint64_t seed) {
     const Signature& signature = failure.signature;
     if (is_reportable(failure)) {
-      failures_[signature].add(failure);
+      RunsWithSignature& alike = failures_[signature];
+      if (++alike.runs <= kMaxShrinkAttempts) alike.examples.push_back(failure);
     } else if (failure.origin == Origin::old_binary) {
       result_.known[{signature.check, signature.severity, signature.detail, {}}].add(seed);
     } else if (failure.origin == Origin::unknown) {

@@ -11,7 +11,6 @@
 #include "models/scenario/assumptions.h"
 #include "tools/analysis/context.h"
 #include "tools/analysis/fuzz/server/run.h"
-#include "tools/analysis/fuzz/server/signature.h"
 
 namespace slotlab::fuzz::server {
 

@@ -68,4 +68,8 @@ bool contains_pattern(std::string_view line, std::string_view pattern) {
   return true;
 }
 
+bool contains_any(const std::string& text, const std::vector<std::string>& parts) {
+  return std::ranges::any_of(parts, [&](const auto& part) { return text.find(part) != text.npos; });
+}
+
 }  // namespace slotlab::fuzz::server

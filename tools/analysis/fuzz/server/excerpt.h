@@ -14,5 +14,6 @@ std::string select_excerpt(const std::string& text, const oper::Condition& condi
 
 // Returns true if `line` contains `pattern`, in which '*' stands for any characters.
 bool contains_pattern(std::string_view line, std::string_view pattern);
+bool contains_any(const std::string& text, const std::vector<std::string>& parts);
 
 }  // namespace slotlab::fuzz::server

@@ -5,7 +5,6 @@
 
 #include "sim/parallel/budget.h"
 #include "tools/analysis/fuzz/server/run.h"
-#include "tools/analysis/fuzz/server/signature.h"
 
 namespace slotlab::fuzz::server {
 

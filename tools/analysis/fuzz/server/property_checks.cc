@@ -81,7 +81,7 @@ PropertyChecks::PropertyChecks(RunContext& context, const ActorGroup& actors)
 cluster::SlotRanges PropertyChecks::list_assigned_slots(const ClusterSnapshot& members) const {
   protocol::SlotRanges never_owned = protocol::kEverySlot;
   for (const Timeline::Node& node : context_.timeline.nodes()) {
-    if (std::ranges::count(members.nodes, node.name, &NodeSnapshot::name) == 0) continue;
+    if (!cluster::is_member(node.name, members)) continue;
     never_owned = intersect_ranges(never_owned, node.never_owned);
   }
   const protocol::SlotRanges owned = subtract_ranges(protocol::kEverySlot, never_owned);

@@ -140,7 +140,7 @@ class Execution {
     script_.await_operations();
     if (context_.must_stop()) return;
     properties_.check_end_state();
-    script_.note_operations();
+    script_.check_effects();
     context_.note_merged_keys();
     note_finished_operators();
   }

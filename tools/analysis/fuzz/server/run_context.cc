@@ -206,8 +206,7 @@ void RunContext::note_merged_keys() {
 
 bool RunContext::is_member(const std::string& node) {
   if (!loop.foreign_nodes.contains(node)) return true;
-  const properties::ClusterSnapshot members = monitor.select_members(monitor.take_snapshot());
-  return std::ranges::count(members.nodes, node, &properties::NodeSnapshot::name) > 0;
+  return cluster::is_member(node, monitor.select_members(monitor.take_snapshot()));
 }
 
 void RunContext::observe_reply(const cluster::Exchange& exchange) {
@@ -222,7 +221,7 @@ void RunContext::observe_command(const std::string& node, const protocol::Args& 
   if (is_call_of(args, "CONFIG SET", 2)) {
     for (std::size_t i = 3; i < args.size(); i += 2) observe_option(to_lower(args[i - 1]), args[i]);
   }
-  if (is_call_of(args, "CLUSTER RESET", 0)) update_id(node);
+  if (is_call_of(args, "CLUSTER RESET")) update_id(node);
   // The monitor expects two nodes to join only if a script has sent the MEET. In a scenario without
   // a script, the handshake is allowed to time out.
   if (scenario.script && is_call_of(args, "CLUSTER MEET", 2)) {

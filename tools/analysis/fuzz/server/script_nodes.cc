@@ -1,11 +1,8 @@
-// The steps of a script that act on a node's process, address, files or log. A Task is a running
-// step. It ends in finish_part(), in fail_assertion(), or in skip() if it cannot be executed.
+// The steps of a script that act on a node's process, address or files. A Task is a running
+// step. It ends in finish_part(), or in skip() if it cannot be executed.
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/text.h"
-#include "tools/analysis/fuzz/server/excerpt.h"
 #include "tools/analysis/fuzz/server/script_runner.h"
 
 namespace slotlab::fuzz::server {
@@ -14,8 +11,6 @@ namespace {
 constexpr sim::Duration kNodePollInterval = sim::milliseconds(1);
 // SOURCE: Kubernetes, the default of terminationGracePeriodSeconds.
 constexpr sim::Duration kGracePeriod = sim::seconds(30);
-// A longer log may have lost its beginning; see Simulation::output().
-constexpr std::size_t kMaxLogBytes = std::size_t{4} << 20;
 
 }  // namespace
 
@@ -115,74 +110,6 @@ void ScriptRunner::execute(Task& task, const scenario::EditAction& edit) {
   context_.timeline.record_file_change(edit.node, /*is_power_loss=*/false);
   context_.observe();
   finish_part(task);
-}
-
-std::map<std::string, std::size_t> ScriptRunner::measure_logs() const {
-  std::map<std::string, std::size_t> sizes;
-  for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
-    sizes[node.name] = context_.cluster.log(node.name).size();
-  }
-  return sizes;
-}
-
-void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
-  // There is no pattern if the text names a previous ID, such as "B.old", that does not exist.
-  if (list_patterns(log.assertion.text).empty()) return skip(task, kNoOldId);
-  for (const std::string& node : log.nodes) {
-    const bool expects_absence = log.assertion.test == oper::Condition::Test::lacks;
-    if (expects_absence && context_.monitor.has_incomplete_log(node)) {
-      return skip(task, fmt::format("the log level of {} may hide the line", node));
-    }
-  }
-  task.open_parts = log.nodes.size();  // one call of finish_part() per node
-  for (const std::string& node : log.nodes) {
-    const std::size_t start = log_positions_.at(log.since).at(node);
-    search_log(task, log, node, start, start);
-  }
-}
-
-// Tests the log from byte `start` on; earlier polls have found no match before byte `next`. The
-// assertion `contains` polls for up to `log.within`, and `lacks` is decided at once.
-void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const std::string& node,
-                              std::size_t start, std::size_t next) {
-  const std::string& text = context_.cluster.log(node);
-  if (text.size() >= kMaxLogBytes) return skip(task, "the log of " + node + " exceeds 4 MiB");
-  const auto read = [&](std::size_t from, std::size_t to) {
-    return context_.binding.replace_ids_with_names(text.substr(from, to - from));
-  };
-  oper::Condition condition = log.assertion;
-  condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
-  const std::vector<std::string> patterns = list_patterns(log.assertion.text);
-  std::optional<std::string> match;
-  while (!match) {
-    const std::size_t end = text.find('\n', next);
-    if (end == text.npos) break;
-    const std::string_view line = std::string_view(text).substr(next, end - next);
-    const auto is_found = [&](const std::string& each) { return contains_pattern(line, each); };
-    if (std::ranges::any_of(patterns, is_found)) match = read(next, end);
-    next = end + 1;
-  }
-  const bool expects_match = condition.test == oper::Condition::Test::contains;
-  if (!match && !expects_match) return finish_part(task);
-  if (match && expects_match) {
-    // A later step whose `since` names this step, counting from 1, searches after this line.
-    log_positions_[task.index + 1][node] = next;
-    record(task, fmt::format("finds in the log of {}: {}", node, context_.summarize(*match)));
-    return finish_part(task);
-  }
-  if (context_.cluster.now() < task.start + log.within) {
-    return context_.loop.schedule(kNodePollInterval, [this, &task, &log, node, start, next] {
-      search_log(task, log, node, start, next);
-    });
-  }
-  std::string outcome = node + " logged no such line";
-  const std::string lines = read(std::min(start, text.size()), text.size());
-  if (match) {
-    outcome = node + " logged " + context_.summarize(*match);
-  } else if (const std::string similar = select_excerpt(lines, condition); similar != lines) {
-    outcome += "; the most similar is " + context_.summarize(similar);
-  }
-  fail_assertion(task, "log: " + oper::format_condition(log.assertion), outcome);
 }
 
 }  // namespace slotlab::fuzz::server

@@ -10,7 +10,6 @@
 namespace slotlab::fuzz::server {
 
 inline constexpr const char* kScriptGoal = "completed the script";
-inline constexpr const char* kNoOldId = "the node has no previous ID";
 
 class ScriptRunner {
  public:
@@ -23,7 +22,7 @@ class ScriptRunner {
   // still runs after 70 s, the script does not count as completed.
   void await_operations();
   // Call at the end. A step whose accepted command never took effect then counts as failed.
-  void note_operations();
+  void check_effects();
 
  private:
   // A running step. An execute() overload starts it, and callbacks continue it. For example, the
@@ -37,9 +36,10 @@ class ScriptRunner {
     std::string error = {};
     std::unique_ptr<ActorGroup> procedure = {};  // the operator of a `migrate` step
     // The remaining members are for a step that runs a tool: `redis-cli --cluster`.
+    std::string subcommand = {};                 // such as "reshard"
     std::vector<std::string> nodes = {};         // the nodes that its arguments name
     std::set<protocol::Slot> already_open = {};  // the tool need not close these slots
-    bool is_undisturbed = true;                  // no other tool moved slots at the same time
+    bool has_concurrent_tool = false;            // another tool moved slots at the same time
     std::string removed_node = {};               // of del-node
   };
 
@@ -64,7 +64,9 @@ class ScriptRunner {
   void start_step(std::size_t index);
   void finish_part(Task& task, const std::string& error = {});
   void note_migration_end(const Task& task, const scenario::MigrateAction& migrate);
-  void record(const Task& task, const std::string& text);  // adds the event "step 3 TEXT"
+  void note_error(const Task& task, const std::string& error);
+  std::string expand_placeholders(std::string text) const;  // such as "<A.id>"
+  void record(const Task& task, const std::string& text);   // adds the event "step 3 TEXT"
   void skip(Task& task, const std::string& reason);
   void count(const std::string& operation) { ++context_.outcome.operations[operation]; }
 
@@ -77,6 +79,7 @@ class ScriptRunner {
   void execute(Task& task, const scenario::LogAction& log);
   void execute(Task& task, const scenario::EditAction& edit);
 
+  // script_nodes.cc
   void wait_for_exit(Task& task, const scenario::FaultAction& action);
   void schedule_recovery(Task& task, const scenario::FaultAction& action);
   // Finishes the step, after the server has started if the step deleted its nodes.conf.
@@ -84,15 +87,20 @@ class ScriptRunner {
                        sim::Instant start);
   // Changes the address and the files of a node that is down. Returns an error, or "".
   std::string prepare_restart(const scenario::FaultAction& action);
+
+  // script_commands.cc
   std::map<std::string, std::size_t> measure_logs() const;  // their lengths, by node
-  // The step applies to the log from offset `start` on. Earlier polls have searched up to `next`.
   void search_log(Task& task, const scenario::LogAction& log, const std::string& node,
                   std::size_t start, std::size_t next);
   void fail_assertion(Task& task, const std::string& assertion, const std::string& outcome);
-
   void send_to(Task& task, const scenario::SendAction& send, const std::string& node);
   void on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
                 const std::optional<protocol::Reply>& reply);
+  // A script names nodes, but a server prints IDs or addresses. For "to B", this returns "to B",
+  // "to <ID>", "to IP:PORT" and "to IP PORT". Returns nothing for "B.old" if B has no previous ID.
+  std::vector<std::string> list_patterns(const std::string& text) const;
+
+  // script_effects.cc
   void note_accepted_command(const Task& task, const std::string& node, const protocol::Args& args);
   bool has_taken_effect(const Operation& operation) const;
   void check_assignment(protocol::Slot slot, const Assignment& assignment);
@@ -100,19 +108,15 @@ class ScriptRunner {
   // Returns nullopt if no node lists the slot's newest atomic migration in `state`. Otherwise,
   // returns "; A reports: ERROR" for each node that lists an error, or "" if none does.
   std::optional<std::string> find_migration(protocol::Slot slot, const char* state) const;
-  void note_error(const Task& task, const std::string& error);
+
+  // script_tools.cc
   // Notes the MEET or the migration that `--cluster call` sends to every node.
   void note_call(Task& task, const protocol::Args& command);
   void wait_for_tool(Task& task);
   void record_tool_effects(const Task& task, const cluster::ToolStatus& status);
   void note_concurrent_tools(Task& task);
   std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the masters
-  void note_left_open_slots(const Task& task, const std::string& subcommand,
-                            const std::string& output);
-  std::string expand_placeholders(std::string text) const;
-  // A script names nodes, but a server prints IDs or addresses. For "to B", this returns "to B",
-  // "to <ID>", "to IP:PORT" and "to IP PORT". Returns nothing for "B.old" if B has no previous ID.
-  std::vector<std::string> list_patterns(const std::string& text) const;
+  void note_left_open_slots(const Task& task, const std::string& output);
 
   RunContext& context_;
   const std::vector<scenario::ScriptStep>& steps_;

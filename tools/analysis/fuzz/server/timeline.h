@@ -18,9 +18,7 @@
 namespace slotlab::fuzz::server {
 
 using cause::Change;
-
-// Whether `args` is the two-word command `name`, with at least `min_operands` further arguments.
-bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands);
+using cluster::is_call_of;
 
 class Timeline : public cause::History {
  public:
@@ -82,8 +80,7 @@ class Timeline : public cause::History {
   void compare_views(Node& node);
   void record_moved_keys(Node& source, const protocol::Args& migrate);
 
-  // A meeting is a request to merge clusters that is in progress: an unanswered CLUSTER MEET,
-  // or a running `redis-cli --cluster` (a tool), which may send one.
+  // timeline_merges.cc
   void join_clusters(const Node& a, const Node& b);
   void update_address(Node& node);
   void end_meeting(const std::string& request, bool is_refused);

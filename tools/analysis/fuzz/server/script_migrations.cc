@@ -1,4 +1,9 @@
-#include "tools/analysis/fuzz/server/migration_plan.h"
+// Executes a `migrate` step of a script, with the six documented steps or as an atomic migration.
+// The step names only slots and a destination; the source is the present owner of the first slot.
+#include <fmt/format.h>
+
+#include "models/operator/operator.h"
+#include "tools/analysis/fuzz/server/script_runner.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -58,8 +63,7 @@ bool is_slot_open(const protocol::NodeLine& node, protocol::Slot slot) {
   return contains_slot(node.migrating, slot) || contains_slot(node.importing, slot);
 }
 
-}  // namespace
-
+// Returns the commands, or the reason why the migration cannot start. Changes nothing.
 oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction& migrate) {
   std::string to = migrate.to;
   std::optional<properties::LocalView> view = query_view(context, to);
@@ -87,6 +91,47 @@ oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction
   }
   oper::number_steps(plan);
   return {std::move(plan), {}};
+}
+
+}  // namespace
+
+void ScriptRunner::execute(Task& task, const scenario::MigrateAction& migrate) {
+  // Two tools that move the same slot key by key would lose it through no fault of the servers.
+  for (const Task& other : tasks_) {
+    if (migrate.atomic || !other.procedure || other.open_parts == 0) continue;
+    const auto& running = std::get<scenario::MigrateAction>(steps_[other.index].action);
+    if (!running.atomic && running.slots == migrate.slots) {
+      return skip(task, other.name + " is migrating the slot");
+    }
+  }
+  oper::ToolPlan plan = plan_migration(context_, migrate);
+  if (!plan.error.empty()) return skip(task, plan.error);
+  count(migrate.atomic ? "atomic-migration" : "migration");
+  oper::OperatorConfig config;
+  config.binding = context_.binding;
+  auto owned = std::make_unique<oper::Operator>(std::move(plan.steps), std::move(config));
+  const auto on_step = [this, &task, actor = owned.get()] {
+    if (actor->is_running()) return;
+    finish_part(task, actor->is_aborted() ? "a node did not reply" : actor->format_error());
+  };
+  ActorGroup::Members members;
+  members[sim::kNoActor] = {task.name, std::move(owned)};
+  // The name of the random stream omits the step number, which shrinking a script changes.
+  const std::string stream = fmt::format("{} {}", migrate.slots.first, migrate.to);
+  task.procedure = std::make_unique<ActorGroup>(
+      context_, std::move(members), context_.make_random(stream), sim::microseconds(200), on_step);
+  task.procedure->update();
+}
+
+void ScriptRunner::note_migration_end(const Task& task, const scenario::MigrateAction& migrate) {
+  if (migrate.atomic) {
+    if (task.error.empty()) operations_.push_back({&task, migrate.to, migrate.slots.first});
+    return;
+  }
+  constexpr unsigned kClosingStep = 5;  // SETSLOT NODE on the source
+  const bool has_closed_slot = task.error.empty() && migrate.last_step >= kClosingStep;
+  if (!has_closed_slot) context_.interrupted_slots.push_back(migrate.slots);
+  if (task.error.empty()) context_.outcome.covered.insert(make_operation_goal("migration"));
 }
 
 }  // namespace slotlab::fuzz::server

@@ -1,0 +1,210 @@
+// Carries the messages of an atomic slot migration (a job). When the model sends `paused`, for
+// example, its server runs until it has written PAUSED, and those bytes are kept for the delivery.
+// On Valkey, the source initiates a job, and opens one connection. On Redis, the target does, and
+// opens one for the stream and one for the snapshot.
+// SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
+#include <algorithm>
+
+#include "sim/base/text.h"
+#include "tools/analysis/replay/data_proxy.h"
+
+namespace slotlab::replay {
+namespace {
+
+using protocol::JobMessage;
+using JobKind = JobMessage::Kind;
+
+bool is_valkey(const ModelRun& model) {
+  return model.settings().migrations == node::AtomicMigration::by_source;
+}
+
+// Returns the kind of message with which the initiator of a job opens its connections.
+JobKind find_opening_kind(const ModelRun& model) {
+  return is_valkey(model) ? JobKind::snapshot : JobKind::start;
+}
+
+bool ends_job(JobKind kind) { return kind == JobKind::close || kind == JobKind::reject; }
+bool is_restart_notice(const JobMessage& sent) { return sent.job.initiator == protocol::kNoNode; }
+
+// Returns the text that completes a message on the wire, or nothing if it has no fixed text.
+std::string find_job_keyword(JobKind kind, const ModelRun& model) {
+  switch (kind) {
+    case JobKind::start:
+      return "RDBCHANNEL";
+    case JobKind::snapshot:
+      return "SNAPSHOT-EOF";
+    case JobKind::reject:
+      return "-ERR";
+    case JobKind::ready:
+      return is_valkey(model) ? "REQUEST-PAUSE" : "WAIT-STREAM-EOF";
+    case JobKind::paused:
+      return "PAUSED";
+    case JobKind::request:
+      return "REQUEST-FAILOVER";
+    case JobKind::grant:
+      return is_valkey(model) ? "FAILOVER-GRANTED" : "STREAM-EOF";
+    case JobKind::wait:
+      throw UnsupportedEvent{"a source that replies NOTREADY is not supported"};
+    case JobKind::write:
+    case JobKind::close:
+      break;
+  }
+  return {};
+}
+
+// Returns the reply with which a peer accepts a handshake command, or nothing for other commands.
+std::string find_handshake_reply(const Args& args) {
+  if (args[0] == "AUTH") return "+OK\r\n";
+  if (args.size() < 3 || args[1] != "SYNCSLOTS") return {};
+  if (args[2] == "SYNC") return "+RDBCHANNELSYNCSLOTS\r\n";
+  return args[2] == "CONF" || args[2] == "ESTABLISH" ? "+OK\r\n" : "";
+}
+
+}  // namespace
+
+void DataProxy::collect_jobs(const Activation& activation) {
+  std::map<const Connection*, Messages> messages;
+  for (const sim::Output& output : activation.outputs) {
+    const auto* message = message_as<JobMessage>(output.message);
+    if (message == nullptr) continue;
+    await_job_message(activation, output);
+    const MessageKey key{output.message, output.to};
+    for (Connection* connection : find_job_connections(*message, activation.node, output.to)) {
+      if (ends_job(message->kind)) {  // no bytes: deliver_job() closes the connection
+        in_flight_[key].chunks.emplace_back(connection, "");
+        continue;
+      }
+      messages[connection].push_back(key);
+      // Only `start` and `snapshot` also use Redis's second connection, which carries the snapshot.
+      if (message->kind != JobKind::start && message->kind != JobKind::snapshot) break;
+    }
+  }
+  for (Connection& each : connections_) {
+    if (messages.contains(&each)) assign(each, activation.node, messages[&each]);
+  }
+}
+
+// Runs the server until it has written the counterpart of the message.
+void DataProxy::await_job_message(const Activation& activation, const sim::Output& output) {
+  const JobMessage& message = *message_as<JobMessage>(output.message);
+  const ActorId node = activation.node;
+  if (message.kind == find_opening_kind(model_)) open_job(message, node, output.to);
+  const std::string keyword = find_job_keyword(message.kind, model_);
+  const auto is_written = [&] {
+    return std::ranges::any_of(find_job_connections(message, node, output.to), [&](auto* each) {
+      return to_upper(each->end_at(node).input).find(keyword) != std::string::npos;
+    });
+  };
+  if (!keyword.empty() && !servers_.tick_until(node, is_written)) {
+    servers_.report({node, "migration message to " + model_.name(output.to), keyword, "none"});
+  }
+  // Later writes are sent only after the child that wrote the snapshot has been reaped.
+  if (message.kind == JobKind::snapshot) servers_.advance(node);
+}
+
+// Runs the initiator until it has connected to `peer`, and labels the connections with the job.
+void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId peer) {
+  // Attempt numbers wrap around, so an old connection may have this one's job and attempt.
+  for (Connection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
+  // Redis retries an import every tenth tick, and may have connected to the slots' previous owner.
+  for (Connection& each : connections_) {
+    const bool is_stale = each.is_new_job_of(initiator) && each.acceptor.node != peer;
+    if (is_stale && !is_valkey(model_)) servers_.close(each.initiator);
+  }
+  const auto adopt_oldest = [&] {
+    poll();
+    const auto connection = std::ranges::find_if(connections_, [&](const Connection& each) {
+      return each.is_new_job_of(initiator) && each.acceptor.node == peer &&
+             servers_.is_open(each.initiator);
+    });
+    if (connection == connections_.end()) return false;
+    connection->established = true;
+    connection->job = message.job;
+    connection->attempt = message.attempt;
+    answer_handshake(*connection);
+    return true;
+  };
+  const bool has_connected = servers_.tick_until(initiator, adopt_oldest);
+  if (has_connected && !is_valkey(model_)) adopt_oldest();  // Redis's second connection
+}
+
+// Replies in place of the acceptor, so that the initiator writes its whole handshake.
+void DataProxy::answer_handshake(Connection& connection) {
+  while (true) {
+    const std::vector<Frame> frames = split_frames(servers_.receive(connection.initiator));
+    if (connection.answered_commands >= frames.size()) return;
+    const std::string reply = find_handshake_reply(frames[connection.answered_commands++].args);
+    if (reply.empty()) return;
+    connection.replies_to_discard += reply;
+    servers_.send(connection.initiator, reply);
+  }
+}
+
+// Reads the acceptor's output, and removes the replies that the initiator has already received.
+void DataProxy::discard_handshake_replies(Connection& connection) {
+  std::string& input = servers_.receive(connection.acceptor);
+  std::string& expected = connection.replies_to_discard;
+  const auto [in_input, in_expected] = std::ranges::mismatch(input, expected);
+  input.erase(input.begin(), in_input);
+  expected.erase(expected.begin(), in_expected);
+}
+
+void DataProxy::deliver_job(const Activation& activation, const JobMessage& message) {
+  const ActorId node = activation.node;
+  const bool opens_job = message.kind == find_opening_kind(model_);
+  if (is_restart_notice(message)) {
+    // In the model, the notice of a restart also ends a connection that was opened since.
+    for (Connection* each : find_job_connections(message, activation.from, node)) {
+      servers_.close(each->end_at(node));
+    }
+  }
+  // The model rejects a job for a slot that the target owns. A paused server would postpone that
+  // rejection and then write the keys, so such a target gets only the handshake.
+  const node::DurableState& config = activation.before.config;
+  const bool is_rejected =
+      opens_job && is_valkey(model_) && config.owner.slots_of(config.me).overlaps(message.slots);
+  for (const auto& [connection, bytes] : in_flight_[{activation.message, node}].chunks) {
+    Socket& socket = connection->end_at(node);
+    if (ends_job(message.kind)) servers_.close(socket);
+    if (opens_job && !socket.stream) socket = servers_.connect(node, Port::client);
+    if (&socket == &connection->initiator) {
+      servers_.send(socket, bytes);
+      continue;
+    }
+    for (const Frame& frame : split_frames(bytes)) {
+      // The initiator would have stopped at an error.
+      if (socket.input.starts_with('-')) break;
+      if (is_rejected && find_handshake_reply(frame.args).empty()) break;
+      // AUTH uses a secret that Redis nodes share through heartbeats, which the run need not
+      // contain. The DEBUG command has the same effect without the secret.
+      servers_.send(socket,
+                    frame.args[0] == "AUTH" ? "DEBUG MARK-INTERNAL-CLIENT\r\n" : frame.bytes);
+      discard_handshake_replies(*connection);
+    }
+  }
+}
+
+void DataProxy::disconnect_job(ActorId node, protocol::JobId job) {
+  for (Connection& connection : connections_) {
+    Socket& socket = connection.end_at(node);
+    if (connection.job == job && socket.node == node) servers_.close(socket);
+  }
+}
+
+// A restarted node announces that all its jobs have ended. That message names no job, and matches
+// all job connections between the two nodes.
+std::vector<DataProxy::Connection*> DataProxy::find_job_connections(const JobMessage& message,
+                                                                    ActorId sender,
+                                                                    ActorId receiver) {
+  poll();
+  std::vector<Connection*> found;
+  for (Connection& each : connections_) {
+    if (each.purpose != Purpose::job || !each.established) continue;
+    if (each.end_at(sender).node != sender || each.end_at(receiver).node != receiver) continue;
+    const bool has_job = each.job == message.job && each.attempt == message.attempt;
+    if (has_job || is_restart_notice(message)) found.push_back(&each);
+  }
+  return found;
+}
+
+}  // namespace slotlab::replay

@@ -60,6 +60,12 @@ def test_sample_of_walks_agrees(slotlab, live_options):
     assert report["events"] >= 30 * 80
 
 
+def test_sample_with_a_restart_waits_until_the_server_listens(slotlab, live_options):
+    only = ("--only", "transcript/addslots-two-claimers")
+    result = slotlab.run("compare", live_options.server, "--against", "model", *only)
+    assert result.returncode in (0, 1) and "reply to CLUSTER ADDSLOTS" not in result.stdout
+
+
 def test_sample_of_former_differences_agrees(slotlab, live_options):
     """Replays the stored walks, each of which once diverged on this release."""
     traces = sorted((ROOT / "tests/data/walks" / live_options.dialect).glob("*.trace"))

@@ -25,6 +25,7 @@ constexpr sim::Duration kRestartDelay = sim::milliseconds(20);
 constexpr sim::Duration kPollLatency = sim::milliseconds(50);  // until a poll notices a condition
 constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
 
+constexpr int kMaxRestartPolls = 50;
 constexpr int kGossipSamples = 16;
 
 bool is_cluster_command(const std::vector<std::string>& args) {
@@ -97,7 +98,11 @@ class TranscriptRunner {
   Json execute(const sim::Fault& fault) {
     cluster_.inject(fault);
     if (fault.kind != sim::FaultKind::crash || !fault.recovery) return nullptr;
-    cluster_.advance(kRestartDelay);
+    // Valkey 9.1 needs longer than one delay before it listens.
+    for (int polls = 0; polls < kMaxRestartPolls; ++polls) {
+      cluster_.advance(kRestartDelay);
+      if (cluster_.query(fault.actor, {"PING"})) break;
+    }
     update_id(fault.actor);
     return nullptr;
   }

@@ -188,7 +188,8 @@ Mismatch describe_ends(const Record& old_record, const Record& new_record, std::
 std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Record& record) {
   std::vector<std::string> messages;
   for (const Observation& log : record.logs) {
-    if (log.event > mismatch.event || log.node != mismatch.node) continue;
+    const bool is_startup = log.event == 0;
+    if (is_startup || log.event > mismatch.event || log.node != mismatch.node) continue;
     for (const std::string_view line : split(log.value, '\n')) {
       // In "1:M 14 Nov 2023 22:13:22.000 * text", the log level is * (notice) or # (warning).
       const std::size_t level = std::min(line.find(" * "), line.find(" # "));
@@ -288,7 +289,7 @@ std::vector<std::string> list_own_log_lines(const Mismatch& mismatch, const Reco
   for (const std::string& line : list_log_messages(mismatch, record)) {
     if (known.extract(list_plain_words(line)).empty()) lines.push_back(line);
   }
-  if (lines.size() > kMaxLines) lines.resize(kMaxLines);
+  if (lines.size() > kMaxLines) lines.erase(lines.begin(), lines.end() - kMaxLines);
   return lines;
 }
 

@@ -54,8 +54,8 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
 const std::vector<RecordedEvent>& select_longer_events(const Record& old_record,
                                                        const Record& new_record);
 
-// Returns the first few lines that the node has logged up to the mismatch in `record`, but not in
-// `other`, without their timestamps.
+// Returns the last few lines that the node has logged between the first event and the mismatch in
+// `record`, but not in `other`, without their timestamps.
 std::vector<std::string> list_own_log_lines(const Mismatch& mismatch, const Record& record,
                                             const Record& other);
 

@@ -33,6 +33,16 @@ TEST(Mismatch, OfALongerAndAShorterTtlHaveDifferentSymptoms) {
   EXPECT_NE(longer, symptom("read PTTL {b}1", "about 9 s"));
 }
 
+TEST(Mismatch, HasTheNearestLogLinesAndNoneOfTheStartup) {
+  const Record record{.logs = {{0, "A", "log", "1:M * Redis is starting"},
+                               {2, "A", "log", "1:M * one\n1:M * two\n1:M * three"},
+                               {3, "A", "log", "1:M # four\n1:M * shared"}}};
+  const Record other{.logs = {{3, "A", "log", "2:M * shared"}}};
+  EXPECT_TRUE(list_own_log_lines({.event = 1, .node = "A"}, record, other).empty());
+  EXPECT_EQ(list_own_log_lines({.event = 3, .node = "A"}, record, other),
+            (std::vector<std::string>{"two", "three", "four"}));
+}
+
 TEST(CompareRecords, ReportsEachChangeOfAFieldThatDiffers) {
   const std::vector<Mismatch> found =
       compare_records(make_record({{0, "A", "current epoch", "1"}}),

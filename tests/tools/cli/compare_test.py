@@ -74,6 +74,12 @@ def test_bad_input(slotlab, tmp_path):
         assert_rejected(slotlab.run(*args), message)
 
 
+def test_unknown_run_lists_names(slotlab):
+    args = ("compare", "redis-8", "--against", "redis-8", "--only")
+    slotlab.expect_error("directed/migration", *args, "x")
+    slotlab.expect_error("directed/key-expires", *args, "directed/")
+
+
 def test_dialect_equals_itself(slotlab):
     report = slotlab.json("compare", "redis-7.0", "--against", "redis-7.0", "--walks", 1)
     assert report["status"] == "passed" and report["unchecked"] == []

@@ -55,13 +55,22 @@ Status decide_status(const Comparison& result, const CompareOptions& options) {
   return result.is_interrupted ? Status::inconclusive : Status::passed;
 }
 
-std::string describe_empty_selection(const CompareOptions& options, bool has_recordings) {
-  if (options.only.empty()) return "there is nothing to compare";
-  const char* const groups =
-      has_recordings ? "a recorded server such as redis-7.0.15"
-                     : "probe, directed, generated, transcript, walk, timed (with two binaries)";
-  return "--only: " + quote_input(options.only) + " selects no run; expected " + groups +
-         ", or a name from a report";
+// Lists the runs of the group that `suite.only` starts with, or else one run of each group.
+std::string suggest_runs(SuiteOptions suite) {
+  const auto find_group = [](const std::string& name) { return name.substr(0, name.find('/')); };
+  const std::string only = std::exchange(suite.only, "");
+  std::map<std::string, std::vector<std::string>> groups = {{"walk", {"walk/SEED"}}};
+  for (const auto& runs :
+       {make_probe_runs(suite), make_directed_runs(suite), make_timed_runs(suite)}) {
+    for (const TestRunPtr& run : runs) groups[find_group(run->name)].push_back(run->name);
+  }
+  if (const auto group = groups.find(find_group(only)); group != groups.end())
+    return "; expected " + format_alternatives(group->second);
+  std::vector<std::string> examples;
+  for (const auto& [group, names] : groups) examples.push_back(names.front());
+  return "; expected GROUP or GROUP/NAME, such as " + format_alternatives(examples) +
+         "; '--only GROUP/' lists the names" +
+         (suite.has_only_binaries ? "" : "; the group 'timed' needs two binaries");
 }
 
 class SideComparer {
@@ -91,7 +100,12 @@ class SideComparer {
     }
     result_.changes = finder_.list_changes();
     if (!result_.is_interrupted && result_.runs.empty()) {
-      throw InputError(describe_empty_selection(options_, result_.has_recordings()));
+      if (options_.only.empty()) throw InputError("there is nothing to compare");
+      const std::string hint =
+          result_.has_recordings()
+              ? "; expected a recorded server such as redis-7.0.15, or SERVER/FILE"
+              : suggest_runs(suite_);
+      throw InputError("--only: " + quote_input(options_.only) + " selects no run" + hint);
     }
     result_.stopped_early = finder_.should_stop();
     result_.status = decide_status(result_, options_);

@@ -395,6 +395,11 @@ def test_atomic_migration_needs_a_server_that_has_it(slotlab):
     slotlab.expect_error("edit the file", "check", "--atomic", "manual/right-order")
 
 
+def test_list_of_dialects_states_the_severity(slotlab):
+    args = ("check", "--crash", "B", "--between", "4,5", "--dialect", "redis-8,redis-7.0")
+    assert re.search(r"FAIL +redis-8 +permanent: slot 7", slotlab.output(*args, status=1))
+
+
 def test_list_of_dialects_starts_with_the_worst(slotlab, write_file):
     # Finding 17, which Redis 7.0.15 does not have.
     path = ROOT / "scenarios/findings/new-masters-epoch-goes-back.yaml"

@@ -68,6 +68,8 @@ Report make_dialects_report(std::span<const std::string> dialects,
         add_brief_answer(brief, {{"dialect", dialects[i]}}, report));
     merge_assumptions(results[i], report.assumptions);
     std::string text = describe_answer(brief);
+    if (brief.answer == Answer::fail && brief.violation)
+      text = fmt::format("{}: {}", severity_name(brief.violation->severity), text);
     if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
     lines.push_back({colour_answer(brief, answer_name(brief.answer)), dialects[i], text});
   }

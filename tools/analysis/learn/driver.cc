@@ -2,22 +2,15 @@
 // overload. That selects actions of the model: a delivery on a link, a step of an actor, or a
 // fault. take() executes one, and record() reports it. The model has no clock, so `deadlines_`
 // gives each timer a time, and pass_time() fires them in that order.
-// To tell whether a message will have a visible effect, it is delivered to a copy of its receiver.
 #include "tools/analysis/learn/driver.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "models/node/step_codes.h"
 #include "models/operator/binding.h"
 #include "models/operator/operator.h"
-#include "models/protocol/packet.h"
-#include "models/protocol/resp.h"
 #include "sim/base/assert.h"
-#include "sim/base/quantities.h"
-#include "sim/base/text.h"
-#include "sim/bounded/stepper.h"
 #include "sim/drive/replay.h"
 #include "sim/trace/event_text.h"
 #include "tools/cluster/cluster.h"
@@ -25,107 +18,11 @@
 namespace slotlab::learn {
 namespace {
 
-constexpr std::size_t kMaxOperatorCommands = 1000;        // per console line
-constexpr sim::Duration kLatency = sim::milliseconds(1);  // per delivered message
+constexpr std::size_t kMaxOperatorCommands = 1000;  // per console line
 // The limit of `next` and `settle`. It covers a failover and a retry at the default node timeout.
 constexpr sim::Duration kSettleTime = sim::seconds(120);
 constexpr sim::Duration kMaxAdvance = sim::seconds(3600);
 constexpr std::size_t kMaxEventsPerNode = 400;  // per console line
-
-// Matches whole words, so that "A" selects "A crashes" but not "MIGRATING".
-bool has_keywords(const std::string& label, const std::string& query) {
-  const auto is_separator = [](char c) { return c == ':' || c == '(' || c == ')'; };
-  std::string text = " " + to_lower(label) + " ";
-  std::ranges::replace_if(text, is_separator, ' ');
-  for (const std::string_view keyword : split_whitespace(query)) {
-    std::string word = to_lower(keyword);
-    std::ranges::replace_if(word, is_separator, ' ');
-    while (word.ends_with(' ')) word.pop_back();
-    if (text.find(" " + word + " ") == text.npos) return false;
-  }
-  return true;
-}
-
-// If several events have the keywords, prefers the one that contains `query` verbatim.
-sim::Action find_event_by_keywords(const sim::World& world, const std::string& query) {
-  std::vector<sim::Action> matches, exact;
-  std::string labels;
-  for (const sim::Action action : world.enabled_actions()) {
-    const std::string text = format_event(world.describe(action));
-    if (!has_keywords(text, query)) continue;
-    matches.push_back(action);
-    labels += "\n    " + text;
-    if (text.find(query) != text.npos) exact.push_back(action);
-  }
-  if (exact.size() == 1) return exact.front();
-  if (matches.size() == 1) return matches.front();
-  if (matches.empty()) throw InputError("no enabled event matches " + quote_input(query));
-  throw InputError(fmt::format("{} match {}; add keywords to select one:{}",
-                               format_count(matches.size(), "enabled event"), quote_input(query),
-                               labels));
-}
-
-std::string format_reply_value(const protocol::Reply& reply, std::size_t indent) {
-  using Type = protocol::Reply::Type;
-  if (reply.type == Type::status) return reply.text;
-  if (reply.type == Type::error) return "(error) " + reply.text;
-  if (reply.type == Type::integer) return fmt::format("(integer) {}", reply.number);
-  if (reply.type == Type::nil) return "(nil)";
-  if (reply.type == Type::bulk && reply.text.ends_with('\n')) {  // INFO, CLUSTER NODES
-    std::string text = reply.text;
-    std::erase(text, '\r');
-    text.pop_back();
-    return text;
-  }
-  if (reply.type == Type::bulk) {
-    const std::string quoted = protocol::format_quoted({reply.text});
-    return quoted.starts_with('"') ? quoted : '"' + quoted + '"';
-  }
-  std::string text;
-  for (std::size_t i = 0; i < reply.items.size(); ++i) {
-    const std::string number = fmt::format("{}) ", i + 1);
-    if (i > 0) text += "\n" + std::string(indent, ' ');
-    text += number + format_reply_value(reply.items[i], indent + number.size());
-  }
-  return text.empty() ? "(empty array)" : text;
-}
-
-sim::Action make_delivery(sim::LinkId link) {
-  return sim::Action::make(sim::ActionKind::deliver, link);
-}
-
-bool is_heartbeat(const sim::EnabledStep& step) {
-  const node::StepKind kind = node::step_kind(step.code);
-  return kind == node::StepKind::heartbeat || kind == node::StepKind::ping;
-}
-
-bool is_migrate_stream(std::uint8_t stream) {
-  return stream == protocol::kData || stream == protocol::kDataReplies;
-}
-
-// Whether a node's step from `a` to `b` is worth showing; see EventRecord::is_visible.
-bool differs_visibly(const node::NodeState& a, const node::NodeState& b) {
-  const auto facts = [](const node::NodeState& s) {
-    return std::tie(s.config.owner, s.config.migrating_to, s.config.importing_from, s.keys,
-                    s.config.last_vote_epoch, s.memory.state_ok, s.jobs.list);
-  };
-  if (facts(a) != facts(b) || a.config.nodes.size() != b.config.nodes.size()) return true;
-  if (!a.memory.election.sent && b.memory.election.sent) return true;
-  if (a.memory.election.votes < b.memory.election.votes) return true;
-  if (a.memory.migration.has_value() != b.memory.migration.has_value()) return true;
-  // Only a master's PFAIL flags count towards a failure, so those of a replica are not shown.
-  const bool can_report = !b.config.nodes.at(b.config.me).replica;
-  for (const auto& [id, before] : a.config.nodes) {
-    const auto found = b.config.nodes.find(id);
-    if (found == b.config.nodes.end()) return true;
-    const node::NodeRecord& after = found->second;
-    if (before.fail != after.fail || before.replica != after.replica) return true;
-    if (can_report && before.pfail != after.pfail) return true;
-    if (id == a.config.me && before.master != after.master) return true;
-    if (!after.replica && before.config_epoch != after.config_epoch) return true;
-  }
-  return false;
-}
 
 // Returns the number of steps up to and including `label`, or 0 if no such step remains.
 std::size_t count_steps_through(const oper::Operator& runner, const std::string& label) {
@@ -136,20 +33,6 @@ std::size_t count_steps_through(const oper::Operator& runner, const std::string&
 }
 
 }  // namespace
-
-std::string format_reply(const protocol::Reply& reply, const protocol::Directory& directory) {
-  std::string text = format_reply_value(reply, 0);
-  for (const protocol::Identity& each : directory.identities) {
-    replace_all(text, each.id, each.name);
-    const std::string address = fmt::format(" {}:{}", each.ip, each.port);
-    if (reply.is_error() && text.ends_with(address)) replace_all(text, address, " " + each.name);
-  }
-  return text;
-}
-
-std::string format_event(const sim::EventLabel& label) {
-  return label.step.empty() ? label.text() : fmt::format("{} (step {})", label.text(), label.step);
-}
 
 Driver::Driver(std::shared_ptr<const Model> model)
     : model_(std::move(model)),
@@ -270,13 +153,11 @@ void Driver::run(const Line&, const TakeEvent& request) {
   std::optional<sim::Action> action = id ? sim::find_action(world_, *id) : std::nullopt;
   if (!action) action = find_event_by_keywords(world_, request.query);
   if (action->kind() == sim::ActionKind::step) {
-    const auto actor = action->actor();
-    const auto code = action->b();
-    for (const sim::EnabledStep& step : world_.enabled_steps(actor)) {
+    for (const sim::EnabledStep& step : world_.enabled_steps(action->actor())) {
       // Advance the clock to the deadline of the step's timer. A heartbeat, recognized by a guard
       // that needs link capacity, may be sent at any time and does not advance the clock.
-      if (step.code != code || sim::needs_capacity(step.guard)) continue;
-      now_ = std::max(now_, find_deadline(actor, step));
+      if (step.code != action->b() || sim::needs_capacity(step.guard)) continue;
+      now_ = std::max(now_, find_deadline(action->actor(), step));
     }
   }
   take(*action);
@@ -342,80 +223,6 @@ void Driver::run(const Line&, const serve::StepOperator& request) {
   }
 }
 
-bool Driver::take(sim::Action action) {
-  sim::ActorId actor = sim::kNoActor;
-  if (action.kind() == sim::ActionKind::step) actor = action.actor();
-  if (action.kind() == sim::ActionKind::deliver) {
-    const auto link = action.a();
-    actor = world_.system().spec().links[link].to;
-    now_ = now_ + kLatency;
-  }
-  std::optional<node::NodeState> before;
-  if (is_node(actor)) before = get_node(actor).state();
-  EventRecord result{world_.take(action, observer_ ? observer_->level : sim::TraceLevel::none)};
-  result.is_visible = !before || differs_visibly(*before, get_node(actor).state());
-  deadlines_.erase(action);
-  return record(std::move(result));
-}
-
-bool Driver::record(EventRecord result) {
-  ++event_count_;
-  for (const sim::ActorId actor : result.event.touched) ++versions_[sim::index(actor)];
-  for (const auto& [actor, code] : result.event.rearmed) {
-    deadlines_.erase(sim::make_step_action(actor, code));
-  }
-  for (std::size_t i = 0; i < calls_.size(); ++i) {
-    const auto& console = static_cast<const Console&>(world_.actor(model_->consoles[i]));
-    if (calls_[i].line.empty() || console.reply_count() == calls_[i].replies) continue;
-    result.is_visible = true;
-    result.answers.push_back({std::exchange(calls_[i].line, {}),
-                              format_reply(console.last_reply(), model_->roles->directory)});
-    answers_.push_back(result.answers.back());
-  }
-  if (observer_ != nullptr && observer_->on_event) observer_->on_event(*this, result);
-  return result.is_visible;
-}
-
-bool Driver::can_flow(sim::LinkId link) const {
-  if (world_.link(link).empty()) return false;
-  const sim::LinkSpec& spec = world_.system().spec().links[link];
-  return !held_.contains({spec.from, spec.to}) && world_.is_enabled(make_delivery(link));
-}
-
-// Runs the heartbeat, and any reply to it, on copies of the two nodes.
-const Driver::Heartbeat& Driver::predict_heartbeat(sim::ActorId sender,
-                                                   const sim::EnabledStep& step) {
-  Heartbeat& result = heartbeats_[world_.system().link(sender, step.peer, step.stream)];
-  const std::size_t from = versions_[sim::index(sender)], to = versions_[sim::index(step.peer)];
-  if (result.sender_version == from && result.receiver_version == to) return result;
-  result = {.sender_version = from, .receiver_version = to};
-  if (get_node(step.peer).is_blocked()) return result;
-  node::Node source = get_node(sender), target = get_node(step.peer);
-  sim::Effects sent(/*record_notes=*/false), replies(false), ignored(false);
-  source.take(step.code, sent);
-  if (sent.outputs.empty()) return result;
-  result.message = sent.outputs.front().message;
-  target.receive(sender, step.stream, *result.message, replies);
-  for (const sim::Output& reply : replies.outputs) {
-    if (reply.to == sender) source.receive(step.peer, reply.stream, *reply.message, ignored);
-  }
-  const node::NodeState& receiver = get_node(step.peer).state();
-  if (target.state() != receiver || source.state() != get_node(sender).state()) {
-    result.effect = differs_visibly(receiver, target.state()) ? Effect::visible : Effect::routine;
-  }
-  return result;
-}
-
-// False for a timer that would fire forever: a heartbeat without an update, or a refused full sync.
-bool Driver::has_effect(sim::ActorId id, const sim::EnabledStep& timer) {
-  if (is_heartbeat(timer))
-    return !held_.contains({id, timer.peer}) && predict_heartbeat(id, timer).effect != Effect::none;
-  if (node::step_kind(timer.code) != node::StepKind::full_sync) return true;
-  sim::World trial = world_;
-  trial.take(sim::make_step_action(id, timer.code), sim::TraceLevel::none);
-  return trial.encode_state() != world_.encode_state();
-}
-
 sim::Instant Driver::find_deadline(sim::ActorId actor, const sim::EnabledStep& timer) const {
   const auto running = deadlines_.find(sim::make_step_action(actor, timer.code));
   return running == deadlines_.end() ? now_ + timer.delay_min : running->second;
@@ -445,13 +252,13 @@ std::optional<Driver::Due> Driver::find_due_event() {
   return update_timers();
 }
 
-bool Driver::pass_time(sim::Duration limit, bool stops_at_change) {
+bool Driver::pass_time(sim::Duration limit, Until until) {
   const sim::Instant end = now_ + limit;
   for (std::size_t left = kMaxEventsPerNode * model_->roles->nodes.size(); left > 0; --left) {
     const std::optional<Due> due = find_due_event();
     if (!due || due->at > end) break;
     now_ = std::max(now_, due->at);
-    if (take(due->action) && stops_at_change) return true;
+    if (take(due->action) && until == Until::visible_change) return true;
   }
   return false;
 }
@@ -459,12 +266,12 @@ bool Driver::pass_time(sim::Duration limit, bool stops_at_change) {
 std::optional<sim::Duration> Driver::find_next_change() const {
   Driver future = *this;
   future.observer_ = nullptr;
-  if (!future.pass_time(kSettleTime, /*stops_at_change=*/true)) return std::nullopt;
+  if (!future.pass_time(kSettleTime, Until::visible_change)) return std::nullopt;
   return future.now_ - now_;
 }
 
 void Driver::run(const Line&, const NextChange&) {
-  if (!pass_time(kSettleTime, /*stops_at_change=*/true))
+  if (!pass_time(kSettleTime, Until::visible_change))
     throw InputError("nothing changes; the cluster has settled");
 }
 
@@ -473,7 +280,7 @@ void Driver::run(const Line&, const serve::Settle&) {
   const std::size_t limit = event_count_ + kMaxEventsPerNode * model_->roles->nodes.size();
   while (now_ <= end && event_count_ < limit) {
     const sim::Instant changed = now_;
-    if (pass_time(end - now_, /*stops_at_change=*/true)) continue;
+    if (pass_time(end - now_, Until::visible_change)) continue;
     // Nothing visible happened after `changed`, so set the clock back to it. The deadlines move
     // back too, which keeps the remaining time of each timer.
     const sim::Duration idle = now_ - changed;
@@ -486,82 +293,8 @@ void Driver::run(const Line&, const serve::Settle&) {
 void Driver::run(const Line&, const serve::Advance& request) {
   if (request.time > kMaxAdvance) throw InputError("expected at most 3600s");
   const sim::Instant end = now_ + request.time;
-  pass_time(request.time, /*stops_at_change=*/false);
+  pass_time(request.time, Until::limit);
   now_ = std::max(now_, end);
-}
-
-std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) const {
-  const std::vector<sim::MessagePtr>& queue = world_.link(link);
-  if (queue.empty()) return std::nullopt;
-  const sim::LinkSpec& spec = world_.system().spec().links[link];
-  const node::Node& receiver = get_node(spec.to);
-  // Messages to a blocked node and migration traffic are always shown. Others are tried on a copy.
-  const bool is_migration = is_migrate_stream(spec.stream) || spec.stream == protocol::kMigration;
-  if (receiver.is_blocked() || is_migration) {
-    return PendingMessage{.link = link, .message = queue.front()};
-  }
-  node::Node copy = receiver;
-  for (std::size_t i = 0; i < queue.size(); ++i) {
-    sim::Effects effects(/*record_notes=*/false);
-    copy.receive(spec.from, spec.stream, *queue[i], effects);
-    const bool replies =
-        std::ranges::count(effects.outputs, sim::Output::Kind::reply, &sim::Output::kind) > 0;
-    if (replies || differs_visibly(receiver.state(), copy.state())) {
-      return PendingMessage{.link = link, .message = queue[i], .position = i};
-    }
-  }
-  return std::nullopt;
-}
-
-std::vector<PendingMessage> Driver::list_messages() {
-  std::vector<PendingMessage> messages;
-  for (sim::LinkId link = 0; link < world_.system().link_count(); ++link) {
-    if (auto queued = find_queued_message(link)) messages.push_back(std::move(*queued));
-  }
-  for (const sim::ActorId id : model_->roles->nodes) {
-    for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
-      const sim::Action action = sim::make_step_action(id, step.code);
-      if (!is_heartbeat(step) || step.stream != protocol::kOutbound) continue;
-      if (!world_.is_enabled(action)) continue;
-      const sim::LinkId link = world_.system().link(id, step.peer, step.stream);
-      if (std::ranges::count(messages, link, &PendingMessage::link) > 0) continue;
-      const Heartbeat& heartbeat = predict_heartbeat(id, step);
-      if (heartbeat.effect != Effect::visible) continue;
-      messages.push_back({.link = link,
-                          .message = heartbeat.message,
-                          .position = world_.link(link).size(),
-                          .heartbeat = action});
-    }
-  }
-  return messages;
-}
-
-// Delivers the messages that have no visible effect. They are not shown, but would fill the links.
-void Driver::deliver_routine_messages() {
-  for (sim::LinkId link = 0; link < world_.system().link_count(); ++link) {
-    while (can_flow(link) && !find_queued_message(link)) take(make_delivery(link));
-  }
-}
-
-// MIGRATE takes several events. They follow its command at once, unless a link is held or broken.
-void Driver::complete_migrate_commands() {
-  for (bool has_advanced = true; has_advanced;) {
-    has_advanced = false;
-    for (const sim::ActorId id : model_->roles->nodes) {
-      for (const auto kind : {node::StepKind::migrate_connect, node::StepKind::migrate_refused}) {
-        const sim::Action action = sim::make_step_action(id, node::make_step(kind));
-        if (!get_node(id).is_blocked() || !world_.is_enabled(action)) continue;
-        take(action);
-        has_advanced = true;
-      }
-    }
-    for (sim::LinkId link = 0; link < world_.system().link_count(); ++link) {
-      while (is_migrate_stream(world_.system().spec().links[link].stream) && can_flow(link)) {
-        take(make_delivery(link));
-        has_advanced = true;
-      }
-    }
-  }
 }
 
 }  // namespace slotlab::learn

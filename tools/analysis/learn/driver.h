@@ -77,6 +77,7 @@ class Driver {
   std::string encode_state() const;
 
  private:
+  enum class Until : std::uint8_t { limit, visible_change };
   enum class Effect : std::uint8_t { none, routine, visible };
   // What a heartbeat on a link would do. That is costly to find, so it is cached until a node runs.
   struct Heartbeat {
@@ -105,7 +106,7 @@ class Driver {
   bool take(sim::Action action);    // returns whether the event is visible
   bool record(EventRecord record);  // likewise; a reply to a typed command makes it visible
   // Executes the events that are due within `limit`. Returns true if it stopped at a visible one.
-  bool pass_time(sim::Duration limit, bool stops_at_change);
+  bool pass_time(sim::Duration limit, Until until);
   std::optional<Due> find_due_event();
   std::optional<Due> update_timers();  // starts newly enabled timers; returns the earliest
   bool has_effect(sim::ActorId node, const sim::EnabledStep& timer);
@@ -116,6 +117,9 @@ class Driver {
   void complete_migrate_commands();
   void deliver_routine_messages();
   bool step_operator(sim::ActorId id);  // sends its next command; returns false if it cannot
+  static sim::Action make_delivery(sim::LinkId link) {
+    return sim::Action::make(sim::ActionKind::deliver, link);
+  }
   bool is_node(sim::ActorId id) const { return sim::index(id) < model_->roles->nodes.size(); }
 
   std::shared_ptr<const Model> model_;
@@ -136,5 +140,9 @@ std::string format_reply(const protocol::Reply& reply, const protocol::Directory
 
 // Returns the event's text with the label of its step, as `take` matches it.
 std::string format_event(const sim::EventLabel& label);
+
+// Returns the enabled event whose text has all words of `query`.
+// ERRORS: throws InputError unless there is exactly one.
+sim::Action find_event_by_keywords(const sim::World& world, const std::string& query);
 
 }  // namespace slotlab::learn

@@ -56,6 +56,8 @@ Level parse_level(std::string_view text, const std::string& file);
 struct Progress {
   std::uint32_t goals = 0, steps = 0;  // bit i is set once element i has been completed
   std::optional<std::size_t> mistake = {};
+  bool has_goal(std::size_t i) const { return (goals >> i & 1) != 0; }
+  bool has_step(std::size_t i) const { return (steps >> i & 1) != 0; }
 };
 bool is_solved(const Level& level, const Progress& progress);
 

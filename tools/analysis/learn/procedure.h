@@ -9,6 +9,8 @@
 
 namespace slotlab::learn {
 
+bool is_comment_or_blank(std::string_view row);
+
 // Returns the level's scenario with the procedure as its operator, and with the keys that the
 // level's setup creates. Steps are labelled with their line numbers.
 // ERRORS: throws InputError with the line number.
@@ -22,12 +24,15 @@ struct ProcedureResult {
   std::optional<std::size_t> passed_stages = {};  // searches passed; unset for an invalid procedure
 };
 
+enum class Effort : std::uint8_t { full, quick };  // `quick` omits the runs with one more delay
+
 // Searches the runs with up to the scenario's `max-delays` delays (see sim/bounded), or one more
 // if a run has none of the level's faults. No run may meet a condition of Level::mistakes. A run
 // without faults must also satisfy the scenario's properties, never redirect clients in a loop,
 // and finish with the level's goals met.
 // ERRORS: as compile_procedure().
-ProcedureResult check_procedure(const Level& level, const std::string& text);
+ProcedureResult check_procedure(const Level& level, const std::string& text,
+                                Effort effort = Effort::full);
 
 struct ProcedureHint {
   Status status = Status::inconclusive;  // of the given procedure; an invalid one has failed

@@ -31,9 +31,9 @@ replay::RuleEvidence find_evidence(const Side& side, protocol::Rule rule) {
   return side.measured->rules[static_cast<std::size_t>(rule)].evidence;
 }
 
-// Returns the rules whose probe was compared to its end without a mismatch.
-std::set<protocol::Rule> find_equal_probes(std::span<const TestRunPtr> probes,
-                                           std::span<const RunComparison> results) {
+// Returns the rules whose probe has a mismatch, or was not compared to its end.
+std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
+                                            std::span<const RunComparison> results) {
   std::set<std::string> equal_runs;
   for (std::size_t i = 0; i < probes.size(); ++i) {
     if (results[i].mismatches.empty() && results[i].lost.empty() && results[i].shared_crash.empty())
@@ -41,7 +41,7 @@ std::set<protocol::Rule> find_equal_probes(std::span<const TestRunPtr> probes,
   }
   std::set<protocol::Rule> rules;
   for (const replay::Probe& probe : replay::list_probes()) {
-    if (equal_runs.contains(make_probe_name(probe.rule))) rules.insert(probe.rule);
+    if (!equal_runs.contains(make_probe_name(probe.rule))) rules.insert(probe.rule);
   }
   return rules;
 }
@@ -190,12 +190,8 @@ class SideComparer {
     runner_.check_interrupt();
   }
 
-  // Measures the rules of the new binary. For `equal_probes`, it can reuse those of the old one.
-  void measure_new_binary(const std::set<protocol::Rule>& equal_probes) {
-    std::set<protocol::Rule> suspects;
-    for (const replay::Probe& probe : replay::list_probes()) {
-      if (!equal_probes.contains(probe.rule)) suspects.insert(probe.rule);
-    }
+  // Measures the `suspects` on the new binary. Its other rules are those of the old one.
+  void measure_new_binary(const std::set<protocol::Rule>& suspects) {
     context_.on_progress("measuring the rules of " + new_.binary->description());
     new_.measured =
         replay::remeasure_dialect(*new_.binary, *old_.measured, suspects, options_.interrupt);
@@ -204,13 +200,13 @@ class SideComparer {
   }
 
   void evaluate_probes(std::span<const TestRunPtr> probes, std::span<const RunComparison> results) {
-    const std::set<protocol::Rule> equal_probes = find_equal_probes(probes, results);
-    if (result_.count_binaries() == 2) measure_new_binary(equal_probes);
+    const std::set<protocol::Rule> suspects = find_suspect_rules(probes, results);
+    if (result_.count_binaries() == 2) measure_new_binary(suspects);
     finder_.find_changed_rules();
     finder_.attribute_runs(probes, results);
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
-      report_unseen_rule(rule, equal_probes.contains(rule));
+      report_unseen_rule(rule, /*has_equal_probe=*/!suspects.contains(rule));
     }
   }
 

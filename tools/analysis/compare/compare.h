@@ -88,6 +88,10 @@ struct Comparison {
   std::size_t count_runs() const;
   int count_binaries() const { return (old_side.binary ? 1 : 0) + (new_side.binary ? 1 : 0); }
   bool has_recordings() const { return old_side.is_recorded() || new_side.is_recorded(); }
+  Pairing pairing() const {
+    if (has_recordings()) return Pairing::with_recording;
+    return count_binaries() == 2 ? Pairing::two_binaries : Pairing::with_model;
+  }
   bool has_failed() const;  // whether any change is not accepted
 };
 

@@ -29,11 +29,6 @@ void NameMap::change_id(const std::string& name, const std::string& new_id) {
   ids_.emplace_back(new_id, name);
 }
 
-const NameMap::Node* NameMap::find(std::string_view name) const {
-  const auto it = std::ranges::find(nodes_, name, &Node::name);
-  return it == nodes_.end() ? nullptr : &*it;
-}
-
 std::string NameMap::intern_job(const std::string& name) {
   auto it = std::find(jobs_.begin(), jobs_.end(), name);
   if (it == jobs_.end()) it = jobs_.insert(it, name);
@@ -46,9 +41,9 @@ std::string NameMap::expand(const std::string& arg) const {
   }
   if (arg.size() < 2 || (arg[0] != '@' && arg[0] != '%')) return arg;
   const std::size_t dot = std::min(arg.find('.'), arg.size());
-  const Node* node = find(arg.substr(1, dot - 1));
+  const auto node = std::ranges::find(nodes_, arg.substr(1, dot - 1), &Node::name);
   const std::string suffix = arg.substr(dot);
-  if (node == nullptr) return arg;
+  if (node == nodes_.end()) return arg;
   if (arg[0] == '@') return suffix.empty() ? node->id : arg;
   if (suffix.empty()) return fmt::format("{}:{}", kIp, node->port);
   if (suffix == ".ip") return std::string(kIp);
@@ -87,8 +82,8 @@ std::string NameMap::find_name(std::string_view id) const {
 }
 
 const std::string& NameMap::find_id(std::string_view name) const {
-  const Node* node = find(name);
-  SIM_ASSERT(node != nullptr, std::string(name));
+  const auto node = std::ranges::find(nodes_, name, &Node::name);
+  SIM_ASSERT(node != nodes_.end(), std::string(name));
   return node->id;
 }
 

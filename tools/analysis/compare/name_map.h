@@ -39,7 +39,6 @@ class NameMap {
     std::string name, id;
     std::uint16_t port = 0;
   };
-  const Node* find(std::string_view name) const;
   std::vector<Node> nodes_;
   std::vector<std::pair<std::string, std::string>> tasks_;  // (placeholder, task ID)
   std::vector<std::string> jobs_;

@@ -4,8 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <tuple>
-#include <typeinfo>
 #include <utility>
 
 #include "models/node/persistence/nodes_format.h"
@@ -104,51 +102,6 @@ void observe_model_outputs(const replay::ModelRun& model, const Activation& acti
   }
 }
 
-// Returns one character per member of State: 'x' if the member has changed, and '.' if not.
-template <class State>
-std::string mark_changes(const State& before, const State& after) {
-  const auto left = before.members(), right = after.members();
-  return [&]<std::size_t... Index>(std::index_sequence<Index...>) {
-    return std::string{(std::get<Index>(left) == std::get<Index>(right) ? '.' : 'x')...};
-  }(std::make_index_sequence<std::tuple_size_v<decltype(left)>>());
-}
-
-std::string classify_message(const sim::MessagePtr& message) {
-  if (message == nullptr) return {};
-  if (const auto* packet = replay::message_as<protocol::Packet>(message)) {
-    return std::string(protocol::packet_name(packet->header.type));
-  }
-  if (const auto* command = replay::message_as<protocol::Command>(message)) {
-    return classify_command(command->args);
-  }
-  const sim::Message& object = *message;
-  return typeid(object).name();
-}
-
-// The kind of each event includes its nodes: "FROM TO KIND".
-std::vector<RecordedEvent> list_events(const std::shared_ptr<const sim::System>& system,
-                                       const std::vector<sim::Action>& actions) {
-  std::vector<RecordedEvent> events;
-  sim::World world(system);
-  for (const sim::Action action : actions) {
-    const sim::EventLabel label = world.describe(action);
-    events.push_back({label.text(), label.from + " " + label.to + " " + classify_label(label)});
-    world.take(action, sim::TraceLevel::none);
-  }
-  return events;
-}
-
-// Tries to remove actions, and passes each shorter run that is still possible to `accept`.
-void shrink_replayed_actions(const std::shared_ptr<const sim::System>& system,
-                             const std::vector<sim::Action>& actions,
-                             const std::function<bool(const sim::Run&)>& accept) {
-  // sim::shrink() keeps only runs that violate a property, so it gets one that never holds.
-  const auto never = [](const sim::SystemView&) { return false; };
-  const sim::SystemSpace space(system, {{.name = "false", .holds = never, .then = {}}},
-                               {.drop_inert = false});
-  sim::shrink(space, {.actions = actions}, {.system = system.get(), .accept = accept});
-}
-
 }  // namespace
 
 std::string classify_command(const std::vector<std::string>& words) {
@@ -178,7 +131,7 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution
                             ClusterCache& cache) const {
   replay::ReplayOptions options{.seed = execution.seed,
                                 .interrupt = execution.interrupt,
-                                .observes = execution.observes,
+                                .observes = execution.pairing == Pairing::two_binaries,
                                 .last_event = execution.last_event,
                                 .cache = &cache.replayed};
   if (execution.on_stop) {
@@ -247,53 +200,89 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
   return record;
 }
 
-// Drops the events after `event`, then lines of the script, then single actions.
+// Drops the events after the difference, then lines of the script, and then single actions.
+class ReplayedRun::Shrinker {
+ public:
+  Shrinker(const ReplayedRun& original, const std::function<bool(const TestRun&)>& accept)
+      : original_(original), accept_(accept), best_(std::make_shared<ReplayedRun>(original)) {}
+
+  TestRunPtr run(std::size_t event) {
+    if (event < original_.actions_.size()) {
+      best_->actions_.resize(event);
+      if (!accept_(*best_)) best_->actions_ = original_.actions_;  // later events affect the clocks
+    }
+    if (best_->actions_.empty()) return best_;
+    if (event <= original_.actions_.size()) last_kind_ = list_events(*best_).back().kind;
+    remove_script_lines();
+    remove_actions();
+    return best_;
+  }
+
+ private:
+  // An operator cannot skip a command, so only a change of the script can remove one.
+  void remove_script_lines() {
+    scenario::Scenario cluster = original_.scenario_;
+    cluster.operators.clear();
+    const auto make_run = [&](const replay::EventScript& lines) {
+      return ReplayedRun(original_.name, original_.dialect, cluster, lines);
+    };
+    replay::EventScript script = original_.script_;
+    while (!script.empty()) {  // drops the lines after the last remaining action
+      if (make_run({script.begin(), script.end() - 1}).actions_.size() < best_->actions_.size())
+        break;
+      script.pop_back();
+    }
+    remove_items(script, [&](const auto& fewer) { return try_candidate(make_run(fewer)); });
+  }
+
+  // sim::shrink() keeps only runs that violate a property, so it gets one that never holds.
+  void remove_actions() {
+    const ReplayedRun start = *best_;
+    const auto never = [](const sim::SystemView&) { return false; };
+    const sim::SystemSpace space(start.system_, {{.name = "false", .holds = never, .then = {}}},
+                                 {.drop_inert = false});
+    const auto accept = [&](const sim::Run& fewer) {
+      ReplayedRun candidate = start;
+      candidate.actions_ = fewer.actions;
+      return try_candidate(std::move(candidate));
+    };
+    sim::shrink(space, {.actions = start.actions_}, {.system = &start.system(), .accept = accept});
+  }
+
+  // Cuts the candidate after its last event of `last_kind_`. Keeps it if shorter and accepted.
+  bool try_candidate(ReplayedRun candidate) {
+    std::vector<RecordedEvent> events = list_events(candidate);
+    while (last_kind_ && !events.empty() && events.back().kind != last_kind_) events.pop_back();
+    candidate.actions_.resize(events.size());
+    if (events.empty() || events.size() >= best_->actions_.size()) return false;
+    const bool is_new = tried_.insert(events).second;
+    if (!is_new || !accept_(candidate)) return false;
+    best_ = std::make_shared<ReplayedRun>(std::move(candidate));
+    return true;
+  }
+
+  // Here the kind of an event includes its nodes, as in "A B heartbeat".
+  static std::vector<RecordedEvent> list_events(const ReplayedRun& run) {
+    std::vector<RecordedEvent> events;
+    sim::World world(run.system_);
+    for (const sim::Action action : run.actions_) {
+      const sim::EventLabel label = world.describe(action);
+      events.push_back({label.text(), label.from + " " + label.to + " " + classify_label(label)});
+      world.take(action, sim::TraceLevel::none);
+    }
+    return events;
+  }
+
+  const ReplayedRun& original_;
+  const std::function<bool(const TestRun&)>& accept_;
+  std::shared_ptr<ReplayedRun> best_;
+  std::optional<std::string> last_kind_;  // of the event that differs; unset for a final wait
+  std::set<std::vector<RecordedEvent>> tried_;
+};
+
 TestRunPtr ReplayedRun::shrink(std::size_t event,
                                const std::function<bool(const TestRun&)>& accept) const {
-  auto best = std::make_shared<ReplayedRun>(*this);
-  if (event < actions_.size()) {
-    best->actions_.resize(event);
-    if (!accept(*best)) best->actions_ = actions_;  // later events affect the servers' clocks
-  }
-  if (best->actions_.empty()) return best;
-  // If the difference shows at, say, a heartbeat from A to B, each candidate is cut after its last
-  // such event, and one without any is rejected before the expensive `accept`. This does not apply
-  // to a difference that shows in the idle time after the last action.
-  const bool needs_last_kind = event <= actions_.size();
-  const std::string last_kind = list_events(best->system_, best->actions_).back().kind;
-  std::set<std::vector<RecordedEvent>> tried;
-  // Replaces `best` with a candidate that is shorter and accepted.
-  const auto try_run = [&](ReplayedRun candidate) {
-    std::vector<RecordedEvent> events = list_events(candidate.system_, candidate.actions_);
-    while (needs_last_kind && !events.empty() && events.back().kind != last_kind) events.pop_back();
-    candidate.actions_.resize(events.size());
-    if (events.empty() || events.size() >= best->actions_.size()) return false;
-    const bool is_new = tried.insert(events).second;
-    if (!is_new || !accept(candidate)) return false;
-    best = std::make_shared<ReplayedRun>(std::move(candidate));
-    return true;
-  };
-  // An operator cannot skip a command, so commands are removed from the script instead of from the
-  // actions. The loop first drops the lines that come after the last remaining action.
-  scenario::Scenario cluster = scenario_;
-  cluster.operators.clear();
-  const auto make_run = [&](const replay::EventScript& lines) {
-    return ReplayedRun(name, dialect, cluster, lines);
-  };
-  replay::EventScript script = script_;
-  while (!script.empty()) {
-    const replay::EventScript without_last(script.begin(), script.end() - 1);
-    if (make_run(without_last).actions_.size() < best->actions_.size()) break;
-    script.pop_back();
-  }
-  remove_items(script, [&](const replay::EventScript& fewer) { return try_run(make_run(fewer)); });
-  const ReplayedRun start = *best;
-  shrink_replayed_actions(start.system_, start.actions_, [&](const sim::Run& run) {
-    ReplayedRun candidate = start;
-    candidate.actions_ = run.actions;
-    return try_run(std::move(candidate));
-  });
-  return best;
+  return Shrinker(*this, accept).run(event);
 }
 
 std::vector<std::size_t> ReplayedRun::list_idle_events() const {
@@ -318,31 +307,6 @@ std::string ReplayedRun::format_trace() const {
     trace.events.push_back(sim::make_trace_event(step.event.label));
   }
   return sim::format_trace(trace);
-}
-
-// Returns a signature of each handler call: its input, the node's role, the members of the state
-// that change, and the kinds of output. The texts only serve to tell such calls apart.
-std::set<std::string> ReplayedRun::list_transitions() const {
-  replay::ModelRun model(*system_);
-  std::set<std::string> transitions;
-  for (const sim::Action action : actions_) {
-    for (const Activation& each : model.take(action)) {
-      const node::NodeState &before = each.before, &after = each.after;
-      std::string text = fmt::format(
-          "{} {} {} {} {}{}", static_cast<int>(each.kind),
-          static_cast<int>(node::step_kind(each.step)), classify_message(each.message),
-          before.config.nodes.at(before.config.me).replica,
-          mark_changes(before.config, after.config), mark_changes(before.memory, after.memory));
-      text += mark_changes(before, after);
-      std::set<std::string> outputs;
-      for (const sim::Output& output : each.outputs) {
-        outputs.insert(classify_message(output.message));
-      }
-      for (const std::string& output : outputs) text += " " + output;
-      transitions.insert(std::move(text));
-    }
-  }
-  return transitions;
 }
 
 }  // namespace slotlab::compare

@@ -272,18 +272,14 @@ class TranscriptRunner {
   bool has_timed_out_ = false;
 };
 
-struct RecordedResult {
-  Json operator()(const CommandStep& step) const {
-    return step.deferred_name.empty() ? reduce_reply(step.reply, step.record) : Json(nullptr);
-  }
-  Json operator()(const ViewStep& step) const { return step.views; }
-  Json operator()(const DeferredReplyStep& step) const { return step.reply; }
-  Json operator()(const StoredKeysStep& step) const { return step.found; }
-  template <class Other>  // steps without a result
-  Json operator()(const Other&) const {
-    return nullptr;
-  }
-};
+Json find_recorded_result(const Step::Action& action) {
+  if (const auto* step = std::get_if<ViewStep>(&action)) return step->views;
+  if (const auto* step = std::get_if<DeferredReplyStep>(&action)) return step->reply;
+  if (const auto* step = std::get_if<StoredKeysStep>(&action)) return step->found;
+  const auto* command = std::get_if<CommandStep>(&action);
+  if (command == nullptr || !command->deferred_name.empty()) return nullptr;
+  return reduce_reply(command->reply, command->record);
+}
 
 // Removes integers other than 0 and -1, because times and retry counts vary between runs.
 Json strip_numbers(Json reply) {
@@ -359,7 +355,7 @@ void run_steps(const Transcript& transcript, cluster::Cluster& cluster,
 
 void read_recorded_steps(const Transcript& transcript, const StepListener& on_step) {
   for (const Step& step : transcript.steps) {
-    if (!on_step({.value = std::visit(RecordedResult{}, step.action)}, NameMap())) return;
+    if (!on_step({.value = find_recorded_result(step.action)}, NameMap())) return;
   }
 }
 

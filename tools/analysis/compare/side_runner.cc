@@ -25,8 +25,7 @@ RecordPair SideRunner::execute(const TestRun& run, std::uint64_t seed, std::size
                                ClusterCache& cache) const {
   check_interrupt();
   const Execution execution{.seed = seed,
-                            .observes = comparison_.count_binaries() == 2,
-                            .is_exact = comparison_.has_recordings(),
+                            .pairing = comparison_.pairing(),
                             .last_event = last_event,
                             .interrupt = options_.interrupt};
   const auto execute_side = [&](const Side& side) {

@@ -4,22 +4,17 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <map>
-#include <numeric>
 #include <tuple>
 #include <utility>
 
 #include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
-#include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/json.h"
 
 namespace slotlab::compare {
 namespace {
 
-constexpr std::size_t kCandidateWalks = 20;
-constexpr std::size_t kSelectedWalks = 2;
 constexpr std::size_t kMaxRunsPerStart = 32;
 
 void describe_view(const scenario::ViewSpec& view, std::vector<std::string>& parts) {
@@ -184,38 +179,6 @@ std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
     }
   }
   return runs;
-}
-
-std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
-                                        const std::vector<TestRunPtr>& others) {
-  if (options.only.starts_with("walk/")) {
-    const auto seed = read_number<std::uint64_t>(options.only.substr(options.only.find('/') + 1));
-    return seed ? std::vector{*seed} : std::vector<std::uint64_t>();
-  }
-  if (!options.selects("walk")) return {};
-  std::vector<std::uint64_t> seeds(options.walks.value_or(kCandidateWalks));
-  std::iota(seeds.begin(), seeds.end(), options.seed);
-  if (options.walks) return seeds;
-  // A greedy set cover: each selected walk has the most transitions that no earlier run has.
-  std::map<std::uint64_t, std::set<std::string>> uncovered;  // by seed
-  for (const std::uint64_t seed : std::exchange(seeds, {})) {
-    uncovered[seed] = ReplayedRun(seed, options.dialect).list_transitions();
-  }
-  const auto cover = [&](const std::set<std::string>& transitions) {
-    for (auto& entry : uncovered) {
-      std::erase_if(entry.second, [&](const auto& each) { return transitions.contains(each); });
-    }
-  };
-  for (const TestRunPtr& run : others) {
-    cover(dynamic_cast<const ReplayedRun&>(*run).list_transitions());
-  }
-  while (seeds.size() < kSelectedWalks) {
-    const auto best = uncovered.extract(std::ranges::max_element(
-        uncovered, {}, [](const auto& entry) { return entry.second.size(); }));
-    seeds.push_back(best.key());
-    cover(best.mapped());
-  }
-  return seeds;
 }
 
 std::vector<std::string> describe_cluster(const TestRun& run) {

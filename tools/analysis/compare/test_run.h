@@ -9,7 +9,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -36,7 +35,7 @@ struct Record {
   std::vector<RecordedEvent> events = {};  // the events that were started, numbered from 1
   std::vector<replay::Observation> observations = {}, logs = {};  // by ascending event
   std::vector<replay::Intervention> interventions = {};
-  // Why the run could not continue: a crash or an impossible event. Without Execution::observes,
+  // Why the run could not continue: a crash or an impossible event. Except between two binaries,
   // it can also be a timeout, or a value that differs from the model. Its `default_output` is the
   // value with which the run would have continued.
   std::optional<replay::Observation> end = {};
@@ -56,10 +55,16 @@ struct ClusterCache {
   replay::ServerCache replayed;
 };
 
+// The kinds of the two sides, which determine what a Record contains.
+enum class Pairing : std::uint8_t {
+  with_model,      // the values that the model has
+  with_recording,  // the values of a transcript, in its full detail, such as the types of replies
+  two_binaries,    // all values, even after a timeout or a difference from the model
+};
+
 struct Execution {
   std::uint64_t seed = 1;
-  bool observes = false;  // both sides are binaries: record all values, up to the last event
-  bool is_exact = false;  // record as much detail as a transcript, such as the types of replies
+  Pairing pairing = Pairing::with_model;
   std::size_t last_event = SIZE_MAX;  // later events are not executed
   const std::atomic<bool>* interrupt = nullptr;
   // If set, it is called before `last_event`, and the servers wait until it returns.
@@ -103,16 +108,14 @@ class TestRun {
 };
 
 // Tries to remove each item, from the last to the first, and keeps the removal if `accept` holds
-// for the remaining items. Returns true if any was removed.
+// for the remaining items.
 template <class Item, class Predicate>
-bool remove_items(std::vector<Item>& items, const Predicate& accept) {
-  const std::size_t size = items.size();
-  for (std::size_t i = size; i-- > 0;) {
+void remove_items(std::vector<Item>& items, const Predicate& accept) {
+  for (std::size_t i = items.size(); i-- > 0;) {
     std::vector<Item> fewer = items;
     fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
     if (accept(fewer)) items = std::move(fewer);
   }
-  return items.size() < size;
 }
 
 // Returns the kind of a command, such as "cluster-setslot" or "migrate". Those that are not about
@@ -139,11 +142,10 @@ class ReplayedRun final : public TestRun {
 
   const sim::System& system() const { return *system_; }
   const std::vector<sim::Action>& actions() const { return actions_; }
-  // Returns the kinds of transition that the nodes take: which input changes which parts of a
-  // node's state, and causes which kinds of message.
-  std::set<std::string> list_transitions() const;
 
  private:
+  class Shrinker;
+
   scenario::Scenario scenario_;
   replay::EventScript script_;  // empty for a walk
   std::shared_ptr<const sim::System> system_;

@@ -7,7 +7,6 @@
 #include <span>
 
 #include "models/protocol/reply_reader.h"
-#include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/runner.h"
 #include "tools/analysis/compare/test_run.h"
@@ -154,8 +153,8 @@ class StepRecorder {
   }
 
  private:
-  bool compares_two_binaries() const { return execution_.observes; }
-  bool compares_with_recording() const { return execution_.is_exact; }
+  bool compares_two_binaries() const { return execution_.pairing == Pairing::two_binaries; }
+  bool compares_with_recording() const { return execution_.pairing == Pairing::with_recording; }
 
   // Records the next step's event, and stops for a debugger. Returns false after the last step.
   bool start_step() {
@@ -166,7 +165,11 @@ class StepRecorder {
     if (compares_with_recording() && step.line > 0)
       event.text += fmt::format(" (line {})", step.line);
     const bool is_breakpoint = execution_.on_stop && done + 1 == execution_.last_event;
-    if (servers_ == nullptr || !is_breakpoint) return true;
+    if (servers_ != nullptr && is_breakpoint) wait_for_debugger();
+    return true;
+  }
+
+  void wait_for_debugger() {
     std::vector<replay::DebugTarget> targets;
     for (const cluster::Endpoint& node : servers_->endpoints()) {
       if (servers_->status(node.name) >= sim::Status::down) continue;
@@ -174,7 +177,6 @@ class StepRecorder {
           {node.name, servers_->simulation().debugger_command(servers_->host(node.name))});
     }
     execution_.on_stop(record_.events.back().text, targets);
-    return true;
   }
 
   void record_step(const StepResult& step, const NameMap& names) {
@@ -345,7 +347,7 @@ class TimedRun final : public TestRun {
           {.dialect = model, .seed = execution.seed, .slots = find_referenced_slots(transcript_)});
       StepRecorder(transcript_, execution, nullptr, record).run(&nodes);
     };
-    if (!execution.is_exact) return record_run(run);
+    if (execution.pairing != Pairing::with_recording) return record_run(run);
     Record record;
     run(record);  // an InputError propagates: a transcript that the model rejects is bad input
     return record;

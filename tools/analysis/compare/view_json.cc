@@ -1,32 +1,14 @@
 #include "tools/analysis/compare/view_json.h"
 
-#include <fmt/format.h>
-
-#include <algorithm>
 #include <map>
 
 #include "models/protocol/server_text.h"
+#include "models/protocol/slot_ranges.h"
 
 namespace slotlab::compare {
 namespace {
 
 using protocol::SlotRange;
-
-std::vector<SlotRange> complement_ranges(std::vector<SlotRange> assigned) {
-  std::ranges::sort(assigned);
-  std::vector<SlotRange> gaps;
-  unsigned next = 0;
-  const auto add_gap = [&](unsigned end) {
-    if (next >= end) return;
-    gaps.push_back({static_cast<protocol::Slot>(next), static_cast<protocol::Slot>(end - 1)});
-  };
-  for (const SlotRange& range : assigned) {
-    add_gap(range.first);
-    next = std::max(next, range.last + 1u);
-  }
-  add_gap(protocol::kSlots);
-  return gaps;
-}
 
 Json open_slots_to_json(const std::vector<protocol::OpenSlot>& open_slots, const NameMap& names) {
   Json out = Json::object();
@@ -73,9 +55,8 @@ Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& nam
   view["currentEpoch"] = local.current_epoch;
   view["configEpoch"] = local.config_epoch;
   view["owners"] = owners;
-  if (const std::string unassigned = format_ranges(complement_ranges(owned)); !unassigned.empty()) {
-    view["unassigned"] = unassigned;
-  }
+  const std::vector<SlotRange> unassigned = subtract_ranges(protocol::kEverySlot, owned);
+  if (!unassigned.empty()) view["unassigned"] = format_ranges(unassigned);
   view["epochs"] = epochs;
   view["replicas"] = replicas;
   view["failed"] = failed;

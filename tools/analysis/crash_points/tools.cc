@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -10,6 +10,7 @@
 #include "models/operator/operator.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
+#include "models/scenario/load.h"
 #include "sim/system/world.h"
 #include "tools/analysis/check/variation.h"
 
@@ -19,67 +20,26 @@ namespace {
 
 constexpr int kMaxPlanningQueries = 10'000;
 
-// A slot and a hash tag that maps to it.
-struct ExampleSlot {
-  protocol::Slot number;
-  const char* tag;
-};
-constexpr ExampleSlot kMigratedSlot = {7, "41432"};
-constexpr ExampleSlot kRebalancedSlot = {1, "22179"};
-
-scenario::NodeSpec make_master(const char* name, std::initializer_list<protocol::Slot> slots) {
-  scenario::NodeSpec node;
-  node.name.value = name;
-  for (const protocol::Slot slot : slots) node.slots.push_back({{slot, slot}, {}});
-  return node;
-}
-
-scenario::KeysInSlot make_keys(ExampleSlot slot, std::initializer_list<const char*> names) {
-  scenario::KeysInSlot keys{.slot = {slot.number, {}}, .names = {}};
-  for (const char* name : names)
-    keys.names.push_back({fmt::format("{}{{{}}}", name, slot.tag), {}});
-  return keys;
-}
-
-std::vector<scenario::NodeSpec> make_three_masters() {
-  std::vector nodes = {make_master("A", {kMigratedSlot.number}), make_master("B", {}),
-                       make_master("C", {})};
-  for (scenario::NodeSpec& node : nodes) node.anchor = true;  // an extra slot that never moves
-  return nodes;
-}
-
-// With three keys, either node can hold the majority, which determines how a later fix behaves.
-void set_up_reshard(scenario::Scenario& scenario, scenario::ToolSpec& tool) {
-  scenario.nodes = make_three_masters();
-  scenario.nodes[0].keys = {make_keys(kMigratedSlot, {"k1", "k2", "k3"})};
-  tool.kind = oper::ToolKind::reshard;
-  tool.slot.value = kMigratedSlot.number;
-  tool.from.value = "A";
-  tool.to.value = "B";
-}
-
-// A migration from A to B was interrupted after one of two keys.
-void set_up_fix(scenario::Scenario& scenario, scenario::ToolSpec& tool) {
-  scenario.nodes = make_three_masters();
-  scenario.nodes[0].keys = {make_keys(kMigratedSlot, {"k1"})};
-  scenario.nodes[1].keys = {make_keys(kMigratedSlot, {"k2"})};
-  const auto slots = scenario.nodes[0].slots.front();
-  scenario::ViewSpec source, destination;
-  source.node.value = "A";
-  source.migrating.push_back({.slots = slots, .node = "B"});
-  destination.node.value = "B";
-  destination.importing.push_back({.slots = slots, .node = "A"});
-  scenario.views = {source, destination};
-  tool.kind = oper::ToolKind::fix;
-  tool.slot.value = kMigratedSlot.number;
-}
-
-// One slot must move from A to B.
-void set_up_rebalance(scenario::Scenario& scenario, scenario::ToolSpec& tool) {
-  scenario.nodes = {make_master("A", {kRebalancedSlot.number, 2, 3}), make_master("B", {4})};
-  scenario.nodes[0].keys = {make_keys(kRebalancedSlot, {"k1"})};
-  tool.kind = oper::ToolKind::rebalance;
-}
+// The cluster on which each tool runs by default. The slot "anchor" is one that never moves.
+const std::map<std::string, std::string> kToolScenarios = {
+    // With three keys, either node can hold the majority, which determines what a later fix does.
+    {"reshard", R"(cluster:
+  A: {slots: [7, anchor], keys: {7: 3}}
+  B: {slots: [anchor]}
+  C: {slots: [anchor]}
+operator: {tool: reshard 7.0, slot: 7, from: A, to: B, fair: true})"},
+    // A migration from A to B was interrupted after one of two keys.
+    {"fix", R"(cluster:
+  A: {slots: [7, anchor], keys: {7: ["k1{41432}"]}}
+  B: {slots: [anchor], keys: {7: ["k2{41432}"]}}
+  C: {slots: [anchor]}
+views: {A: {migrating: {7: B}}, B: {importing: {7: A}}}
+operator: {tool: fix 7.0, slot: 7, fair: true})"},
+    // One slot must move from A to B.
+    {"rebalance", R"(cluster:
+  A: {slots: [1, 2, 3], keys: {1: 1}}
+  B: {slots: [4]}
+operator: {tool: rebalance 7.0, fair: true})"}};
 
 std::optional<sim::Action> find_next_step(const sim::World& world, sim::ActorId operator_id) {
   for (const sim::Action action : world.enabled_actions()) {
@@ -130,28 +90,16 @@ oper::ToolVersion select_tool_version(const std::string& dialect) {
 
 std::optional<scenario::Scenario> make_tool_scenario(const std::string& name,
                                                      const std::string& dialect) {
-  scenario::Scenario scenario;
-  scenario::OperatorSpec& op = scenario.operators.emplace_back();
-  op.name.value = "operator";
-  op.fair = true;  // the operator does not idle forever
-  scenario::ToolSpec& tool = op.tool.emplace();
+  if (!kToolScenarios.contains(name)) return std::nullopt;
+  scenario::Scenario scenario = scenario::load_text("title: t\n" + kToolScenarios.at(name), name);
+  scenario::ToolSpec& tool = *scenario.operators.front().tool;
   tool.version = select_tool_version(dialect);
-  if (name == "reshard") {
-    set_up_reshard(scenario, tool);
-  } else if (name == "fix") {
-    set_up_fix(scenario, tool);
-  } else if (name == "rebalance") {
-    set_up_rebalance(scenario, tool);
-  } else {
-    return std::nullopt;
-  }
   // Indexed by the values of oper::ToolVersion that select_tool_version() returns.
   static constexpr const char* kPrograms[] = {"redis-trib.rb", "redis-cli --cluster",
                                               "valkey-cli --cluster"};
-  scenario.file = name;                        // error messages quote it
   scenario.servers.failure_detection = false;  // keeps the searches exhaustive
   scenario.title = fmt::format("{} {}", kPrograms[static_cast<std::size_t>(tool.version)], name);
-  scenario.dialects.push_back({dialect, {}});
+  scenario.dialects = {{dialect, {}}};
   scenario.checks = scenario::make_default_checks(scenario);
   return scenario;
 }

@@ -1,14 +1,8 @@
-// Some servers hide keys: COUNTKEYSINSLOT replies 0 for a slot that they neither own nor import. If
-// INFO keyspace has 10 keys and the slots add up to 8, either 2 are hidden or a client wrote in
-// between. The counting functions rule out the latter, by a transaction or by two equal passes.
 #include "tools/analysis/diagnose/evidence/node_queries.h"
 
 #include <algorithm>
-#include <numeric>
 
-#include "models/protocol/dialect.h"
 #include "models/protocol/key_slot.h"
-#include "models/protocol/rules.h"
 #include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
 #include "sim/base/text.h"
@@ -22,8 +16,6 @@ using protocol::Args;
 using protocol::Reply;
 using protocol::Slot;
 
-constexpr std::int64_t kSmallDatabaseKeys = 100;  // up to this size, try count_scanned_slots()
-
 // Appends the strings and numbers of a nested reply, in order.
 void append_scalars(const Reply& reply, std::vector<std::string>& values) {
   if (reply.type == Reply::Type::integer) return values.push_back(std::to_string(reply.number));
@@ -31,143 +23,10 @@ void append_scalars(const Reply& reply, std::vector<std::string>& values) {
   for (const Reply& item : reply.items) append_scalars(item, values);
 }
 
-void require_type(const Reply& reply, Reply::Type type, const std::string& command) {
-  if (reply.type == type) return;
-  if (reply.is_error()) throw QueryRefused(command + ": " + reply.text);
-  throw ConnectionError(command + ": unexpected reply");
-}
-
 Reply query(Session& session, const Args& args, Reply::Type type) {
   Reply reply = session.call(args);
   require_type(reply, type, join_with_spaces(args));
   return reply;
-}
-
-// Key counts by database, from the reply to INFO keyspace: "db0:keys=5,expires=0".
-std::map<std::uint32_t, std::int64_t> parse_keyspace(const Reply& reply) {
-  require_type(reply, Reply::Type::bulk, "INFO keyspace");
-  NodeFacts facts;
-  const bool is_valid = reply.text.starts_with("# Keyspace") && read_info_text(reply.text, facts);
-  if (!is_valid || !facts.databases) throw ConnectionError("INFO keyspace: unexpected reply");
-  return *facts.databases;
-}
-
-struct KeyCounts {
-  std::map<Slot, std::int64_t> by_slot;  // without empty slots
-  std::int64_t uncounted = 0;            // INFO keyspace minus the sum of by_slot
-  bool operator==(const KeyCounts&) const = default;
-};
-
-// Returns a SCAN whose COUNT is large enough to list a small database in one call.
-Args make_scan() { return {"SCAN", "0", "COUNT", std::to_string(10 * kSmallDatabaseKeys)}; }
-
-// Returns the results, or nothing if the server refuses the transaction.
-std::vector<Reply> run_transaction(Session& session, const std::vector<Args>& commands) {
-  if (session.call({"MULTI"}).is_error()) return {};
-  session.call_all(commands);
-  Reply results = session.call({"EXEC"});
-  if (results.items.size() != commands.size()) return {};
-  return std::move(results.items);
-}
-
-// COUNTKEYSINSLOT for some slots of the selected database, then INFO keyspace.
-class CountQuery {
- public:
-  explicit CountQuery(std::vector<Slot> slots) : slots_(std::move(slots)) {
-    for (const Slot slot : slots_)
-      commands_.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
-    commands_.push_back({"INFO", "keyspace"});
-  }
-
-  KeyCounts run(Session& session, std::uint32_t database) const {
-    return parse(session.call_all(commands_), database);
-  }
-
-  // For a server that refuses INFO. The result has no meaningful `uncounted`.
-  KeyCounts run_without_total(Session& session) const {
-    std::vector<Reply> replies = session.call_all(commands_);
-    replies.back() = Reply::bulk("# Keyspace");  // an empty section replaces the error
-    return parse(replies, 0);
-  }
-
-  // Returns nullopt if the server refuses the transaction.
-  std::optional<KeyCounts> run_atomically(Session& session, std::uint32_t database) const {
-    const std::vector<Reply> results = run_transaction(session, commands_);
-    if (results.empty()) return std::nullopt;
-    return parse(results, database);
-  }
-
-  // Like run_atomically() for database 0, but repeats the SCAN in the transaction to prove that
-  // `slots_` has all visible keys. Returns nullopt unless that SCAN is complete and equals `scan`,
-  // and the database has no key with an expiry, which SCAN could skip.
-  std::optional<KeyCounts> run_with_scan(Session& session, const Reply& scan) const {
-    std::vector<Args> commands = commands_;
-    commands.push_back(make_scan());
-    std::vector<Reply> results = run_transaction(session, commands);
-    if (results.empty() || results.back() != scan) return std::nullopt;
-    if (scan.items[0].text != "0") return std::nullopt;  // the cursor of an incomplete SCAN
-    results.pop_back();
-    if (results.back().text.find(",expires=0,") == std::string::npos) return std::nullopt;
-    return parse(results, 0);
-  }
-
- private:
-  KeyCounts parse(const std::vector<Reply>& replies, std::uint32_t database) const {
-    const std::string command = "CLUSTER COUNTKEYSINSLOT";
-    KeyCounts counts;
-    counts.uncounted = parse_keyspace(replies.back())[database];
-    for (std::size_t i = 0; i < slots_.size(); ++i) {
-      require_type(replies[i], Reply::Type::integer, command);
-      const std::int64_t count = replies[i].number;
-      if (count < 0 || count > kMaxKeyCount)
-        throw ConnectionError(command + ": count out of range");
-      if (count > 0) counts.by_slot[slots_[i]] = count;
-      counts.uncounted -= count;
-    }
-    return counts;
-  }
-
-  std::vector<Slot> slots_;
-  std::vector<Args> commands_;
-};
-
-const CountQuery& get_all_slots_query() {
-  static const CountQuery all_slots = [] {
-    std::vector<Slot> slots(protocol::kSlots);
-    std::iota(slots.begin(), slots.end(), Slot{0});
-    return CountQuery(std::move(slots));
-  }();
-  return all_slots;
-}
-
-// In a small database, one SCAN shows which slots to count. Returns nullopt unless these slots
-// account for all visible keys at one instant. Servers that hide keys have only database 0.
-std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t database,
-                                             bool hides_keys) {
-  const Reply scan = session.call(make_scan());
-  if (scan.items.size() != 2) return std::nullopt;
-  std::set<Slot> slots;
-  for (const Reply& key : scan.items[1].items) slots.insert(protocol::key_slot(key.text));
-  const CountQuery scanned(std::vector(slots.begin(), slots.end()));
-  auto counts = scanned.run_atomically(session, database);
-  if (!counts || counts->uncounted == 0) return counts;
-  // The other keys are hidden, or in slots that the SCAN did not show. A second SCAN decides.
-  return hides_keys ? scanned.run_with_scan(session, scan) : std::nullopt;
-}
-
-// Tries without a transaction first, because one with 16,384 commands blocks the server's clients.
-KeyCounts count_all_slots(Session& session, std::uint32_t database, bool hides_keys) {
-  const CountQuery& all_slots = get_all_slots_query();
-  KeyCounts counts = all_slots.run(session, database);
-  const auto is_unchanged = [&] { return all_slots.run(session, database) == counts; };
-  // Concurrent writes can mask hidden keys in one pass, so confirm the counts with a second.
-  if (counts.uncounted == 0 && (!hides_keys || is_unchanged())) return counts;
-  if (auto atomic = all_slots.run_atomically(session, database)) return *std::move(atomic);
-  // The server refuses transactions, so only a second, equal pass can confirm the counts.
-  if (is_unchanged()) return counts;
-  if (hides_keys) throw QueryRefused("key counts are changing, and the server refuses MULTI/EXEC");
-  counts.uncounted = 0;  // every slot was counted, and writes explain the difference
-  return counts;
 }
 
 // Returns an empty string if CONFIG is denied or renamed, or if there is no such parameter.
@@ -245,6 +104,12 @@ void read_info_reply(Session& session, NodeFacts& facts) {
 }
 
 }  // namespace
+
+void require_type(const Reply& reply, Reply::Type type, const std::string& command) {
+  if (reply.type == type) return;
+  if (reply.is_error()) throw QueryRefused(command + ": " + reply.text);
+  throw ConnectionError(command + ": unexpected reply");
+}
 
 View query_view(Session& session, const Address& address) {
   const std::string text = query(session, {"CLUSTER", "NODES"}, Reply::Type::bulk).text;
@@ -344,30 +209,6 @@ std::uint16_t query_peer_port(Session& session, const protocol::NodeLine& self,
     if (port && *port != 0) return *port;
   }
   return 0;
-}
-
-void query_key_counts(Session& session, NodeFacts& facts) {
-  const auto dialect = protocol::find_dialect(find_nearest_dialect(facts.version));
-  const bool hides_keys = !dialect || dialect->has(protocol::Rule::unowned_keys_hidden);
-  const Reply keyspace = session.call({"INFO", "keyspace"});
-  if (keyspace.is_error()) {  // keep the counts of database 0 before parse_keyspace() throws
-    for (const auto& [slot, count] : get_all_slots_query().run_without_total(session).by_slot)
-      facts.keys.slots[slot].count = static_cast<std::uint64_t>(count);
-  }
-  facts.databases = parse_keyspace(keyspace);
-  NodeKeys keys{.complete = true};
-  std::int64_t uncounted = 0;
-  for (const auto& [database, total] : *facts.databases) {
-    if (database != 0) query(session, {"SELECT", std::to_string(database)}, Reply::Type::status);
-    std::optional<KeyCounts> counts;
-    if (total <= kSmallDatabaseKeys) counts = count_scanned_slots(session, database, hides_keys);
-    if (!counts) counts = count_all_slots(session, database, hides_keys);
-    uncounted += counts->uncounted;
-    for (const auto& [slot, count] : counts->by_slot)
-      keys.slots[slot].count += static_cast<std::uint64_t>(count);
-  }
-  facts.keys = std::move(keys);
-  facts.uncounted = uncounted;
 }
 
 void query_key_names(Session& session, Slot slot, SlotKeys& keys) {

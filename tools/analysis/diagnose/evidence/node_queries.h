@@ -13,6 +13,9 @@ class QueryRefused : public cluster::ConnectionError {
   explicit QueryRefused(const std::string& message) : ConnectionError(message) {}
 };
 
+void require_type(const protocol::Reply& reply, protocol::Reply::Type type,
+                  const std::string& command);
+
 // Sends CLUSTER NODES. The result has a `myself` line.
 // ERRORS: also throws InputError for a malformed line.
 View query_view(Session& session, const Address& address);

@@ -23,11 +23,11 @@ struct FactWriter {
     one.add(static_cast<SlotClass>(c));
     return protocol::format_slots(settings.slots, one);
   }
-  void label(std::string subject, std::string value) {
-    facts.push_back(sim::make_labelled_fact(std::move(subject), std::move(value)));
+  sim::Fact& label(std::string subject, std::string value) {
+    return facts.emplace_back(sim::make_labelled_fact(std::move(subject), std::move(value)));
   }
-  void phrase(std::string subject, std::string value) {
-    facts.push_back(sim::make_phrase_fact(std::move(subject), std::move(value)));
+  sim::Fact& phrase(std::string subject, std::string value) {
+    return facts.emplace_back(sim::make_phrase_fact(std::move(subject), std::move(value)));
   }
   void plain(std::string text) { facts.push_back(sim::make_flag_fact(std::move(text))); }
 };
@@ -35,7 +35,8 @@ struct FactWriter {
 void write_myself(FactWriter& out) {
   const DurableState& config = out.state.config;
   const NodeRecord& mine = config.nodes.at(config.me);
-  out.label("role", mine.replica ? "replica of " + out.name(mine.master) : "master");
+  out.label("role", mine.replica ? "replica of " + out.name(mine.master) : "master").essential =
+      true;
   const std::string epoch = std::to_string(mine.config_epoch);
   out.facts.push_back({.subject = "config epoch of " + out.name(config.me),
                        .value = epoch,
@@ -43,16 +44,16 @@ void write_myself(FactWriter& out) {
                        .authoritative = true});
   out.phrase("current epoch", std::to_string(config.current_epoch));
   if (config.last_vote_epoch != 0) {
-    out.phrase("voted in epoch", std::to_string(config.last_vote_epoch));
+    out.phrase("voted in epoch", std::to_string(config.last_vote_epoch)).essential = true;
   }
-  out.phrase("cluster state", out.state.memory.state_ok ? "ok" : "fail");
+  out.phrase("cluster state", out.state.memory.state_ok ? "ok" : "fail").essential = true;
 }
 
 void write_slots(FactWriter& out) {
   const DurableState& config = out.state.config;
   for (std::size_t i = 0; i < config.owner.size(); ++i) {
     const std::string slot = out.slot(i);
-    out.label("owner of " + slot, out.name(config.owner[i]));
+    out.label("owner of " + slot, out.name(config.owner[i])).essential = true;
     out.facts.back().significant = config.owner[i] == config.me;
     if (config.handover) {
       out.label("record version of " + slot,
@@ -62,11 +63,12 @@ void write_slots(FactWriter& out) {
       out.plain(fmt::format("knows that the owner of {} no longer claims it", slot));
     }
     if (config.migrating_to[i] != kNoNode) {
-      out.phrase("migrating " + slot, "to " + out.name(config.migrating_to[i]));
+      out.phrase("migrating " + slot, "to " + out.name(config.migrating_to[i])).essential = true;
       out.facts.back().significant = true;
     }
     if (config.importing_from[i] != kNoNode) {
-      out.phrase("importing " + slot, "from " + out.name(config.importing_from[i]));
+      out.phrase("importing " + slot, "from " + out.name(config.importing_from[i])).essential =
+          true;
       out.facts.back().significant = true;
     }
   }
@@ -84,7 +86,8 @@ void write_peer(FactWriter& out, NodeId id, const NodeRecord& record) {
         {.subject = "role of " + name, .value = role, .text = "knows " + name + " as a " + role});
   }
   out.label("config epoch of " + name, std::to_string(record.config_epoch));
-  if (record.fail || record.pfail) out.phrase(name, record.fail ? "fail" : "fail?");
+  if (record.fail || record.pfail)
+    out.phrase(name, record.fail ? "fail" : "fail?").essential = true;
   if (record.no_addr) out.plain(name + " has no address");
   if (record.no_failover) out.plain(name + " has the nofailover flag");
 }
@@ -131,7 +134,8 @@ void write_jobs(FactWriter& out) {
                                                         : " to " + out.name(job.target);
     out.label(fmt::format("{} of {}{}", job.is_import ? "import" : "export",
                           protocol::format_slots(out.settings.slots, job.slots), direction),
-              std::string(state_name(out.settings.migrations, job)));
+              std::string(state_name(out.settings.migrations, job)))
+        .essential = true;
   }
 }
 
@@ -147,7 +151,7 @@ void write_data(FactWriter& out) {
     if (state.keys[i].empty()) continue;
     std::vector<std::string> names;
     for (const auto& [key, value] : state.keys[i]) names.push_back(key);
-    out.label("keys of " + out.slot(i), join_with_spaces(names));
+    out.label("keys of " + out.slot(i), join_with_spaces(names)).essential = true;
   }
   if (state.memory.migration) {
     const Migration& migration = *state.memory.migration;

@@ -55,9 +55,13 @@ std::string format_dialect_text(const Context& context, protocol::ServerString t
   return fmt::vformat(context.settings.dialect.text(text), store);
 }
 
+Reply unmodelled_err(std::string_view text) {
+  return {.type = Reply::Type::error, .text = err(text).text, .is_unmodelled = true};
+}
+
 Reply not_modelled(std::string_view feature) {
-  return err(fmt::format("{} is not modelled; run Slotlab with --server PATH to use a real server",
-                         feature));
+  return unmodelled_err(fmt::format(
+      "{} is not modelled; run Slotlab with --server PATH to use a real server", feature));
 }
 
 }  // namespace slotlab::node

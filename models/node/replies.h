@@ -24,7 +24,9 @@ Reply err(std::string_view text);
 // Returns the server's arity error. `command` is the name in the command table.
 Reply wrong_number_of_arguments(std::string_view command);
 Reply not_an_integer();
-// Returns the error for a feature that only a real server has. It suggests --server.
+// Returns err(text), marked as a limit of the model.
+Reply unmodelled_err(std::string_view text);
+// Returns that error for a feature that only a real server has. It suggests --server.
 Reply not_modelled(std::string_view feature);
 Reply invalid_slot();
 Reply unknown_node(std::string_view id);

@@ -426,6 +426,7 @@ sim::Fact Operator::make_progress_fact() const {
 
 std::vector<sim::Fact> Operator::local_view() const {
   std::vector<sim::Fact> facts = {make_progress_fact()};
+  facts.front().essential = true;
   if (state_.progress != Progress::running) return facts;
   if (!state_.cursor.keys.empty()) {
     facts.push_back(

@@ -40,6 +40,7 @@ struct Reply {
   std::int64_t number = 0;        // integer
   std::vector<Reply> items = {};  // array
   WireType wire_type = WireType::plain;
+  bool is_unmodelled = false;  // A model node has rejected a command that a server would execute.
 
   auto members() const { return std::tie(type, text, number, items); }
   bool operator==(const Reply& other) const { return members() == other.members(); }

@@ -10,6 +10,7 @@ std::vector<Fact> collect_local_views(const SystemView& view) {
     const auto add_status = [&](std::string_view text) {
       facts.push_back(
           {.subject = std::string(kStatus), .value = std::string(text), .text = std::string(text)});
+      facts.back().essential = true;
     };
     switch (view.environment().status[a]) {
       case Status::up:

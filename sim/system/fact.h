@@ -17,6 +17,7 @@ struct Fact {
   bool routine = false;        // changes are not worth reporting, such as operator progress
   bool significant = false;    // changes are reported even amid routine events: an open slot
   bool authoritative = false;  // about the actor itself, and copied by others: its config epoch
+  bool essential = false;      // shown even to a learner: a role, a slot's owner, a failure
   auto operator<=>(const Fact&) const = default;
 };
 

@@ -34,7 +34,7 @@ std::int64_t count_replicas(const Context& context, std::uint64_t offset) {
 Reply block_client(Context& context, const PendingWait& wait) {
   auto& waits = context.memory().waits;
   if (waits.size() == kMaxWaits) {
-    return err(fmt::format("more than {} blocked clients are not modelled", kMaxWaits));
+    return unmodelled_err(fmt::format("more than {} blocked clients are not modelled", kMaxWaits));
   }
   std::uint8_t number = 0;
   while (waits.contains(number)) ++number;
@@ -45,7 +45,8 @@ Reply block_client(Context& context, const PendingWait& wait) {
 
 Reply wait_for_replicas(Context& context, const Args& args) {
   const protocol::Dialect& dialect = context.settings.dialect;
-  if (!context.settings.uses_wait) return err("WAIT is not modelled unless a step sends it");
+  if (!context.settings.uses_wait)
+    return unmodelled_err("WAIT is not modelled unless a step sends it");
   if (context.my_record().replica && dialect.descends_from(Release::redis_7_0)) {
     return refuse_on_replica(dialect);
   }

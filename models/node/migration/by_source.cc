@@ -233,7 +233,8 @@ Reply establish(Context& context, const Args& args) {
   }
   if (!source || !has_name || ranges.empty()) return err("syntax error");
   const std::string reason = check_import(context, to_slot_classes(context, ranges), *source);
-  return err(reason.empty() ? "a client acting as the source is not modelled" : reason);
+  return reason.empty() ? unmodelled_err("a client acting as the source is not modelled")
+                        : err(reason);
 }
 
 Reply valkey_syncslots(Context& context, const Args& args) {

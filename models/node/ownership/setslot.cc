@@ -161,8 +161,8 @@ ParseResult parse_setslot(Context& context, const std::vector<std::string>& args
   if (!number) return make_parse_error("Invalid or out of range slot");
   const std::optional<SlotClass> slot = find_single_slot_class(context, *number);
   if (!slot)
-    return make_parse_error(
-        fmt::format("slot {} is not modelled individually in this scenario", *number));
+    return {.error = unmodelled_err(
+                fmt::format("slot {} is not modelled individually in this scenario", *number))};
   if (const auto text = check_no_redis_tasks(context, *number, *slot))
     return make_parse_error(*text);
   const std::optional<Action> action = parse_action(context, args);

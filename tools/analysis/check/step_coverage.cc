@@ -22,8 +22,7 @@ bool is_unmodelled_on(const sim::Actor& node, sim::ActorId caller,
   node.clone()->receive(caller, 0, command, effects);
   return std::ranges::any_of(effects.outputs, [](const sim::Output& output) {
     const auto* message = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
-    return message != nullptr && message->reply.is_error() &&
-           message->reply.text.find(" not modelled") != std::string::npos;
+    return message != nullptr && message->reply.is_unmodelled;
   });
 }
 

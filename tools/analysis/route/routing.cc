@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "models/protocol/key_slot.h"
+#include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
 #include "sim/system/world.h"
 #include "tools/analysis/diagnose/findings/diagnosis.h"
@@ -66,23 +67,28 @@ scenario::OperatorSpec make_query_operator(const scenario::Scenario& setup,
   return op;
 }
 
-// Returns the error of a reply, or "". A model node's address in it is replaced by the node's name.
-std::string format_route_error(const protocol::Directory& directory, const sim::Message& message) {
-  const auto* response = dynamic_cast<const protocol::ReplyMessage*>(&message);
-  if (response == nullptr || !response->reply.is_error()) return {};
-  const std::string& reply = response->reply.text;
+struct QueryReply {
+  std::string error = {}, redirects_to = {};  // "MOVED 7 B" and "B"; empty if the keys are served
+};
+
+QueryReply read_query_reply(const protocol::Directory& directory, const sim::World::Event& event) {
+  if (event.replies.empty()) return {"no reply"};
+  const auto* message = dynamic_cast<const protocol::ReplyMessage*>(event.replies[0].message.get());
+  if (message == nullptr || !message->reply.is_error()) return {};
+  const auto target = protocol::parse_redirection(message->reply.text);
   for (const protocol::Identity& node : directory.identities) {
-    const std::string address = fmt::format("{}:{}", node.ip, node.port);
-    if (reply.ends_with(address)) return reply.substr(0, reply.size() - address.size()) + node.name;
+    if (!target || target->address != fmt::format("{}:{}", node.ip, node.port)) continue;
+    const char* const code = target->is_ask ? "ASK" : "MOVED";
+    return {fmt::format("{} {} {}", code, target->slot, node.name), node.name};
   }
-  return reply;
+  return {message->reply.text};
 }
 
 // Returns the replies ordered by query, then by node. Every node stores up to `stored_keys` keys
 // of each query.
-std::vector<std::string> simulate_queries(scenario::Scenario setup, const std::string& dialect,
-                                          const std::vector<RouteQuery>& queries,
-                                          std::size_t stored_keys) {
+std::vector<QueryReply> simulate_queries(scenario::Scenario setup, const std::string& dialect,
+                                         const std::vector<RouteQuery>& queries,
+                                         std::size_t stored_keys) {
   setup.clients = {};
   setup.faults.clear();
   setup.checks.clear();
@@ -100,17 +106,13 @@ std::vector<std::string> simulate_queries(scenario::Scenario setup, const std::s
   const scenario::CompiledScenario compiled = scenario::build(setup, {.dialect = dialect});
   const sim::ActorId client = compiled.roles->operators.front();
   sim::World world(compiled.system);
-  std::vector<std::string> out;
+  std::vector<QueryReply> out;
   while (out.size() < setup.operators.front().steps.size()) {
     const std::vector<sim::Action> enabled = world.enabled_actions();
     const auto next = std::ranges::find_if(enabled, [&](sim::Action action) {
       return action.kind() == sim::ActionKind::step && action.a() == index(client);
     });
-    const sim::World::Event event = world.take(*next);
-    const protocol::Directory& directory = compiled.roles->directory;
-    out.push_back(event.replies.empty()
-                      ? "no reply"
-                      : format_route_error(directory, *event.replies.front().message));
+    out.push_back(read_query_reply(compiled.roles->directory, world.take(*next)));
   }
   return out;
 }
@@ -134,7 +136,8 @@ RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& 
   for (const RouteQuery& query : queries) {
     Route& route = result.routes.emplace_back(Route{query, list_distinct_slots(query), {}});
     for (const scenario::NodeSpec& node : scenario.nodes) {
-      route.replies.push_back({node.name.value, none[reply], first[reply], all[reply]});
+      route.replies.push_back({node.name.value, none[reply].error, first[reply].error,
+                               all[reply].error, all[reply].redirects_to});
       ++reply;
     }
   }
@@ -155,6 +158,7 @@ RoutingResult route_keys(const Evidence& evidence, const std::vector<RouteQuery>
     for (NodeReplies& replies : route.replies) {
       if (std::ranges::count(diagnosis.impact.refusing, replies.node) == 0) continue;
       replies.none = replies.first = replies.all = "CLUSTERDOWN The cluster is down";
+      replies.redirects_to.clear();
     }
   }
   return result;

@@ -19,6 +19,7 @@ struct NodeReplies {
   // The reply depends on which of the keys the node stores, which the topology does not show. These
   // are the errors if it stores none, only the first, or all of them; "" means that it serves them.
   std::string none, first, all;
+  std::string redirects_to = {};  // the node to which `all` sends the client, if any
   bool serves() const { return none.empty() || all.empty(); }
   bool is_uniform() const { return none == first && first == all; }
 };

@@ -2,7 +2,6 @@
 
 #include <set>
 
-#include "models/node/replies.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "sim/base/printable.h"
@@ -52,14 +51,8 @@ bool may_mutate(const protocol::Args& args) {
 
 }  // namespace
 
-bool is_unmodelled(const ToolCommand& command) {
-  // The reply is "ERR <feature> is not modelled; ...". This is the part after the feature.
-  static const std::string kSuffix = node::not_modelled("").text.substr(sizeof "ERR");
-  return command.error.ends_with(kSuffix);
-}
-
 bool is_unmodelled_write(const ToolCommand& command) {
-  return is_unmodelled(command) && (command.is_mutating || command.is("CONFIG"));
+  return command.is_unmodelled && (command.is_mutating || command.is("CONFIG"));
 }
 
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args) {
@@ -118,6 +111,7 @@ void CommandLog::copy_replies() {
     ToolCommand& command = commands_.at(entry.number - 1);
     if (command.executed || entry.reply.empty()) continue;
     command.executed = true;
+    command.is_unmodelled = entry.is_unmodelled;
     if (entry.reply.starts_with('-'))
       command.error = printable(substitute_names(entry.reply.substr(1)));
   }

@@ -11,9 +11,7 @@
 
 namespace slotlab::test {
 
-// Returns whether a model node rejected the command because only a real server implements it.
-bool is_unmodelled(const ToolCommand& command);
-// Returns whether is_unmodelled() holds and the command is CONFIG or may change any state.
+// Returns whether the command is not modelled, and is CONFIG or may change any state.
 bool is_unmodelled_write(const ToolCommand& command);
 // Returns the slot of CLUSTER SETSLOT or MIGRATE, or nullopt for another command.
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args);

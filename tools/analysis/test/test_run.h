@@ -31,11 +31,12 @@ struct TestFault {
 
 struct ToolCommand {
   std::string node;
-  protocol::Args args;        // a node name replaces each ID, and each pair of host and port
-  std::string error = {};     // the error reply, if any, on one line and with node names
-  bool executed = false;      // the node produced a reply
-  bool is_mutating = false;   // it is not known to be read-only
-  bool is_truncated = false;  // `args` is incomplete
+  protocol::Args args;         // a node name replaces each ID, and each pair of host and port
+  std::string error = {};      // the error reply, if any, on one line and with node names
+  bool executed = false;       // the node produced a reply
+  bool is_mutating = false;    // it is not known to be read-only
+  bool is_truncated = false;   // `args` is incomplete
+  bool is_unmodelled = false;  // a model node has rejected it, but a server would execute it
 
   std::string text() const { return protocol::format_quoted(args); }
   std::string describe() const { return node + ": " + text(); }
@@ -44,7 +45,9 @@ struct ToolCommand {
   }
   bool is(std::string_view name) const { return equals_ignore_case(args.front(), name); }
   bool is_migrate() const { return is("MIGRATE"); }
-  auto members() { return std::tie(node, args, error, executed, is_mutating, is_truncated); }
+  auto members() {
+    return std::tie(node, args, error, executed, is_mutating, is_truncated, is_unmodelled);
+  }
 };
 
 // A violation with its position in the run.

@@ -45,16 +45,8 @@ std::string format_repl_help() {
   return format_table(rows, 2);
 }
 
-// Whether a learner can ignore this fact, such as a peer's epoch. The main facts concern slots,
-// keys, roles and failures, or are what a node knows about itself (`authoritative`).
-bool is_minor_fact(const sim::Fact& fact) {
-  if (fact.authoritative || fact.subject == "role" || fact.subject == sim::kStatus) return false;
-  for (const char* prefix : {"owner of ", "migrating ", "importing ", "keys of ", "import of ",
-                             "export of ", "cluster state", "voted in", "progress"}) {
-    if (fact.subject.starts_with(prefix)) return false;
-  }
-  return !fact.value.starts_with("fail");
-}
+// Whether a learner can ignore this fact, such as a peer's epoch.
+bool is_minor_fact(const sim::Fact& fact) { return !fact.essential && !fact.authoritative; }
 
 std::string name_or_none(const properties::ActorRoles& roles, protocol::NodeId id) {
   return id == protocol::kNoNode ? "none" : roles.directory[id].name;

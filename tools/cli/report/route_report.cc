@@ -76,7 +76,7 @@ std::string format_routes(const repair::RoutingResult& result) {
     const auto server = std::ranges::find_if(route.replies, &NodeReplies::serves);
     const bool has_one_server = std::ranges::count_if(route.replies, &NodeReplies::serves) == 1;
     const auto serves_or_redirects = [&](const NodeReplies& each) {
-      const bool redirects = has_one_server && each.all.ends_with(" " + server->node);
+      const bool redirects = has_one_server && each.redirects_to == server->node;
       return each.is_uniform() && (each.serves() || redirects);
     };
     if (std::ranges::all_of(route.replies, serves_or_redirects)) continue;

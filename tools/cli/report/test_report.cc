@@ -304,7 +304,7 @@ std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
   std::set<std::string> names;
   for (const TestRun& run : result.baselines) {
     for (const test::ToolCommand& command : run.commands) {
-      if (!test::is_unmodelled(command) || test::is_unmodelled_write(command)) continue;
+      if (!command.is_unmodelled || test::is_unmodelled_write(command)) continue;
       names.insert(printable(to_upper(command.args[0])));
     }
   }

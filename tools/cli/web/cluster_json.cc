@@ -6,7 +6,8 @@
 
 #include "models/node/migration/jobs.h"
 #include "models/protocol/key_slot.h"
-#include "sim/base/text.h"
+#include "models/protocol/node_names.h"
+#include "models/protocol/server_text.h"
 #include "sim/trace/event_text.h"
 #include "tools/cluster/cluster.h"
 
@@ -88,10 +89,11 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
   return json;
 }
 
-std::string send_probe(const learn::Driver& driver, sim::ActorId id, const std::string& key,
-                       bool is_asking) {
+// Returns nullopt if the node is down or does not reply at once.
+std::optional<protocol::Reply> send_probe(const learn::Driver& driver, sim::ActorId id,
+                                          const std::string& key, bool is_asking) {
   const learn::Model& model = driver.model();
-  std::string reply = "no reply";
+  std::optional<protocol::Reply> reply;
   if (!model.system->is_up(driver.world().environment(), id)) return reply;
   node::Node copy = driver.get_node(id);
   protocol::Command command;
@@ -103,7 +105,7 @@ std::string send_probe(const learn::Driver& driver, sim::ActorId id, const std::
   copy.receive(model.consoles.front(), 0, command, effects);
   for (const sim::Output& output : effects.outputs) {
     const auto* answer = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
-    if (answer != nullptr) reply = learn::format_reply(answer->reply, model.roles->directory);
+    if (answer != nullptr) reply = answer->reply;
   }
   return reply;
 }
@@ -112,17 +114,21 @@ std::string send_probe(const learn::Driver& driver, sim::ActorId id, const std::
 Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::string& key) {
   Json json{{"key", key}, {"hops", Json::array()}, {"loops", false}};
   std::set<std::pair<sim::ActorId, bool>> visited;  // each node, and whether ASKING was sent
+  const protocol::Directory& directory = driver.model().roles->directory;
   bool is_asking = false;
   for (sim::ActorId id = first; id != sim::kNoActor;) {
     if (!visited.emplace(id, is_asking).second) {
       json["loops"] = true;
       break;
     }
-    const std::string reply = send_probe(driver, id, key, is_asking);
-    json["hops"].push_back(Json::array({driver.model().system->name(id), reply}));
-    is_asking = reply.starts_with("(error) ASK ");
-    if (!is_asking && !reply.starts_with("(error) MOVED ")) break;
-    id = driver.find_actor(std::string(split_whitespace(reply).back()));
+    const std::optional<protocol::Reply> reply = send_probe(driver, id, key, is_asking);
+    const std::string text = reply ? learn::format_reply(*reply, directory) : "no reply";
+    json["hops"].push_back(Json::array({driver.model().system->name(id), text}));
+    if (!reply || !reply->is_error()) break;
+    const auto redirection = protocol::parse_redirection(reply->text);
+    if (!redirection) break;
+    is_asking = redirection->is_ask;
+    id = driver.find_actor(protocol::replace_addresses(redirection->address, directory.identities));
   }
   return json;
 }

@@ -220,7 +220,8 @@ void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args a
   if (!client.fault) client.fault = take_fault(client.node, args[0]);
   if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
     const std::string bytes = std::exchange(client.fault, std::nullopt)->bytes;
-    log_reply(id, client, bytes.substr(0, bytes.find("\r\n")), /*injected=*/true);
+    log_reply(client, {.connection = id, .summary = bytes.substr(0, bytes.find("\r\n"))},
+              /*injected=*/true);
     return finish_command(id, bytes);
   }
   if (client.fault && client.fault->kind == CommandFault::Kind::block) {
@@ -318,7 +319,7 @@ void ClusterServer::send_reply(Client& client, NodeOutput reply) {
   const ConnectionId id = reply.connection;
   std::string& bytes = reply.bytes;
   client.awaiting_reply = false;
-  log_reply(id, client, std::move(reply.summary), /*injected=*/false);
+  log_reply(client, reply, /*injected=*/false);
   const std::optional<CommandFault> fault = std::exchange(client.fault, std::nullopt);
   if (!fault) return finish_command(id, bytes);
   if (fault->kind == CommandFault::Kind::hang) return;  // the connection stays busy
@@ -332,15 +333,16 @@ void ClusterServer::send_reply(Client& client, NodeOutput reply) {
   close_connection(id, /*abruptly=*/false);
 }
 
-void ClusterServer::log_reply(ConnectionId id, const Client& client, std::string reply,
-                              bool injected) {
+void ClusterServer::log_reply(const Client& client, const NodeOutput& output, bool injected) {
+  std::string reply = output.summary;
   if (may_reveal_secret(client.command_name, reply)) reply = "(secret)";
-  record_reply(id, client, reply);
+  record_reply(output.connection, client, reply);
   const bool is_in_log = !log_.empty() && client.command_number >= log_.front().number;
   if (!is_in_log) return;
   LogEntry& entry = log_[client.command_number - log_.front().number];
   entry.reply = truncate_for_log(reply);
   entry.injected = injected;
+  entry.is_unmodelled = output.is_unmodelled;
 }
 
 void ClusterServer::record_reply(ConnectionId id, const Client& client, const std::string& reply) {

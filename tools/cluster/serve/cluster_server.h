@@ -67,8 +67,9 @@ struct LogEntry {
   std::size_t node = 0;
   ConnectionId connection = 0;
   Args args;
-  std::string reply;      // one line; empty until there is a reply
-  bool injected = false;  // the reply came from a fault, not from the node
+  std::string reply;           // one line; empty until there is a reply
+  bool injected = false;       // the reply came from a fault, not from the node
+  bool is_unmodelled = false;  // see protocol::Reply
 };
 
 // A scheduled fault that has not been injected.
@@ -171,7 +172,7 @@ class ClusterServer {
   void close_connection(ConnectionId id, bool abruptly);
   void close_connections(std::size_t node);
   void log_command(ConnectionId id, std::size_t node, const Args& args);
-  void log_reply(ConnectionId id, const Client& client, std::string reply, bool injected);
+  void log_reply(const Client& client, const NodeOutput& output, bool injected);
   void record_reply(ConnectionId id, const Client& client, const std::string& reply);
   const std::string& name(std::size_t node) const { return scenario().nodes[node].name.value; }
 

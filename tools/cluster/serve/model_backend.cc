@@ -102,7 +102,8 @@ class ModelBackend final : public NodeBackend {
     if (!event.reply) return {NodeOutput::Kind::reset, event.connection};
     NodeOutput output{.kind = event.solicited ? NodeOutput::Kind::reply : NodeOutput::Kind::push,
                       .connection = event.connection,
-                      .summary = protocol::to_text(*event.reply)};
+                      .summary = protocol::to_text(*event.reply),
+                      .is_unmodelled = event.reply->is_unmodelled};
     const auto& connections = get_node(index(event.node)).state().memory.connections;
     const auto it =
         connections.find({.actor = cluster_->external_client(), .connection = event.connection});

@@ -30,8 +30,9 @@ struct NodeOutput {
   Kind kind = Kind::reply;
   ConnectionId connection = 0;
   std::string bytes = {};
-  std::string summary = {};  // of `bytes`, for the log
-  std::size_t node = 0;      // for Kind::exit
+  std::string summary = {};    // of `bytes`, for the log
+  std::size_t node = 0;        // for Kind::exit
+  bool is_unmodelled = false;  // see protocol::Reply
 };
 
 struct NamedOperator {

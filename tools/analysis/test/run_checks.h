@@ -19,7 +19,7 @@ class RunChecks final : private cluster::Participants {
             TestRun& run, const TestRun* baseline);
 
   // Call before a fault is injected.
-  void record_fault() { observe(/*with_keys=*/true); }
+  void record_fault() { observe_views_and_keys(); }
   // Call just before a node executes a command of the program.
   void record_command(std::uint64_t number, const ToolCommand& command, const protocol::Args& args);
   // Call between commands. Evaluates the properties and lets the clients run. That is expensive, so
@@ -29,7 +29,7 @@ class RunChecks final : private cluster::Participants {
   // Advances time until the cluster is quiescent, or else marks the run as inconclusive.
   void settle();
 
-  void observe_views() { observe(/*with_keys=*/false); }  // updates is_violated()
+  ClusterSnapshot observe_views();  // Updates is_violated(), and returns the cluster's members.
   // Whether the property was violated when the cluster was last observed.
   bool is_violated(const char* property) const { return invariants_.active().contains(property); }
   // If the goal and all properties of the views hold, returns encode_topology(), by which the
@@ -61,7 +61,7 @@ class RunChecks final : private cluster::Participants {
   }
 
   ClusterSnapshot take_snapshot() { return monitor_.take_snapshot(traffic_.key_slots()); }
-  ClusterSnapshot observe(bool with_keys);
+  void observe_views_and_keys();  // also detects a lost or an orphaned key, which is slow
   void exchange_failed_over_names(ClusterSnapshot& snapshot) const;
   properties::SnapshotResult evaluate_goal(ClusterSnapshot snapshot) const;
   TestViolation attribute(properties::Violation violation) const;

@@ -241,10 +241,10 @@ def test_trace_shows_the_failover_and_the_lost_write(slotlab, run, tmp_path):
 
 def test_signatures_of_known_mechanisms_are_on_the_campaign_page():
     page = (ROOT / "docs/campaign.md").read_text(encoding="utf-8").replace("`", "")
-    source = (ROOT / "tools/analysis/cause/mechanisms.cc").read_text(encoding="utf-8")
-    shared = dict(re.findall(r'char\* (k\w+) = "(.*)";', source))
-    names = re.findall(r'\{"?([^"{}]+)"?,\s+kCampaign,', source)
-    signatures = [shared.get(name, name) for name in names]
+    paths = (ROOT / "tools/analysis/cause/mechanisms").iterdir()
+    source = "".join(path.read_text(encoding="utf-8") for path in paths)
+    signatures = re.findall(r'\{\s*"([^"]+)",\s+kCampaign\}', source)
+    assert len(signatures) == source.count("kCampaign")
     assert len(signatures) > 10
     assert [each for each in signatures if f"| {each}" not in page.replace("[", "")] == []
 

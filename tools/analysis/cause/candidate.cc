@@ -1,37 +1,42 @@
 #include "tools/analysis/cause/candidate.h"
 
 #include <algorithm>
-#include <ranges>
-#include <span>
 
 #include "models/properties/names.h"
+#include "models/properties/violation_text.h"
 #include "models/protocol/key_slot.h"
+#include "sim/base/assert.h"
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
-#include "tools/analysis/check/event_clause.h"
 
 namespace slotlab::cause {
 namespace {
-
-bool sets_epoch(const Change& change, const std::string& node) {
-  return change.is(Change::Kind::epoch, node) || change.is(Change::Kind::promotion, node);
-}
-
-// Returns the change of this kind by which a node had taken the slot from the peer to which it now
-// releases it. Returns null if there is none, or if that peer has claimed the slot again.
-const Change* find_undone_claim(const Candidate& release, Change::Kind kind) {
-  // A source that gives up a migrating slot completes a migration. find_new_claim() can miss that,
-  // because Valkey may write the destination's claim to nodes.conf only after this release.
-  if (release.is_migrating(release.before)) return nullptr;
-  if (release.peer.empty() || release.find_new_claim()) return nullptr;
-  const Change* const claim = release.find_claim(release.node);
-  return claim && claim->kind == kind && claim->peer == release.peer ? claim : nullptr;
-}
 
 // Whether `change` lists the damaged key, or if that is unknown, any key of the damaged slot.
 bool lists_key(const Change& change, const Damage& damage) {
   return std::ranges::any_of(change.keys, [&](const std::string& key) {
     return damage.key.empty() ? protocol::key_slot(key) == damage.slot : key == damage.key;
   });
+}
+
+std::string name_slot(const Candidate& c) {
+  // In the model, damage.slot represents a range of slots that behave alike. Name them all.
+  const auto& slots = c.violation->slots;
+  const bool is_range = c.is_model() && slots && slots->first == c.damage.slot;
+  return is_range ? properties::format_slots(*c.violation) : c.format("slot {}", c.damage.slot);
+}
+
+std::string expand_placeholder(const Candidate& c, const std::string& name) {
+  if (name == "node") return mention(c.node);
+  if (name == "peer") return mention(c.peer);
+  if (name == "replica") return "replica " + mention_without_role(c.node);
+  if (name == "slot") return name_slot(c);
+  if (name == "key") return "the key " + printable(c.is_about_key() ? c.damage.key : c.keys.at(0));
+  SIM_ASSERT(name == "command");
+  const Change* const request = c.find_request(
+      c.node,
+      {"SETSLOT NODE", "SETSLOT STABLE", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
+  return request ? request->name_command() : "a command";
 }
 
 }  // namespace
@@ -56,7 +61,7 @@ bool Candidate::has_key() const {
 
 bool Candidate::is_command() const {
   // On binaries, Reason::fix only means that `--cluster fix` was running at the time.
-  return reason == Reason::command || (reason == Reason::fix && history->is_complete());
+  return reason == Reason::command || (reason == Reason::fix && is_model());
 }
 
 bool Candidate::is_importing(const SharedView& view) const {
@@ -72,17 +77,6 @@ const protocol::NodeLine* Candidate::find_listed_peer() const {
     return history->find_name(each.id);
   });
   return peer.empty() || line == after->nodes.end() ? nullptr : &*line;
-}
-
-Candidate::Voters Candidate::count_voters() const {
-  Voters voters;
-  for (const protocol::NodeLine& line : after->nodes) {
-    if (line.slots.empty()) continue;
-    const History::Node* const voter = history->find_node(history->find_name(line.id));
-    if (voter != nullptr && voter->view && history->is_running(*voter)) ++voters.running;
-    ++voters.total;
-  }
-  return voters;
 }
 
 const Change* Candidate::find_last(const Test& test) const {
@@ -110,8 +104,7 @@ const Change* Candidate::find_next(const Test& test) const {
 const Change* Candidate::find_request(const std::string& name,
                                       const std::vector<std::string_view>& commands) const {
   return find_last([&](const Change& each) {
-    return each.kind == Kind::request && each.node == name &&
-           std::ranges::count(commands, abbreviate_command(join_with_spaces(each.args))) > 0;
+    return each.is(Kind::request, name) && std::ranges::count(commands, each.name_command()) > 0;
   });
 }
 
@@ -131,7 +124,7 @@ const Change* Candidate::find_last_gain() const {
 const Change* Candidate::find_new_epoch(const std::string& name,
                                         std::optional<protocol::Epoch> wanted) const {
   return find_last([&](const Change& each) {
-    return sets_epoch(each, name) && (!wanted || get_epoch(each) == *wanted);
+    return each.sets_epoch_of(name) && (!wanted || get_epoch(each) == *wanted);
   });
 }
 
@@ -175,101 +168,42 @@ const Change* Candidate::find_new_claim() const {
   return is_after(claim, find_claim(node)) ? claim : nullptr;
 }
 
-const Change* Candidate::find_undone_promotion() const {
-  const Change* const own = find_last(node, Kind::promotion);
-  const bool has_peer_changed_role = is_after(find_last(peer, Kind::promotion), own) ||
-                                     is_after(find_last(peer, Kind::follow), own);
-  // `node` had replaced `peer`, and is now a replica again while `peer` has kept its role.
-  if (own && own->peer == peer && after->myself().replica && !has_peer_changed_role) return own;
-  return find_undone_claim(*this, Kind::promotion);
+bool Candidate::has_write_after_claim() const {
+  const Change* const claim = find_new_claim();
+  return claim && has_acknowledged(node) && damage.write->time >= claim->time;
 }
 
-const Change* Candidate::find_undone_gain() const {
-  return find_undone_promotion() ? nullptr : find_undone_claim(*this, Kind::gain);
+bool Candidate::has_peer_lost_slot() const {
+  const bool is_replaced = find_next([&](const Change& each) { return each.replaces(peer); });
+  return has_claimed(peer) && (!peer_claims() || (is_peer_down && !is_replaced));
 }
 
-const Change* Candidate::find_winning_epoch() const {
-  const Change* const promotion = find_undone_promotion();
-  const Change* const undone = promotion != nullptr ? promotion : find_undone_gain();
-  if (undone == nullptr) return nullptr;
-  const auto wins = [&](const Change& each) {
-    return sets_epoch(each, peer) && get_epoch(each) >= get_epoch(*undone);
-  };
-  if (promotion != nullptr) {  // For a promotion, the earliest such change counts.
-    const auto earlier = std::span(history->changes()).first(index);
-    const auto first = std::ranges::find_if(earlier, wins);
-    return first == earlier.end() ? nullptr : &*first;
-  }
-  const Change* const bump =
-      find_last([&](const Change& each) { return wins(each) && each.reason != Reason::collision; });
-  return bump != nullptr ? bump : find_last(wins);
-}
-
-const Change* Candidate::find_source_promotion() const {
-  const Change* const gain = find_last_gain();
-  const Change* const promotion = find_last(peer, Kind::promotion);
-  if (gain == nullptr || promotion == nullptr) return nullptr;
-  return gain->shard == shard && promotion->shard != shard ? promotion : nullptr;
-}
-
-const History::Node* Candidate::find_foreign_epoch() const {
-  // This needs the true epoch of `peer`, which the nodes.conf of a replica does not show.
-  if (reason == Reason::command || !peer_view || peer_view->myself().replica) return nullptr;
-  // Slightly later changes count too, because Valkey can send a new epoch before saving it.
-  protocol::Epoch greatest = peer_view->myself().epoch;
-  for (const Change& each : history->changes()) {
-    if (each.node != peer || each.time > time + kMaxReplyLatency || !each.after) continue;
-    greatest = std::max({greatest, each.before->myself().epoch, get_epoch(each)});
-  }
-  // `peer` has never had an epoch above `greatest`, so a greater one comes from another node.
-  const protocol::NodeLine* const listed = find_listed_owner();
-  if (listed == nullptr || listed->epoch <= greatest) return nullptr;
-  for (const History::Node& other : history->nodes()) {
-    const bool is_foreign = other.cluster != history->find_node(node)->cluster;
-    if (is_foreign && other.view && other.view->myself().epoch == listed->epoch) return &other;
-  }
-  return nullptr;
-}
-
-std::vector<std::string> Candidate::list_rival_importers() const {
-  const auto opens = [&](const Change& each) {
-    return each.kind == Kind::import && has_slot(each);
-  };
-  const Change* const second = find_last(opens);
-  const Change* const first =
-      find_last([&](const Change& each) { return opens(each) && &each != second; });
-  // The last two imports must be by different shards, from one source that still owns the slot.
-  if (first == nullptr || first->shard == second->shard) return {};
-  if (first->peer != second->peer || !is_claimed(second->peer_view, damage.slot)) return {};
-  const bool has_ended = std::any_of(first, second, [&](const Change& each) {
-    return has_slot(each) && (each.kind == Kind::closure || each.kind == Kind::release);
-  });
-  if (has_ended) return {};
-  return {first->node, second->node};
-}
-
-const Change* Candidate::find_other_vote() const {
+bool Candidate::has_listed_master() const {
   return find_last([&](const Change& each) {
-    return each.kind == Kind::vote && each.epoch == epoch && each.shard == shard &&
-           each.node != node;
+    return each.is(Kind::owner_update, node) && each.peer == peer && has_slot(each);
   });
 }
 
-std::vector<std::string> Candidate::describe_last_changes() const {
-  // The violation is a failed assertion of a script, or else a crash or hang of `node`.
-  const bool has_node_failed = violation->property != properties::kScriptAssertion;
-  std::vector<std::string> events;
-  for (const Change& each : std::views::reverse(history->changes())) {
-    if (has_node_failed && each.node != node) continue;
-    std::string event = describe_change(each);
-    while (event.ends_with('.')) event.pop_back();
-    if (has_node_failed && each.kind == Kind::request) {
-      event = node + " receives " + join_with_spaces(each.args);
-    }
-    if (!event.empty()) events.insert(events.begin(), event);
-    if (events.size() == 3) break;
+bool Candidate::misses_import() const {
+  // A missed importing state can lose keys, but it does not explain a slot without an owner.
+  if (!is_about_key() && violates(properties::kSlotHasOwner)) return false;
+  return is_importing(peer_view) && !is_importing(after) && !has_listed_master();
+}
+
+std::string Candidate::expand(std::string_view pattern,
+                              const std::vector<std::string>& values) const {
+  std::string out;
+  std::size_t next_value = 0;
+  for (std::size_t open = pattern.find('{'); open != pattern.npos; open = pattern.find('{')) {
+    const std::size_t close = pattern.find('}');
+    const std::string_view name = pattern.substr(open + 1, close - open - 1);
+    std::string value =
+        name.empty() ? values.at(next_value++) : expand_placeholder(*this, to_lower(name));
+    if (name != to_lower(name)) value.replace(0, 1, to_upper(value.substr(0, 1)));
+    out.append(pattern.substr(0, open)).append(value);
+    pattern.remove_prefix(close + 1);
   }
-  return events;
+  return out.append(pattern);
 }
 
 }  // namespace slotlab::cause

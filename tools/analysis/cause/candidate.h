@@ -1,5 +1,5 @@
-// One change of a history, considered as the cause of one violation. Each row of the table in
-// mechanisms.cc is a predicate on a candidate, built from these queries. Internal to the directory.
+// One change of a history, considered as the cause of one violation. The functions in mechanisms/
+// query a Candidate, and return a Match if it is that cause. Internal to tools/analysis/cause.
 #pragma once
 
 #include <functional>
@@ -10,6 +10,7 @@
 
 #include "models/properties/violation.h"
 #include "tools/analysis/cause/history.h"
+#include "tools/analysis/cause/mention.h"
 
 namespace slotlab::cause {
 
@@ -23,12 +24,24 @@ struct Damage {
   std::optional<AcknowledgedWrite> write = {};  // a lost one, of `key`
 };
 
-// Whether `a` is later than `b`. Both must be in one history. Null precedes every change.
-inline bool is_after(const Change* a, const Change* b) {
-  return a != nullptr && (b == nullptr || a > b);
-}
-// Returns the config epoch that the node has after the change.
-inline protocol::Epoch get_epoch(const Change& change) { return change.after->myself().epoch; }
+// Where a mechanism is documented: nowhere, in docs/campaign.md, or by number in docs/findings.md.
+inline constexpr int kUnlisted = 0, kCampaign = -1;
+constexpr int finding(int number) { return number; }
+
+struct Mechanism {
+  constexpr Mechanism(const char* title, int where = kUnlisted) : name(title), entry(where) {}
+  const char* name;  // "A node restarts without a key"; the same in every run
+  int entry;
+};
+
+struct Match {
+  Mechanism mechanism;
+  std::string text;  // "B restarts without the key k."
+  Change change;
+  std::size_t index;  // see Candidate::index
+};
+using OptionalMatch = std::optional<Match>;
+
 // Returns the running node with the greatest config epoch that claims the slot, or null.
 const History::Node* find_claimant(const History& history, protocol::Slot slot);
 
@@ -45,11 +58,27 @@ struct Candidate : Change {
   Damage damage = {};
   std::size_t index = 0;  // in History::changes(); one past the end for Kind::final_view
 
+  // Returns `pattern` with each {} replaced by the next string or number. It also replaces {node},
+  // {peer}, {replica} ("replica B1", for `node`), {slot} ("slot 7"), {key} ("the key k") and
+  // {command} (the last that changed the node's slots). {Slot} and {Command} start with a capital.
+  std::string format(std::string_view pattern, const auto&... values) const {
+    return expand(pattern, {to_text(values)...});
+  }
+  Match match(Mechanism mechanism, std::string_view pattern, const auto&... values) const {
+    return {mechanism, format(pattern, values...), *this, index};
+  }
+  std::string mention_id(const std::string& id) const { return mention(history->find_name(id)); }
+
+  bool is_model() const { return history->is_complete(); }  // Runs of binaries show fewer changes.
+  bool violates(const char* property) const { return violation->row() == property; }
+  bool is_about_key() const { return !damage.key.empty(); }
+
   // Queries about this change.
   bool has_slot(const Change& change) const { return contains_slot(change.slots, damage.slot); }
   bool has_slot() const { return has_slot(*this); }
   // Whether `keys` has the key. If `damage` names no key, any key of the slot counts.
   bool has_key() const;
+  bool has_lost_key() const { return is_about_key() && has_key(); }
   bool is_command() const;                          // An operator's request causes the change.
   bool is_importing(const SharedView& view) const;  // `view` may be null
   bool is_migrating(const SharedView& view) const;
@@ -57,11 +86,6 @@ struct Candidate : Change {
   // The entries of `after` for the owner of the slot and for `peer`. Null if there is none.
   const protocol::NodeLine* find_listed_owner() const { return after->find_owner(damage.slot); }
   const protocol::NodeLine* find_listed_peer() const;
-  struct Voters {
-    int running = 0, total = 0;
-    bool has_majority() const { return 2 * running > total; }
-  };
-  Voters count_voters() const;  // the masters with slots in `after`
 
   // These search backwards from this change, and find_next() forwards. `name` is that of a node.
   const Change* find_last(const Test& test) const;
@@ -71,7 +95,7 @@ struct Candidate : Change {
   const Change* find_last(const std::string& name, Kind wanted) const;
   const Change* find_last_for_slot(const std::string& name, Kind wanted) const;
   const Change* find_next(const Test& test) const;
-  // A request with one of these commands, as abbreviate_command() returns them.
+  // A request with one of these commands, such as "SETSLOT NODE".
   const Change* find_request(const std::string& name,
                              const std::vector<std::string_view>& commands) const;
   // The change by which a node has last come to claim the slot.
@@ -86,32 +110,28 @@ struct Candidate : Change {
 
   // Queries about the key and its lost write. They consider the whole run.
   bool has_ever_stored(const std::string& name) const;
+  bool keeps_key(const std::string& name) const {
+    return history->find_node(name)->keys.contains(damage.key);
+  }
   bool deletes_key() const;  // `node` deletes it at the time of this change.
   // Whether the node acknowledged the lost write before it next imported or claimed the slot.
   bool has_acknowledged(const std::string& name) const;
 
-  // The following queries apply to a release, in which `node` gives up the slot to `peer`.
+  // Queries about a release, in which `node` gives up the slot to `peer`.
+  const Change* find_new_claim() const;  // that of `peer`, if it is more recent than that of `node`
+  bool has_write_after_claim() const;    // `node` has acknowledged the lost write after that claim.
+  bool has_peer_lost_slot() const;  // `peer` has given it up, or is down and is never replaced.
 
-  // The claim of `peer`, if it is more recent than that of `node`.
-  const Change* find_new_claim() const;
-  // The promotion or the gain by which `node` had taken the slot from `peer`, if this undoes it.
-  // For example, A1 replaces A, and then yields the slot to A, which has a greater config epoch.
-  const Change* find_undone_promotion() const;
-  const Change* find_undone_gain() const;
-  // The change that gave `peer` a config epoch at least as great as that of the undone promotion or
-  // gain. For a gain, returns an epoch collision only if no other change qualifies.
-  const Change* find_winning_epoch() const;
-  // The promotion of `peer`, if the slot has been migrated to the shard of `node` from another.
-  const Change* find_source_promotion() const;
-  // If `node` lists `peer` with the config epoch of a node of another cluster, returns that node.
-  const History::Node* find_foreign_epoch() const;
-  // The nodes that have imported the slot from one source at the same time, or none.
-  std::vector<std::string> list_rival_importers() const;
+  // Queries about a promotion, in which `node` replaces its master `peer`.
+  bool misses_import() const;  // `peer` was importing the slot, but `node` is not.
+  // Whether `node` had listed the slot under `peer`. That master may never have claimed it, because
+  // on Valkey a replica applies SETSLOT NODE before its master does.
+  bool has_listed_master() const;
 
-  // For a vote: an earlier one in the same epoch, by another node of the shard.
-  const Change* find_other_vote() const;
-  // Describes the last three changes of `node`, or of any node if a script's assertion has failed.
-  std::vector<std::string> describe_last_changes() const;
+ private:
+  static std::string to_text(std::string value) { return value; }
+  static std::string to_text(std::uint64_t value) { return std::to_string(value); }
+  std::string expand(std::string_view pattern, const std::vector<std::string>& values) const;
 };
 
 }  // namespace slotlab::cause

@@ -1,20 +1,20 @@
-// Finds a cause by matching the changes of a run, such as "B gives up slot 7", against the rows of
-// the table in mechanisms.cc. Each find_for_* function handles one kind of violation, and tries
-// groups of rows until one matches. From the strongest evidence to the weakest, these are:
-//   decisive  the change is the step at which a known failure happens
-//   risk      it can have done the damage, although harmless runs have it too
-//   symptom   it only shows the damage, as a redirection does
-// The other groups each explain one defect: Group::address says why a view lacks a node's address.
+// Searches the changes of a run, such as "B gives up slot 7", for the cause of a violation. Each
+// find_for_* function handles one kind of violation. It applies the match_* functions of
+// mechanisms/mechanisms.h to the changes or to the nodes' final views, until one of them matches.
 // The damage is the slot or key that the violation names. A view is a node's CLUSTER NODES table. A
 // history is complete if it comes from the model; that of server binaries lacks some changes.
 #include "tools/analysis/cause/cause.h"
 
 #include <algorithm>
-#include <optional>
+#include <map>
+#include <ranges>
 
 #include "models/properties/names.h"
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
+#include "sim/base/printable.h"
+#include "sim/base/text.h"
+#include "tools/analysis/cause/mechanisms/mechanisms.h"
 
 namespace slotlab::cause {
 namespace {
@@ -28,11 +28,41 @@ protocol::Slot find_affected_slot(const Change& change) {
 // Passed instead of a Damage: each change is matched as if its own slot were the damaged one.
 constexpr std::nullopt_t kSlotOfChange = std::nullopt;
 
+// Whether the change claims, opens or closes only slots that are not damaged.
+bool concerns_other_slots(const Candidate& c) {
+  const std::set kinds = {Kind::gain, Kind::release, Kind::migration, Kind::import_abort,
+                          Kind::migration_abort};
+  return kinds.contains(c.kind) && !c.has_slot();
+}
+
+// No mechanism explains a crash or hang of `c.node`, or a failed assertion of a script. This lists
+// the last changes of that node, or of any node, instead.
+OptionalMatch match_last_changes(const Candidate& c) {
+  const bool has_node_failed = !c.violates(properties::kScriptAssertion);
+  std::string list;
+  int remaining = 3;
+  for (const Change& each : std::views::reverse(c.history->changes())) {
+    if (has_node_failed && each.node != c.node) continue;
+    std::string event = describe_change(each);
+    while (event.ends_with('.')) event.pop_back();
+    if (has_node_failed && each.kind == Kind::request)
+      event = c.node + " receives " + join_with_spaces(each.args);
+    if (event.empty()) continue;
+    list = printable(event) + (list.empty() ? "" : "; " + list);
+    if (--remaining == 0) break;
+  }
+  if (has_node_failed)
+    return list.empty() ? OptionalMatch() : c.match("", "Just before, {}.", list);
+  if (list.empty())
+    return c.match("", "No role, config epoch or slot owner has changed in this run.");
+  return c.match("", "The last changes in the cluster are: {}.", list);
+}
+
 class MechanismFinder {
  public:
-  using Kind = Change::Kind;
+  using Matcher = OptionalMatch (*)(const Candidate&);
   using Node = History::Node;
-  using Result = std::optional<Match>;
+  using Result = OptionalMatch;
 
   MechanismFinder(const History& history, const properties::Violation& violation)
       : history_(history),
@@ -43,27 +73,33 @@ class MechanismFinder {
 
   Result find() const {
     if (violates(properties::kNoServerCrash) || violates(properties::kNoServerHang)) {
-      return match_view(Group::summary, *history_.find_node(violation_.nodes.at(0)));
+      return match_view(match_last_changes, *history_.find_node(violation_.nodes.at(0)));
     }
     if (violates(properties::kValidRedirections)) return {};  // the broken rule is the cause
     if (violation_.kind == properties::Violation::Kind::left_open_by_tool) {
-      return match_view(Group::open_slot, *history_.find_node(violation_.nodes.at(0)));
+      return match_view(match_open_slot, *history_.find_node(violation_.nodes.at(0)));
     }
     const auto merge = std::ranges::find(changes_, Kind::merge, &Change::kind);
     return merge == changes_.end() ? find_for_property() : find_after_merge(merge->slots);
   }
 
-  // Returns the matches that add a sentence to `main`, at most one (the last) per kind of change.
-  std::vector<Match> find_context(const Match& main) const {
-    if (main.change.kind == Kind::redirection) return find_other_redirection(main.change);
-    std::map<Kind, Match> last;
-    for (std::size_t i = 0; damage_ && i < changes_.size(); ++i) {
-      if (changes_[i].kind == main.change.kind && changes_[i].node == main.change.node) continue;
-      if (const Result step = match(Group::context, i, *damage_)) last[changes_[i].kind] = *step;
+  // Returns the sentences to add to `main`, by the index of their change. Of each kind of change,
+  // only the last gets one.
+  std::map<std::size_t, std::string> find_context(const Match& main) const {
+    std::map<std::size_t, std::string> sentences;
+    if (main.change.kind == Kind::redirection) {
+      if (const Result other = find_other_redirection(main.change))
+        sentences[other->index] = other->text;
+      return sentences;
     }
-    std::vector<Match> steps;
-    for (const auto& entry : last) steps.push_back(entry.second);
-    return steps;
+    std::set<Kind> described;
+    for (std::size_t i = changes_.size(); damage_ && i-- > 0;) {
+      const Candidate c{changes_[i], &history_, &violation_, *damage_, i};
+      if (c.is(main.change.kind, main.change.node) || concerns_other_slots(c)) continue;
+      const std::string text = describe_context(c);
+      if (!text.empty() && described.insert(c.kind).second) sentences[i] = text;
+    }
+    return sentences;
   }
 
  private:
@@ -80,19 +116,15 @@ class MechanismFinder {
     return std::nullopt;
   }
 
-  static Result match(Group group, const Candidate& candidate) {
-    const Mechanism* const row = find_mechanism(group, candidate);
-    return row == nullptr ? Result() : Match{row, candidate};
-  }
-
-  Result match(Group group, std::size_t index, const std::optional<Damage>& damage) const {
+  Result match(Matcher matcher, std::size_t index, const std::optional<Damage>& damage) const {
     const Change& change = changes_[index];
     const Damage own{.slot = find_affected_slot(change)};
-    return match(group, {change, &history_, &violation_, damage.value_or(own), index});
+    const Candidate c{change, &history_, &violation_, damage.value_or(own), index};
+    return concerns_other_slots(c) ? Result() : matcher(c);
   }
 
-  // Matches the last view of `node`, which the table sees as a change of the kind final_view.
-  Result match_view(Group group, const Node& node, const std::string& peer = {},
+  // Matches the last view of `node`, which is passed as a change of the kind final_view.
+  Result match_view(Matcher matcher, const Node& node, const std::string& peer = {},
                     protocol::Slot slot = 0) const {
     const Node* const other = history_.find_node(peer);
     const Change view{.kind = Kind::final_view,
@@ -102,49 +134,49 @@ class MechanismFinder {
                       .after = node.view,
                       .peer_view = other == nullptr ? nullptr : other->view,
                       .sync = node.sync};
-    return match(group, {view, &history_, &violation_, {slot}, changes_.size()});
+    return matcher({view, &history_, &violation_, {slot}, changes_.size()});
   }
 
-  // Returns the first match of the first group that has one, among the changes from `start` on that
-  // pass `filter`.
-  Result find_first(std::initializer_list<Group> groups, const std::optional<Damage>& damage,
+  // Returns the first match of the first matcher that has one, among the changes from `start` on
+  // that pass `filter`.
+  Result find_first(std::initializer_list<Matcher> matchers, const std::optional<Damage>& damage,
                     const Candidate::Test& filter = {}, std::size_t start = 0) const {
-    for (const Group group : groups) {
+    for (const Matcher matcher : matchers) {
       for (std::size_t i = start; i < changes_.size(); ++i) {
         if (filter && !filter(changes_[i])) continue;
-        if (const Result result = match(group, i, damage)) return result;
+        if (const Result result = match(matcher, i, damage)) return result;
       }
     }
     return {};
   }
 
   // Returns the first match of the last change that has one and passes `filter`.
-  Result find_last(std::initializer_list<Group> groups, const Damage& damage,
+  Result find_last(std::initializer_list<Matcher> matchers, const Damage& damage,
                    const Candidate::Test& filter = {}) const {
     for (std::size_t i = changes_.size(); i-- > 0;) {
       if (filter && !filter(changes_[i])) continue;
-      for (const Group group : groups) {
-        if (const Result result = match(group, i, damage)) return result;
+      for (const Matcher matcher : matchers) {
+        if (const Result result = match(matcher, i, damage)) return result;
       }
     }
     return {};
   }
 
   Result find_harmful_change_since(std::size_t start, const Damage& damage) const {
-    return find_first({Group::decisive, Group::risk}, damage, /*filter=*/{}, start);
+    return find_first({match_known_failure, match_risk}, damage, /*filter=*/{}, start);
   }
 
   // Skips refused commands, which find_for_stalled_progress() tries as a last resort.
   Result find_symptom(const Damage& damage) const {
-    return find_last({Group::symptom}, damage,
+    return find_last({match_symptom}, damage,
                      [](const Change& change) { return change.kind != Kind::refusal; });
   }
 
   // Returns the first match among the final views of the running nodes, with `owner` as the peer.
-  Result find_in_views(Group group, const Node* owner, protocol::Slot slot) const {
+  Result find_in_views(Matcher matcher, const Node* owner, protocol::Slot slot) const {
     if (owner == nullptr) return {};
     for (const Node* node : running_) {
-      if (const Result result = match_view(group, *node, owner->name, slot)) return result;
+      if (const Result result = match_view(matcher, *node, owner->name, slot)) return result;
     }
     return {};
   }
@@ -159,7 +191,7 @@ class MechanismFinder {
     } else if (violates(properties::kNoUndoneFailover) || damages_other_slot) {
       other = find_for_property();
     }
-    return other ? other : find_first({Group::joined_clusters}, kSlotOfChange);
+    return other ? other : find_first({match_cluster_merge}, kSlotOfChange);
   }
 
   // Selects the search that suits the violated property and the known damage.
@@ -181,7 +213,7 @@ class MechanismFinder {
   Result find_for_masterless_replica() const {
     const Node& replica = *history_.find_node(violation_.nodes[0]);
     const Result result =
-        replica.view ? match_view(Group::master, replica, violation_.nodes[1]) : Result();
+        replica.view ? match_view(match_demoted_master, replica, violation_.nodes[1]) : Result();
     return result ? result : find_any_wrong_view();
   }
 
@@ -190,7 +222,7 @@ class MechanismFinder {
   Result find_for_damage() const {
     const bool may_concern_key = !damage_ || !damage_->key.empty();
     if (may_concern_key) {
-      if (const Result result = find_first({Group::payload}, kSlotOfChange)) return result;
+      if (const Result result = find_first({match_rejected_payload}, kSlotOfChange)) return result;
     }
     if (damage_ && !violates(properties::kScriptAssertion)) {
       const Result result = damage_->key.empty() ? Result() : find_for_key(*damage_);
@@ -199,14 +231,14 @@ class MechanismFinder {
     if (const Result result = find_any_damage()) return result;
     if (const Result result = find_any_wrong_view()) return result;
     if (!violates(properties::kScriptAssertion)) return {};
-    return match_view(Group::summary, history_.nodes().front());
+    return match_view(match_last_changes, history_.nodes().front());
   }
 
   Result find_for_key(const Damage& damage) const {
     Result result;
     if (violates(properties::kNoKeyLoss) || violates(properties::kNoOrphanedKeys)) {
       // The cause is the last change that put the key at risk; a deletion is only its effect.
-      result = find_last({Group::decisive, Group::risk}, damage, [&](const Change& change) {
+      result = find_last({match_known_failure, match_risk}, damage, [&](const Change& change) {
         return change.kind != Kind::deletion && std::ranges::count(change.keys, damage.key) > 0;
       });
     } else if (damage.write) {  // A write is lost, so prefer the changes since its execution.
@@ -222,7 +254,7 @@ class MechanismFinder {
   }
 
   // Prefers recent evidence: the final views and the changes since the last claim, then older
-  // changes, and last an owner that was forgotten or has changed its ID (Group::departure).
+  // changes, and last an owner that was forgotten or has changed its ID.
   Result find_for_slot(protocol::Slot slot) const {
     const Node* const claimant = find_claimant(history_, slot);
     if (const Result result = find_for_final_owner(slot)) return result;
@@ -232,16 +264,16 @@ class MechanismFinder {
       if (changes_[i].takes_slot(slot)) last_claim = i;
     }
     Result result = find_harmful_change_since(last_claim, {slot});
-    if (!result) result = find_in_views(Group::rival, claimant, slot);
+    if (!result) result = find_in_views(match_outranked_owner, claimant, slot);
     if (!result && history_.is_complete()) {
-      result = find_in_views(Group::symptom, claimant, slot);
+      result = find_in_views(match_late_claim, claimant, slot);
       if (!result) result = find_symptom({slot});
     }
     if (!result) result = find_harmful_change_since(0, {slot});
-    if (!result) result = find_last({Group::departure}, {slot});
+    if (!result) result = find_last({match_new_id}, {slot});
     for (const Node* owner : running_) {
       if (!result && is_claimed(owner->view, slot))
-        result = find_in_views(Group::departure, owner, slot);
+        result = find_in_views(match_forgotten_owner, owner, slot);
     }
     if (!result && history_.is_complete()) result = find_for_stalled_progress();
     return result;
@@ -253,12 +285,12 @@ class MechanismFinder {
     const Node* const claimant = find_claimant(history_, slot);
     const std::string owner = claimant == nullptr ? "" : claimant->name;
     for (const Node* node : running_) {
-      if (const Result result = match_view(Group::view, *node, owner, slot)) return result;
+      if (const Result result = match_view(match_wrong_owner, *node, owner, slot)) return result;
       const protocol::NodeLine* const listed = node->view->find_owner(slot);
       const bool agrees = listed != nullptr && history_.find_name(listed->id) == owner;
       const bool should_know_owner = claimant != nullptr && node->cluster == claimant->cluster;
       if (agrees || !should_know_owner) continue;
-      if (const Result result = match_view(Group::address, *node, owner, slot)) return result;
+      if (const Result result = match_view(match_old_address, *node, owner, slot)) return result;
     }
     return claimant == nullptr ? find_missing_failover(slot) : Result();
   }
@@ -273,7 +305,7 @@ class MechanismFinder {
       const bool is_owner = contains_slot(line->slots, slot) ||
                             (history_.is_complete() && master && is_claimed(master->view, slot));
       if (is_owner && std::ranges::count(running_, master) == 0) {
-        return match_view(Group::failover, *replica, name, slot);
+        return match_view(match_missing_failover, *replica, name, slot);
       }
     }
     return {};
@@ -281,7 +313,7 @@ class MechanismFinder {
 
   // Finds a harmful change to any slot or key, except to those of the `ignored` slots.
   Result find_any_damage(const protocol::SlotRanges& ignored = {}) const {
-    return find_first({Group::decisive, Group::risk}, kSlotOfChange, [&](const Change& change) {
+    return find_first({match_known_failure, match_risk}, kSlotOfChange, [&](const Change& change) {
       return !contains_slot(ignored, find_affected_slot(change));
     });
   }
@@ -289,7 +321,7 @@ class MechanismFinder {
   Result find_any_wrong_view() const {
     for (const Node* node : running_) {
       for (const protocol::NodeLine& line : node->view->nodes) {
-        Result result = match_view(Group::address, *node, history_.find_name(line.id));
+        Result result = match_view(match_old_address, *node, history_.find_name(line.id));
         if (!result && !line.slots.empty()) result = find_for_final_owner(line.slots.front().first);
         if (result) return result;
       }
@@ -302,33 +334,34 @@ class MechanismFinder {
     for (const Kind kind : {Kind::block, Kind::redirection, Kind::crash, Kind::refusal}) {
       if (kind == Kind::crash && !violates(properties::kProcedureTerminates)) continue;
       const auto has_kind = [&](const Change& change) { return change.kind == kind; };
-      const auto groups = {Group::decisive, Group::risk, Group::symptom};
-      if (const Result result = find_first(groups, kSlotOfChange, has_kind)) return result;
+      const auto matchers = {match_known_failure, match_risk, match_symptom};
+      if (const Result result = find_first(matchers, kSlotOfChange, has_kind)) return result;
     }
     return {};
   }
 
   // Finds a redirection by another node or with another error than `first`.
-  std::vector<Match> find_other_redirection(const Change& first) const {
-    const Result other = find_first({Group::symptom}, kSlotOfChange, [&](const Change& change) {
+  Result find_other_redirection(const Change& first) const {
+    return find_first({match_symptom}, kSlotOfChange, [&](const Change& change) {
       return change.kind == Kind::redirection &&
              (change.node != first.node || change.args != first.args);
     });
-    return other ? std::vector{*other} : std::vector<Match>();
   }
 
   Result find_for_undone_failover() const {
-    return find_first({Group::decisive}, kSlotOfChange, [&](const Change& change) {
+    return find_first({match_known_failure}, kSlotOfChange, [&](const Change& change) {
       return change.kind == Kind::release &&
              violation_.nodes == std::vector{change.peer, change.node};
     });
   }
 
   Result find_for_election() const {
-    const Result reuse = find_first({Group::decisive}, kSlotOfChange, [&](const Change& change) {
-      return change.reason == Change::Reason::old_votes && change.node == violation_.nodes.at(0);
-    });
-    return reuse ? reuse : find_first({Group::election}, kSlotOfChange);
+    const Result reuse =
+        find_first({match_known_failure}, kSlotOfChange, [&](const Change& change) {
+          return change.reason == Change::Reason::old_votes &&
+                 change.node == violation_.nodes.at(0);
+        });
+    return reuse ? reuse : find_first({match_invalid_election}, kSlotOfChange);
   }
 
   Result find_for_open_slot() const {
@@ -339,7 +372,7 @@ class MechanismFinder {
       for (const auto* slots : {&myself.importing, &myself.migrating}) {
         const auto open = std::ranges::find(*slots, damage_->slot, &protocol::OpenSlot::slot);
         if (open == slots->end()) continue;
-        return match_view(Group::open_slot, *node, history_.find_name(open->id), open->slot);
+        return match_view(match_open_slot, *node, history_.find_name(open->id), open->slot);
       }
     }
     return {};
@@ -348,11 +381,11 @@ class MechanismFinder {
   Result find_for_topology_reply() const {
     const Node* const node = history_.find_node(violation_.nodes.at(0));
     if (std::ranges::count(running_, node) == 0) return {};
-    if (const Result result = match_view(Group::topology, *node)) return result;
+    if (const Result result = match_view(match_topology_reply, *node)) return result;
     for (const protocol::NodeLine& owner : node->view->nodes) {
       if (owner.slots.empty()) continue;
       for (const protocol::NodeLine& other : node->view->nodes) {
-        const Result result = match_view(Group::topology, *node, history_.find_name(other.id),
+        const Result result = match_view(match_topology_reply, *node, history_.find_name(other.id),
                                          owner.slots.front().first);
         if (result) return result;
       }
@@ -363,8 +396,8 @@ class MechanismFinder {
   Result find_for_failure_flag() const {
     for (const Node* node : running_) {
       for (const protocol::NodeLine& line : node->view->nodes) {
-        for (const Group group : {Group::address, Group::failure_flag}) {
-          if (const Result result = match_view(group, *node, history_.find_name(line.id)))
+        for (const Matcher matcher : {match_old_address, match_failure_flag}) {
+          if (const Result result = match_view(matcher, *node, history_.find_name(line.id)))
             return result;
         }
       }
@@ -385,19 +418,12 @@ Explanation explain(const History& history, const properties::Violation& violati
   const MechanismFinder finder(history, violation);
   const std::optional<Match> main = finder.find();
   if (!main) return {};
-  Explanation explanation{main->row, {{main->change.index, *main}}};
-  for (const Match& step : finder.find_context(*main)) {
-    explanation.steps.emplace(step.change.index, step);
-  }
-  return explanation;
-}
-
-std::string describe_steps(const Explanation& explanation) {
+  const auto context = finder.find_context(*main);
+  std::multimap<std::size_t, std::string> sentences = {{main->index, main->text}};
+  sentences.insert(context.begin(), context.end());
   std::string text;
-  for (const auto& [index, step] : explanation.steps) {
-    text += (text.empty() ? "" : " ") + describe_mechanism(*step.row, step.change);
-  }
-  return text;
+  for (const auto& [index, sentence] : sentences) text += (text.empty() ? "" : " ") + sentence;
+  return {main->mechanism, text};
 }
 
 }  // namespace slotlab::cause

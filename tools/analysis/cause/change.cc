@@ -6,8 +6,10 @@
 #include <map>
 
 #include "models/protocol/server_text.h"
+#include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
+#include "tools/analysis/check/event_clause.h"
 
 namespace slotlab::cause {
 namespace {
@@ -50,8 +52,8 @@ const char* find_action(Change::Kind kind) {
       {release, "gives up {slots}{to_peer}"},
       {import, "imports {slots} from {peer}"},
       {migration, "migrates {slots} to {peer}"},
-      {closure, "stops importing {slots}"},
-      {rollback, "stops migrating {slots}"},
+      {import_abort, "stops importing {slots}"},
+      {migration_abort, "stops migrating {slots}"},
       {deletion, "no longer stores {keys}"},
       {new_id, "has a new ID"},
       {merge, "adds {peer} of another cluster"},
@@ -62,6 +64,8 @@ const char* find_action(Change::Kind kind) {
 }
 
 }  // namespace
+
+std::string Change::name_command() const { return printable(abbreviate_command(args)); }
 
 bool Change::takes_slot(protocol::Slot slot) const {
   return (kind == Kind::gain || kind == Kind::promotion) && contains_slot(slots, slot);
@@ -78,13 +82,13 @@ std::string describe_change(const Change& change) {
   if (action == nullptr) return {};
   std::string keys = change.keys.empty() ? "" : change.keys.front();
   if (change.keys.size() > 1) keys += " and " + format_count(change.keys.size() - 1, "other key");
-  const auto get_epoch = [](const SharedView& view) { return view ? view->myself().epoch : 0; };
+  const auto epoch_of = [](const SharedView& view) { return view ? view->myself().epoch : 0; };
   const std::string text = fmt::format(
       fmt::runtime(action), fmt::arg("peer", change.peer), fmt::arg("keys", keys),
       fmt::arg("from_peer", change.peer.empty() ? "" : " from " + change.peer),
       fmt::arg("to_peer", change.peer.empty() ? "" : " to " + change.peer),
-      fmt::arg("slots", describe_ranges(change.slots)), fmt::arg("epoch", get_epoch(change.after)),
-      fmt::arg("old_epoch", get_epoch(change.before)));
+      fmt::arg("slots", describe_ranges(change.slots)), fmt::arg("epoch", epoch_of(change.after)),
+      fmt::arg("old_epoch", epoch_of(change.before)));
   return change.node + " " + text + describe_reason(change.reason);
 }
 

@@ -32,8 +32,8 @@ struct Change {
     release,           // it no longer claims `slots`, and lists them under `peer`
     import,            // it starts to import `slots` from `peer`
     migration,         // it starts to migrate `slots` to `peer`
-    closure,           // it stops importing `slots` without claiming them
-    rollback,          // it stops migrating `slots` to `peer`, and still claims them
+    import_abort,      // it stops importing `slots` without claiming them
+    migration_abort,   // it stops migrating `slots` to `peer`, and still claims them
     deletion,          // it no longer stores `keys`
     start,             // it has restarted
     new_id,            // it has a new ID; the old one claimed `slots`
@@ -56,7 +56,7 @@ struct Change {
     log_line,        // it logs a line of none of these kinds, which a trace shows
     // Only in the model, where every event is visible:
     crash,         // it goes down while it claims `slots`
-    relisting,     // its view reassigns `slots` from a third node to `peer`
+    owner_update,  // its view reassigns `slots` from a third node to `peer`
     lost_vote,     // a crash makes it forget its last vote
     leftover,      // it starts with keys of `slots`, which `peer` owns
     stray_copy,    // it stores a key although the MIGRATE times out
@@ -100,10 +100,10 @@ struct Change {
   protocol::SlotRanges slots = {};
   Reason reason = Reason::other;
   // The keys that the change puts at risk, by kind:
-  //   promotion                 those that only `peer` stores
-  //   release, closure, follow  those of `slots` that `node` has stored and `peer` lacks
-  //   rollback                  those that `peer` has stored and `node` lacks
-  //   request                   those that the command deletes
+  //   promotion                      those that only `peer` stores
+  //   release, import_abort, follow  those of `slots` that `node` has stored and `peer` lacks
+  //   migration_abort                those that `peer` has stored and `node` lacks
+  //   request                        those that the command deletes
   std::vector<std::string> keys = {};
   protocol::Args args = {};
   protocol::Epoch epoch = 0;
@@ -119,9 +119,29 @@ struct Change {
 
   bool is(Kind wanted, const std::string& name) const { return kind == wanted && node == name; }
   bool replaces(const std::string& name) const { return kind == Kind::promotion && peer == name; }
+  bool sets_epoch_of(const std::string& name) const {
+    return is(Kind::epoch, name) || is(Kind::promotion, name);
+  }
+  std::string name_command() const;            // `args` without operands: "SETSLOT NODE"
   bool takes_slot(protocol::Slot slot) const;  // by a gain or a promotion
   bool is_setslot(protocol::Slot slot) const;  // `args` is CLUSTER SETSLOT for this slot.
 };
+
+using Kind = Change::Kind;
+using Reason = Change::Reason;
+
+// Whether `a` is later than `b`. Both must be in one history. Null precedes every change.
+inline bool is_after(const Change* a, const Change* b) {
+  return a != nullptr && (b == nullptr || a > b);
+}
+// Returns the config epoch that the node has after the change.
+inline protocol::Epoch get_epoch(const Change& change) { return change.after->myself().epoch; }
+// These three return false for null.
+inline bool is_promotion(const Change* change) { return change && change->kind == Kind::promotion; }
+inline bool has_reason(const Change* change, Reason why) { return change && change->reason == why; }
+inline bool ends_import(const Change* change) {
+  return has_reason(change, Reason::import) || has_reason(change, Reason::atomic);
+}
 
 // For example "B takes slot 7 from A (end of an import)". Empty for a change that a trace of
 // binaries omits, because another event shows it.

@@ -32,14 +32,15 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   const sim::EventLabel& label = history.event(position).label;
   const auto op = history.find_operator(position), node = history.find_node(label.to);
   if (!op || !node || history.is_fix(*op)) return std::nullopt;
-  const auto words = split_whitespace(label.description);
+  const protocol::Args& words = history.event(position).commands.front();
   const std::string number = std::to_string(history.roles().slots.range(slot).first);
   if (std::ranges::count(words, number) == 0) return std::nullopt;
   const std::string command = history.command_name(position), operand(words.back());
   const std::string owner = history.name(history.state(position - 1, *node).config.owner[slot]);
   const std::string& receiver = label.to;
   const auto from_to = [&](const std::string& source, const std::string& destination) {
-    return StartedMigration{slot, source, destination, is_atomic_migration(label.description), op};
+    return StartedMigration{slot, source, destination, starts_atomic_migration(history, position),
+                            op};
   };
   if (command == "MIGRATION IMPORT") return from_to(owner, receiver);
   if (!history.find_node(operand)) return std::nullopt;  // The other commands end with a node.
@@ -97,11 +98,11 @@ std::size_t count_role_swaps(const RunHistory& history, std::size_t a, std::size
 }
 
 // Returns true for a command that moves no slot, key or role, and so marks no point of progress.
-bool is_auxiliary_command(const std::string& command) {
+bool is_auxiliary_command(const protocol::Args& args) {
   static const std::set<std::string> kReads = {"COUNTKEYSINSLOT", "GETKEYSINSLOT", "INFO",
                                                "NODES",           "SAVECONFIG",    "SLOTS"};
-  const std::string name = abbreviate_command(command);
-  return name != "MIGRATE" && (!to_upper(command).starts_with("CLUSTER ") || kReads.contains(name));
+  const std::string name = abbreviate_command(args);
+  return name != "MIGRATE" && (!equals_ignore_case(args[0], "CLUSTER") || kReads.contains(name));
 }
 
 // Describes a command by which the master `node` takes history.slot(), if the master had given the
@@ -116,7 +117,7 @@ std::string describe_forced_claim(const RunHistory& history, std::size_t positio
       RunHistory::find_last(position, [&](std::size_t p) { return claims(p - 1) && !claims(p); });
   if (release > 0 && history.find_operator(release)) {
     return fmt::format("{} gives {} away and takes it back with {}", mention(history.name(node)),
-                       history.slot_name(), abbreviate_command(command));
+                       history.slot_name(), history.command_name(position));
   }
   for (std::size_t other = 0; other < history.node_count(); ++other) {
     const RunHistory::NodeState& state = history.state(position, other);
@@ -138,8 +139,8 @@ protocol::NodeId find_wrongly_listed_owner(const RunHistory& history, std::size_
 
 }  // namespace
 
-bool is_atomic_migration(const std::string& command) {
-  const std::string name = abbreviate_command(command);
+bool starts_atomic_migration(const RunHistory& history, std::size_t position) {
+  const std::string name = history.command_name(position);
   return name == "MIGRATESLOTS" || name == "MIGRATION IMPORT";
 }
 
@@ -174,7 +175,7 @@ std::string describe_other_migration(const RunHistory& history, std::size_t firs
 std::string describe_command(const RunHistory& history, std::size_t position,
                              const std::string& command) {
   const std::string& name = history.event(position).label.to;
-  if (abbreviate_command(command) == "SETSLOT STABLE")
+  if (history.command_name(position) == "SETSLOT STABLE")
     return fmt::format("{} aborts the migration on {}", command, mention(name));
   const auto node = history.find_node(name);
   const std::string plain = fmt::format("{} runs {}", mention(name), command);
@@ -182,7 +183,7 @@ std::string describe_command(const RunHistory& history, std::size_t position,
   const std::string claim = describe_forced_claim(history, position, *node, command);
   if (!claim.empty()) return claim;
   const protocol::NodeId master_id = history.state(position - 1, *node).self().master;
-  const bool is_failover = abbreviate_command(command).starts_with("FAILOVER");
+  const bool is_failover = history.command_name(position).starts_with("FAILOVER");
   if (!is_failover || master_id == protocol::kNoNode) return plain;
   const std::size_t master = history.to_node(master_id);
   const node::NodeRecord& initial = history.state(0, *node).self();
@@ -205,9 +206,11 @@ std::string describe_next_step(const RunHistory& history, std::size_t position, 
   const auto step =
       std::ranges::find_if(plan, [&](const auto& s) { return s.label.value == label; });
   if (step == plan.end()) return history.format_step(op, label);
+  protocol::Args args;
+  if (step->send)
+    std::ranges::transform(step->send->args, std::back_inserter(args), &oper::CommandArg::text);
   return fmt::format("{} ({} on {})", history.format_step(op, label),
-                     step->send ? abbreviate_command(step->send->command_text.value) : "MIGRATE",
-                     mention(step->to.value));
+                     step->send ? abbreviate_command(args) : "MIGRATE", mention(step->to.value));
 }
 
 std::string describe_timing(const RunHistory& history, std::size_t position) {
@@ -215,7 +218,7 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
   // The phrase refers to the last command before the event that is not auxiliary.
   const std::size_t sent_at = RunHistory::find_last(position - 1, [&](std::size_t p) {
     return history.find_operator(p) && !history.event(p).label.to.empty() &&
-           !is_auxiliary_command(history.event(p).label.description);
+           !is_auxiliary_command(history.event(p).commands.front());
   });
   const RunHistory::OperatorState& before_event = history.event(position - 1).operators.front();
   if (sent_at == 0) {
@@ -223,7 +226,7 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
     return is_pending ? " before the first step" : "";
   }
   const sim::EventLabel& label = history.event(sent_at).label;
-  if (is_atomic_migration(label.description)) return {};
+  if (starts_atomic_migration(history, sent_at)) return {};
   const std::string command =
       fmt::format("{} on {}", history.command_name(sent_at), mention(label.to));
   const RunHistory::OperatorState& before_command = history.event(sent_at - 1).operators.front();

@@ -12,8 +12,8 @@
 
 namespace slotlab {
 
-// Whether `command` is CLUSTER MIGRATESLOTS (Valkey) or CLUSTER MIGRATION IMPORT (Redis).
-bool is_atomic_migration(const std::string& command);
+// Whether the event sends CLUSTER MIGRATESLOTS (Valkey) or CLUSTER MIGRATION IMPORT (Redis).
+bool starts_atomic_migration(const RunHistory& history, std::size_t position);
 
 // For example "in a migration from A to B, ", or "" if history.slot() does not migrate.
 std::string describe_setting(const RunHistory& history);

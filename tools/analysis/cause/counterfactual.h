@@ -8,8 +8,8 @@
 #include <set>
 #include <vector>
 
-#include "tools/analysis/cause/needed_delays.h"
 #include "tools/analysis/cause/procedure_difference.h"
+#include "tools/analysis/cause/prompt_replay.h"
 #include "tools/analysis/cause/run_history.h"
 
 namespace slotlab {

@@ -11,9 +11,6 @@
 namespace slotlab::cause {
 namespace {
 
-using Kind = Change::Kind;
-using Reason = Change::Reason;
-
 protocol::SlotRanges to_ranges(const std::vector<protocol::OpenSlot>& slots) {
   protocol::SlotRanges ranges;
   for (const protocol::OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
@@ -251,23 +248,25 @@ void History::add_open_slots(Node& node, const SharedView& before) {
   add_new(Kind::migration, old.migrating, myself.migrating);
   for (const protocol::OpenSlot& open : old.importing) {
     if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
-    add_closure(node, before, open);
+    add_import_abort(node, before, open);
   }
-  // A rollback ends a migration while the source keeps the slot. On binaries, none is recorded
-  // during `redis-cli --cluster fix`, which reopens and closes slots faster than they are observed.
+  // On binaries, no aborted migration is recorded during `redis-cli --cluster fix`, which reopens
+  // and closes slots faster than they are observed.
   const Reason reason = find_reason(node, {"SETSLOT"});
   if (reason == Reason::fix && !is_complete()) return;
   for (const protocol::OpenSlot& open : old.migrating) {
     if (contains_slot(myself.migrating, open.slot) || !is_claimed(node.view, open.slot)) continue;
     const protocol::SlotRanges slots = {{open.slot, open.slot}};
     const std::string peer = find_name(open.id);
-    add(node, {.kind = Kind::rollback, .peer = peer, .slots = slots, .reason = reason}, before);
+    add(node, {.kind = Kind::migration_abort, .peer = peer, .slots = slots, .reason = reason},
+        before);
     if (Node* const holder = find_mutable_node(peer)) compare_keys(*holder, &node, slots);
   }
 }
 
 // Records that the node has stopped importing a slot without becoming its owner.
-void History::add_closure(Node& node, const SharedView& before, const protocol::OpenSlot& open) {
+void History::add_import_abort(Node& node, const SharedView& before,
+                               const protocol::OpenSlot& open) {
   const protocol::SlotRanges slots = {{open.slot, open.slot}};
   const std::string source = find_name(open.id);
   const Reason reason = find_reason(node, {"SETSLOT"});
@@ -286,7 +285,8 @@ void History::add_closure(Node& node, const SharedView& before, const protocol::
         before);
     add(node, {.kind = Kind::release, .peer = source, .slots = slots}, before);
   } else {
-    add(node, {.kind = Kind::closure, .peer = source, .slots = slots, .reason = reason}, before);
+    add(node, {.kind = Kind::import_abort, .peer = source, .slots = slots, .reason = reason},
+        before);
   }
   compare_keys(node, find_mutable_node(source), slots);
 }

@@ -98,7 +98,7 @@ class History {
   void add_epoch(Node& node, const SharedView& before, Change::Reason gain);
   void add_releases(Node& node, const SharedView& before);
   void add_open_slots(Node& node, const SharedView& before);
-  void add_closure(Node& node, const SharedView& before, const protocol::OpenSlot& open);
+  void add_import_abort(Node& node, const SharedView& before, const protocol::OpenSlot& open);
   void add_follow(Node& node, const SharedView& before);
   // Adds to the last change the keys in `slots` that `holder` has stored and `other` lacks.
   void compare_keys(Node& holder, Node* other, const protocol::SlotRanges& slots);

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "tools/analysis/cause/history.h"
-#include "tools/analysis/cause/run_history.h"
+#include "tools/analysis/cause/run_focus.h"
 
 namespace slotlab::cause {
 
@@ -19,7 +19,7 @@ class ModelHistory : public History {
   ModelHistory(const RunHistory& run, const sim::Property& property);
 
   // Returns the violation to explain. Its slot and key are set only if the violation concerns them.
-  const properties::Violation& violation() const { return violation_; }
+  const properties::Violation& violation() const { return focus_.violation; }
 
   bool is_complete() const override { return true; }
   const std::vector<std::string>& keys() const override { return keys_; }
@@ -27,8 +27,6 @@ class ModelHistory : public History {
   bool has_automatic_failover() const override;
 
  private:
-  using Kind = Change::Kind;
-  using Reason = Change::Reason;
   using State = RunHistory::NodeState;
 
   sim::Instant now() const override;
@@ -36,36 +34,32 @@ class ModelHistory : public History {
                                                  const std::vector<std::string>& keys) override;
 
   const State& get_state(const Node& node) const;
-  std::optional<std::string> get_value(std::size_t position, std::size_t node) const;  // of the key
   SharedView make_view(const node::DurableState& config) const;
   protocol::SlotRanges get_slot() const;  // the slot, as a list of one range
-  bool has_lost_key() const { return !violation_.key.empty(); }
-
-  void identify_violation(const sim::Property& property);
-  std::size_t find_wrong_read() const;
-  void find_last_write();
-  std::size_t find_end() const;  // the position of the last event to record
+  bool has_lost_key() const { return !violation().key.empty(); }
 
   // `index` is the number of a node. A position is the number of an event; 0 is the initial state.
   void record_initial_state();
+  void record_leftover_keys();
   void record_event();
+  void record_operator_step(std::size_t op);
+  void end_request(std::size_t op);
   void record_node(std::size_t index);
   void note_reasons(std::size_t index);  // why the node changes, as a server would log it
   Reason find_failover_kind(std::size_t index) const;
-  void record_relisting(std::size_t index, const SharedView& before);  // see Kind::relisting
+  void record_owner_update(std::size_t index, const SharedView& before);
   void record_key(std::size_t index);
   void record_client_write(std::size_t index);
   void record_redirections();
   void record_served_key();  // whether the node that serves the key lacks its latest value
-  void record_stalls();      // nodes that stay blocked, and errors that have ended a procedure
+  void record_blocked_nodes();
+  void record_refusals();
 
   const RunHistory& run_;
-  properties::Violation violation_;
-  std::vector<std::string> keys_;            // all keys that the slot has during the run
-  std::size_t position_ = 0;                 // of the event that is being recorded
-  std::size_t wrong_read_ = 0;               // the position of the wrong read of the key, or 0
-  std::size_t last_write_ = 0, writer_ = 0;  // the position (or 0) and node of the key's last write
-  std::uint8_t payload_version_ = 0;         // the RDB version of the last MIGRATE of the key
+  const RunFocus focus_;
+  std::vector<std::string> keys_;                 // all keys that the slot has during the run
+  std::size_t position_ = 0;                      // of the event that is being recorded
+  std::uint8_t payload_version_ = 0;              // the RDB version of the last MIGRATE of the key
   std::map<std::size_t, sim::EventId> requests_;  // the unanswered command of each operator
 };
 

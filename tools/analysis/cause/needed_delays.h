@@ -4,50 +4,12 @@
 // changes the outcome. Internal to tools/analysis/cause.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <vector>
 
-#include "tools/analysis/check/continuation.h"
+#include "tools/analysis/cause/prompt_replay.h"
 
 namespace slotlab {
-
-struct Delay {  // Holds back one kind of message between two actors, or the timers of one actor.
-  enum class Kind : std::uint8_t { bus, replication, connection, timers };
-  Kind kind = Kind::bus;
-  sim::ActorId from = sim::kNoActor, to = sim::kNoActor;  // Equal for timers.
-  // The delay is in effect before the events with an index in [first, end).
-  std::size_t first = 0, end = 0;
-};
-
-// Builds a run without unnecessary delays. For each event of the original run, call catch_up(),
-// which handles the pending messages, gossip and earlier timers, and then try_take().
-class PromptReplay {
- public:
-  explicit PromptReplay(Continuation& continuation);
-
-  // Takes the actions that would precede `next`, the event at `index` of the original run. A delay
-  // in `active` holds back its links or timers only if it is in effect at `index`.
-  void catch_up(std::vector<Delay> active, std::size_t index, sim::Action next);
-  bool try_take(sim::Action action);              // Returns false if the action is not enabled.
-  std::uint32_t phase(sim::ActorId actor) const;  // An operator's number of finished steps.
-  const sim::Run& run() const { return run_; }
-
- private:
-  void suspend_links(const std::vector<Delay>& active);
-  void suspend(sim::Suspension suspension);
-  bool fires_first(sim::Action timer, sim::Action next, const std::vector<Delay>& active) const;
-  const sim::EnabledStep* find_step(sim::Action action) const;
-  bool is_enabled(sim::Action action);
-  void take(sim::Action action);
-
-  const sim::SystemSpace& space_;
-  sim::DelayScheduler& scheduler_;
-  sim::ScheduledState state_;
-  sim::Run run_;
-  std::vector<sim::Choice> choices_;
-};
 
 // Returns the needed delays. REQUIRES: `actions` is a run for which has_same_outcome() is true.
 std::vector<Delay> find_needed_delays(Continuation& continuation,

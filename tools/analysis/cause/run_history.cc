@@ -59,6 +59,31 @@ SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass
   return result;
 }
 
+// Returns the commands of a client's event. Its identity is {"refresh", session}, or {"send",
+// session} and the commands, with ";" between them.
+std::vector<protocol::Args> list_client_commands(const sim::EventId& id) {
+  if (id.args[0] == "refresh") return {{"CLUSTER", "SLOTS"}};
+  std::vector<protocol::Args> commands(1);
+  for (std::size_t i = 2; i < id.args.size(); ++i) {
+    if (id.args[i] == ";") {
+      commands.emplace_back();
+    } else {
+      commands.back().push_back(id.args[i]);
+    }
+  }
+  std::erase(commands, protocol::Args());
+  return commands;
+}
+
+RunHistory::Reply convert_reply(const sim::World::Event::Reply& reply,
+                                const std::vector<protocol::Identity>& nodes) {
+  const auto* message = dynamic_cast<const protocol::ReplyMessage*>(reply.message.get());
+  const protocol::Reply value = message ? message->reply : protocol::Reply::nil();
+  const bool is_simple = value.is_error() || value.type == protocol::Reply::Type::status;
+  const std::string text = is_simple ? protocol::replace_ids(value.text, nodes) : reply.text;
+  return {reply.caller, value, protocol::replace_addresses(text, nodes)};
+}
+
 }  // namespace
 
 bool RunHistory::NodeState::is_open(protocol::SlotClass slot) const {
@@ -72,11 +97,14 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
   record(world, {});
   std::vector<properties::KeyStatus> at_violation;
   for (const sim::Action action : run.actions) {
-    TimelineEvent taken = make_timeline_event(world.system(), world.take(action));
-    for (TimelineEvent::Reply& reply : taken.replies) {
-      reply.text = protocol::replace_addresses(reply.text, target.roles->directory.identities);
-    }
-    record(world, {action, std::move(taken.label), std::move(taken.replies), {}, {}});
+    const sim::World::Event taken = world.take(action);
+    record(world, {action, taken.label, {}, {}, {}, {}});
+    Event& event = events_.back();
+    const bool has_receiver = !event.label.to.empty();
+    if (has_receiver && find_operator(size())) event.commands = {event.label.id.args};
+    if (has_receiver && is_client(size())) event.commands = list_client_commands(event.label.id);
+    for (const auto& reply : taken.replies)
+      event.replies.push_back(convert_reply(reply, roles().directory.identities));
     if (size() == run.first_violation)
       at_violation = properties::inspect_keys(*target.roles, world);
   }
@@ -236,13 +264,24 @@ bool RunHistory::is_client(std::size_t position) const {
          action.a() == sim::index(target_.roles->clients);
 }
 
+std::optional<std::string> RunHistory::find_value(std::size_t position, std::size_t node) const {
+  const node::Keys& stored = state(position, node).keys[slot()];
+  const auto found = stored.find(key());
+  return found == stored.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool RunHistory::replies_to(std::size_t position, sim::ActorId caller) const {
+  return std::ranges::count(events_[position].replies, caller, &Reply::caller) > 0;
+}
+
 bool RunHistory::is_fault_or_recovery(std::size_t position) const {
   const sim::ActionKind kind = events_[position].action.kind();
   return kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery;
 }
 
 std::string RunHistory::command_name(std::size_t position) const {
-  return abbreviate_command(events_[position].label.description);
+  const std::vector<protocol::Args>& commands = events_[position].commands;
+  return commands.empty() ? "" : abbreviate_command(commands.front());
 }
 
 std::size_t RunHistory::to_node(protocol::NodeId id) const {

@@ -10,8 +10,9 @@
 #include <vector>
 
 #include "models/node/state.h"
+#include "models/protocol/resp.h"
+#include "sim/system/world.h"
 #include "tools/analysis/check/classifier.h"
-#include "tools/analysis/check/timeline.h"
 
 namespace slotlab {
 
@@ -47,10 +48,20 @@ class RunHistory {
     std::string error;          // the reply that ended the procedure, or empty
   };
 
+  struct Reply {
+    sim::ActorId caller;
+    protocol::Reply value;  // nil if the connection has closed
+    std::string text;       // only for display: "MOVED 7 B"
+    bool has_error(const char* code) const {
+      return value.is_error() && value.text.starts_with(code);
+    }
+  };
+
   struct Event {
     sim::Action action;
     sim::EventLabel label;
-    std::vector<TimelineEvent::Reply> replies;
+    std::vector<protocol::Args> commands;  // that an operator or a client sends; nodes are named
+    std::vector<Reply> replies;
     std::vector<std::shared_ptr<const NodeState>> nodes;  // shared while a node is unchanged
     std::vector<OperatorState> operators;
   };
@@ -76,6 +87,7 @@ class RunHistory {
   protocol::SlotClass slot() const { return slot_; }
   // A key of slot() that is lost or unreadable in the end, or else any of its keys, or "".
   const std::string& key() const { return key_; }
+  std::optional<std::string> find_value(std::size_t position, std::size_t node) const;  // of key()
   // Whether a client gets a wrong reply for key().
   bool has_wrong_reply() const { return has_wrong_reply_; }
 
@@ -96,10 +108,11 @@ class RunHistory {
   bool resolves_collision(std::size_t position, std::size_t node) const;
   bool has_owner(std::size_t position, protocol::SlotClass slot) const;
   bool is_client(std::size_t position) const;  // A client acts in the event.
+  bool replies_to(std::size_t position, sim::ActorId caller) const;
   bool is_fault_or_recovery(std::size_t position) const;
   // Whether the live nodes list different owners for the slot.
   bool is_disputed(std::size_t position, protocol::SlotClass slot) const;
-  // For example "SETSLOT NODE". REQUIRES: an operator or a client acts in the event.
+  // The first command of the event, such as "SETSLOT NODE", or "" if it sends none.
   std::string command_name(std::size_t position) const;
   std::size_t to_node(protocol::NodeId id) const;  // REQUIRES: `id` is not kNoNode.
   std::optional<std::size_t> find_node(const std::string& node_name) const;

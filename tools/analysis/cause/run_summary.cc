@@ -1,23 +1,29 @@
 #include "tools/analysis/cause/run_summary.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <bit>
 
+#include "sim/base/text.h"
 #include "tools/analysis/cause/cause.h"
+#include "tools/analysis/cause/condition_text.h"
+#include "tools/analysis/cause/conditions.h"
+#include "tools/analysis/cause/fault_text.h"
 #include "tools/analysis/cause/headline.h"
 #include "tools/analysis/cause/model_history.h"
-#include "tools/analysis/cause/run_cause.h"
+#include "tools/analysis/cause/needed_delays.h"
 #include "tools/analysis/cause/run_table.h"
 #include "tools/analysis/check/classifier.h"
+#include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/violation.h"
 
 namespace slotlab {
 namespace {
 
-// The maximum of (events * links) for find_conditions(), which replays a run many times.
+// The maximum of (events * links) for find_cause(), which replays a run many times.
 constexpr std::size_t kMaxReplayedSize = 200'000;
+constexpr std::size_t kMaxCauseSize = 275;  // in characters; three lines of a report
 
 // Sets `mechanism` and `finding` of `summary`, and returns the sentences that describe them.
 std::string find_mechanism(const RunHistory& run, const sim::Property& property,
@@ -25,10 +31,32 @@ std::string find_mechanism(const RunHistory& run, const sim::Property& property,
   if (!run.has_slots()) return {};
   const cause::ModelHistory history(run, property);
   const cause::Explanation explanation = cause::explain(history, history.violation());
-  if (explanation.mechanism == nullptr) return {};
+  if (!explanation.mechanism) return {};
   summary.mechanism = explanation.mechanism->name;
   if (explanation.mechanism->entry > 0) summary.finding = explanation.mechanism->entry;
-  return describe_steps(explanation);
+  return explanation.text;
+}
+
+// Returns "In a migration from A to B, B crashes after step 4, and gossip from B is delayed.",
+// followed by the sentences of the mechanism and of the modified rules.
+std::string format_run_cause(const RunHistory& history, const Conditions& conditions,
+                             const std::string& mechanism) {
+  std::vector<std::string> clauses = conditions.clauses, sentences;
+  if (clauses.size() > 1) clauses.back().insert(0, "and ");
+  const std::string setting = describe_setting(history);
+  if (!clauses.empty()) {
+    sentences.push_back(make_sentence(fmt::format("{}{}", setting, fmt::join(clauses, ", "))));
+  } else if (!setting.empty() && !mechanism.empty()) {
+    sentences.push_back(make_sentence(setting + "the following happens"));
+  }
+  if (!mechanism.empty()) sentences.push_back(mechanism);
+  std::string text = introduce_nodes(history, join_with_spaces(sentences));
+  // A rule is omitted if it makes the cause too long, as the report lists modified rules anyway.
+  for (const std::string& rule : conditions.rules) {
+    if (!clauses.empty() && text.size() + rule.size() >= kMaxCauseSize) continue;
+    text += (text.empty() ? "" : " ") + make_sentence(rule);
+  }
+  return text;
 }
 
 // Describes one counterexample. The Classifier continues a run under the default schedule, which
@@ -64,7 +92,7 @@ class RunDescriber {
     try {
       if (is_too_long()) shorten_stem();
       if (!is_too_long()) {
-        find_conditions(history, summary);
+        find_cause(history, summary);
       } else {
         summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
       }
@@ -95,7 +123,7 @@ class RunDescriber {
   }
 
   // Replays variants of the run to set `decisive_event`, `delays` and `cause` in `summary`.
-  void find_conditions(const RunHistory& history, RunSummary& summary) {
+  void find_cause(const RunHistory& history, RunSummary& summary) {
     if (!has_same_outcome(stem_)) {
       summary.delays = {"the order of events in the cycle must repeat forever"};
       summary.cause = "Messages and timers keep occurring in one unfavourable order.";
@@ -107,7 +135,13 @@ class RunDescriber {
                            [&](const sim::Run& run) { return has_same_outcome(run); });
     summary.delays = describe_delays(history, delays);
     const ExaminedRun examined{history, classifier_, property_, stem_.actions.size(), delays};
-    find_run_cause(examined, mechanism_text_, budget_, summary);
+    const Conditions conditions = find_conditions(examined, budget_);
+    if (conditions.clauses.empty() && conditions.rules.empty()) return;
+    summary.line = conditions.line;
+    summary.changes = conditions.changes;
+    summary.cause = format_run_cause(history, conditions, mechanism_text_);
+    if (summary.finding)
+      summary.cause += fmt::format(" This is finding {} of docs/findings.md.", *summary.finding);
   }
 
   // Returns the last event (from 1) that the outcome needs, or nullopt if it needs none. In place

@@ -1,3 +1,6 @@
+// Turns the events of a run into rows. A row has the kind of an event ("step 4"), its text ("B>
+// SETSLOT 7 NODE B"), and for each selected node a cell with the owner of the slot in that node's
+// view ("A migrating, 1 key"). A position is the number of an event; 0 is the initial state.
 #include "tools/analysis/cause/run_table.h"
 
 #include <fmt/format.h>
@@ -5,7 +8,7 @@
 
 #include <algorithm>
 #include <map>
-#include <string_view>
+#include <set>
 
 #include "models/protocol/packet.h"
 #include "sim/base/quantities.h"
@@ -20,9 +23,54 @@ constexpr std::size_t kMinNodeColumns = 2, kMaxNodeColumns = 4;
 // How much a node has to do with the outcome. The most involved nodes get a column.
 enum class ColumnRank { none, wrong_view, fault_or_data, new_role_or_epoch, owns_or_moves_slot };
 
-// A row has the kind of an event ("step 4"), its text ("B> SETSLOT 7 NODE B"), and for each
-// selected node a cell with the owner of the slot in that node's view ("A migrating, 1 key").
-// A position is the number of an event; 0 is the initial state.
+bool is_data_command(const RunHistory& history, std::size_t position) {
+  static const std::set<std::string> kNames = {"GET", "MGET", "SET", "MSET", "DEL", "ASKING"};
+  return kNames.contains(history.command_name(position));
+}
+
+// Returns " -> REPLY, ..." for errors and for the replies to reads and writes, or "" if none.
+std::string format_row_replies(const RunHistory& history, std::size_t position) {
+  const RunHistory::Event& event = history.event(position);
+  if (event.action.kind() == sim::ActionKind::drop_reply) return " -> the reply is lost";
+  const bool is_slot_map = history.command_name(position) == "SLOTS";
+  std::vector<std::string> texts;
+  for (const RunHistory::Reply& reply : event.replies) {
+    const bool is_for_client = reply.caller == history.roles().clients && !is_slot_map;
+    if (!reply.value.is_error() && !is_for_client && !is_data_command(history, position)) continue;
+    if (reply.text.find('\n') != std::string::npos) continue;  // It does not fit in a row.
+    texts.push_back(reply.text);
+    for (const char* code : {"TRYAGAIN", "CLUSTERDOWN"}) {
+      if (reply.has_error(code)) texts.back() = code;
+    }
+  }
+  return texts.empty() ? "" : fmt::format(" -> {}", fmt::join(texts, ", "));
+}
+
+// Returns "B> SETSLOT 7 NODE B" or "A> MIGRATE k to B", or "" if the event only reads the topology.
+std::string format_row_command(const RunHistory& history, std::size_t position) {
+  static const std::set<std::string> kQueries = {"COUNTKEYSINSLOT",
+                                                 "GETKEYSINSLOT",
+                                                 "GETSLOTMIGRATIONS",
+                                                 "INFO",
+                                                 "NODES",
+                                                 "PING",
+                                                 "ROLE",
+                                                 "SLOTS"};
+  const RunHistory::Event& event = history.event(position);
+  std::string text = event.label.description;
+  // An event without a command is a timeout, or a poll of a condition, which gets no row.
+  if (event.commands.empty()) return event.label.id.args.front() == "poll" ? "" : text;
+  const std::string name = history.command_name(position);
+  const std::string replies = format_row_replies(history, position);
+  if (kQueries.contains(name) && replies.empty()) return {};
+  const protocol::Args& args = event.commands.front();
+  if (equals_ignore_case(args[0], "CLUSTER"))
+    text = oper::format_args({args.begin() + 1, args.end()});
+  if (const auto keys = std::ranges::find(args, "KEYS"); name == "MIGRATE" && keys != args.end())
+    text = fmt::format("MIGRATE {} to {}", oper::format_args({keys + 1, args.end()}), args[1]);
+  return event.label.to + "> " + text + replies;
+}
+
 class RunTableBuilder {
  public:
   RunTableBuilder(const RunHistory& history, std::size_t decisive)
@@ -60,7 +108,7 @@ class RunTableBuilder {
       if (history_.find_replaced_master(position, node)) has_new_role_or_epoch = true;
       if (history_.resolves_collision(position, node)) has_new_role_or_epoch = true;
       const bool is_receiver = history_.event(position).label.to == history_.name(node);
-      if (is_receiver && is_data_command(position)) has_fault_or_data = true;
+      if (is_receiver && is_data_command(history_, position)) has_fault_or_data = true;
     }
     if (has_new_role_or_epoch) return ColumnRank::new_role_or_epoch;
     if (has_fault_or_data) return ColumnRank::fault_or_data;
@@ -108,61 +156,6 @@ class RunTableBuilder {
       }
     }
     return cells;
-  }
-
-  // Whether the event's command starts with `prefix`, followed by one of `names`.
-  bool is_command(std::size_t position, const std::string& prefix,
-                  std::initializer_list<const char*> names) const {
-    const std::string text = to_upper(history_.event(position).label.description);
-    return std::ranges::any_of(names, [&](auto name) { return text.starts_with(prefix + name); });
-  }
-
-  bool is_data_command(std::size_t position) const {
-    if (!history_.is_client(position) && !history_.find_operator(position)) return false;
-    return is_command(position, "", {"GET ", "MGET ", "SET ", "MSET ", "DEL ", "ASKING"});
-  }
-
-  // Returns " -> REPLY, ..." for errors and for the replies to reads and writes, or "" if none.
-  std::string format_replies(std::size_t position) const {
-    if (history_.event(position).action.kind() == sim::ActionKind::drop_reply)
-      return " -> the reply is lost";
-    std::vector<std::string> texts;
-    for (const TimelineEvent::Reply& reply : history_.event(position).replies) {
-      const bool is_error = reply.text.starts_with('-');
-      const bool is_data = (is_data_command(position) || reply.caller == "clients") &&
-                           history_.command_name(position) != "SLOTS";
-      if (!is_error && !is_data) continue;
-      if (reply.text.find('\n') != std::string::npos) continue;
-      std::string text = reply.text;
-      if (is_error || text.starts_with('+')) text.erase(0, 1);
-      if (text.starts_with("TRYAGAIN") || text.starts_with("CLUSTERDOWN")) {
-        text = text.substr(0, text.find(' '));  // only the error code
-      }
-      texts.push_back(std::move(text));
-    }
-    return texts.empty() ? "" : fmt::format(" -> {}", fmt::join(texts, ", "));
-  }
-
-  // Returns "B> SETSLOT 7 NODE B" or "A> MIGRATE k to B", or "" if it only reads the topology.
-  std::string format_command(std::size_t position) const {
-    const sim::EventLabel& label = history_.event(position).label;
-    // An event without a receiver is local to the operator. Its checks of a condition get no row.
-    if (label.to.empty()) return label.id.args.front() == "poll" ? "" : label.description;
-    const std::string replies = format_replies(position);
-    const std::string upper = to_upper(label.description);
-    const bool only_reads =
-        is_command(position, "", {"INFO", "ROLE", "PING"}) ||
-        is_command(position, "CLUSTER ",
-                   {"NODES", "INFO", "COUNTKEYS", "GETKEYS", "GETSLOT", "SLOTS"});
-    if (only_reads && replies.empty()) return {};
-    constexpr std::string_view kCluster = "CLUSTER ", kKeys = " KEYS ";
-    std::string text = label.description.substr(upper.starts_with(kCluster) ? kCluster.size() : 0);
-    const std::size_t keys = text.find(kKeys);
-    if (upper.starts_with("MIGRATE ") && keys != std::string::npos) {
-      const std::string_view target = split_whitespace(label.description)[1];
-      text = fmt::format("MIGRATE {} to {}", text.substr(keys + kKeys.size()), target);
-    }
-    return label.to + "> " + text + replies;
   }
 
   // Returns the operator's name if there are several, else its step: "step 6" for "6 (C)".
@@ -216,7 +209,8 @@ class RunTableBuilder {
     const bool is_migrate = stream == protocol::kData || stream == protocol::kDataReplies;
     const RunTable::Row& last = table_.rows.back();
     // The transfer of the keys only updates the row of its MIGRATE command.
-    if (is_migrate && is_command(row_position_, "", {"MIGRATE "})) return update_row(position);
+    if (is_migrate && history_.command_name(row_position_) == "MIGRATE")
+      return update_row(position);
     const bool is_gossip = stream == protocol::kOutbound || stream == protocol::kReplies;
     const char* kind = is_gossip ? "gossip" : "data";
     if (stream == protocol::kReplication) kind = "sync";
@@ -242,7 +236,7 @@ class RunTableBuilder {
     const bool changes_cells = format_cells(position) != table_.rows.back().cells;
     const auto op = history_.find_operator(position);
     if (op || history_.is_client(position)) {
-      const std::string text = format_command(position);
+      const std::string text = format_row_command(history_, position);
       if (text.empty() && !changes_cells) return;
       return add_row(position, op ? format_kind(position, *op) : event.label.instance,
                      text.empty() ? event.label.description : text);
@@ -252,8 +246,9 @@ class RunTableBuilder {
     if (std::string change = describe_role_change(position); !change.empty()) {
       return add_row(position, "later", std::move(change));
     }
-    if (const std::string replies = format_replies(position); !replies.empty()) {
-      return add_row(position, "reply", "to " + event.replies.front().caller + replies);
+    if (const std::string replies = format_row_replies(history_, position); !replies.empty()) {
+      const std::string& caller = history_.target().system->name(event.replies.front().caller);
+      return add_row(position, "reply", "to " + caller + replies);
     }
     if (!changes_cells) return;
     if (kind == sim::ActionKind::deliver) return add_delivery(position);

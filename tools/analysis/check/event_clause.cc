@@ -55,19 +55,19 @@ std::string make_sentence(std::string clause) {
   return clause.ends_with('.') ? clause : clause + ".";
 }
 
-std::string abbreviate_command(const std::string& command) {
+std::string abbreviate_command(const std::vector<std::string>& args) {
   static const std::set<std::string_view> kWithSubcommand = {"FAILOVER", "MIGRATION", "SETSLOT"};
-  const std::string upper = to_upper(command);
-  std::vector<std::string_view> words = split_whitespace(upper);
+  std::vector<std::string> words;
+  for (const std::string& arg : args) words.push_back(to_upper(arg));
   const bool is_cluster_command = words.size() > 1 && words[0] == "CLUSTER";
   if (is_cluster_command) words.erase(words.begin());
   if (words.empty()) return {};
-  if (words[0] == "CONFIG") return upper;
+  if (words[0] == "CONFIG") return join_with_spaces(words);
   // An operand may be spelled like a subcommand, so only its position identifies one.
   const std::size_t next = words[0] == "SETSLOT" ? 2 : 1;  // SETSLOT has the slot first
   const bool has_subcommand =
       is_cluster_command && kWithSubcommand.contains(words[0]) && next < words.size();
-  return has_subcommand ? fmt::format("{} {}", words[0], words[next]) : std::string(words[0]);
+  return has_subcommand ? fmt::format("{} {}", words[0], words[next]) : words[0];
 }
 
 }  // namespace slotlab

@@ -23,6 +23,6 @@ std::string join_with_and(std::vector<std::string> parts);
 std::string make_sentence(std::string clause);
 
 // Returns a command without its operands: "SETSLOT NODE" for "CLUSTER SETSLOT 7 NODE B".
-std::string abbreviate_command(const std::string& command);
+std::string abbreviate_command(const std::vector<std::string>& args);
 
 }  // namespace slotlab

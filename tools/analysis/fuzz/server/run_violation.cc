@@ -12,8 +12,8 @@ namespace slotlab::fuzz::server {
 
 Cause find_server_cause(const cause::History& history, const properties::Violation& violation) {
   const cause::Explanation explanation = cause::explain(history, violation);
-  if (explanation.mechanism == nullptr) return {};
-  Cause found{resolve_mentions(describe_steps(explanation)), explanation.mechanism->name};
+  if (!explanation.mechanism) return {};
+  Cause found{resolve_mentions(explanation.text), explanation.mechanism->name};
   const int entry = explanation.mechanism->entry;
   if (entry == cause::kCampaign) found.entry = "docs/campaign.md";
   if (entry > 0) found.entry = fmt::format("docs/findings.md, finding {}", entry);

@@ -1,11 +1,10 @@
-// Writes a cause such as "In a migration from A to B, B crashes after step 4, and gossip from B is
-// delayed", in which each clause is a condition that ConditionFinder has confirmed by a replay.
-// A position is the number of an event of the run, from 1; `op` is an index of the scenario's
-// operators. mention() marks a node's name, so that introduce_nodes() can add its role.
-#include "tools/analysis/cause/run_cause.h"
+// Each test_*() function takes one circumstance away from the scenario or the run, and replays the
+// run. If the violation is then gone, that circumstance is a condition of it. For example, if slot
+// 7 keeps its owner in a replay without B's crash, "B crashes after step 4" is a condition.
+// A position is the number of an event, from 1; `op` is an index of the scenario's operators.
+#include "tools/analysis/cause/conditions.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -16,6 +15,7 @@
 #include "models/scenario/involvement.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/condition_text.h"
+#include "tools/analysis/cause/fault_text.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/check/event_clause.h"
 
@@ -23,14 +23,6 @@ namespace slotlab {
 namespace {
 
 constexpr std::size_t kMaxNamedCommands = 2, kMaxTestedCommands = 8;
-constexpr std::size_t kMaxCauseSize = 275;         // in characters; three lines of a report
-constexpr std::size_t kAfterAllEvents = SIZE_MAX;  // a position in Conditions::events
-
-// REQUIRES: `kind` delays messages, not timers.
-const char* name_delayed_messages(Delay::Kind kind) {
-  if (kind == Delay::Kind::bus) return "gossip";
-  return kind == Delay::Kind::replication ? "replication" : "traffic";
-}
 
 const char* name_operator_tool(oper::ToolKind kind) {
   if (kind == oper::ToolKind::reshard) return "redis-cli --cluster reshard";
@@ -57,20 +49,10 @@ struct Hypothesis {
   bool is_implied = false;   // The report shows it anyway, so it is named only as a last resort.
 };
 
-// Circumstances without which a run does not have its outcome.
-struct Conditions {
-  std::multimap<std::size_t, std::string> events;  // by position in the run; 0 for the setup
-  std::vector<std::string> rules;                  // protocol rules that differ from the release
-};
-
-// Each test_*() function changes one circumstance of the scenario or the run, and replays the run.
-// If the violation is then gone, that circumstance is a condition of it. The first condition that
-// has a line in the scenario file gives the summary its line. A replay repeats the `run_.events`
-// events of the counterexample; `history_` continues beyond them, until the outcome shows.
 class ConditionFinder {
  public:
-  ConditionFinder(const ExaminedRun& run, const sim::Budget& budget, ViolationSummary& summary)
-      : run_(run), budget_(budget), summary_(summary), scenario_(*history_.target().scenario) {
+  ConditionFinder(const ExaminedRun& run, const sim::Budget& budget)
+      : run_(run), budget_(budget), scenario_(*history_.target().scenario) {
     scenario_.dialects = {{history_.target().dialect, {}}};
     scenario_.expects.clear();
   }
@@ -85,23 +67,30 @@ class ConditionFinder {
     }
     test_equal_epochs();
     test_rules();
-    test_setup();
+    test_versions();
+    test_initial_views();
+    test_heartbeats();
     test_commands();
     test_concurrency();
-    test_clients();
+    if (!test_client_policies()) test_client_requests();
     test_faults();
-    auto& events = conditions_.events;
-    if (events.empty() && conditions_.rules.empty()) test_last_command();
-    if (events.empty() && history_.run().first_violation == 0) {
-      events.emplace(0, "the scenario starts in this state");
-    }
-    // The report already implies some conditions, so they are kept only if there is no other.
-    const auto is_implied = [&](const auto& each) { return implied_.contains(each.second); };
-    if (!std::ranges::all_of(events, is_implied)) std::erase_if(events, is_implied);
+    if (confirmed_.empty() && conditions_.rules.empty()) test_last_command();
+    if (confirmed_.empty() && history_.run().first_violation == 0)
+      confirmed_.push_back({"the scenario starts in this state"});
+    select_clauses();
     return std::move(conditions_);
   }
 
  private:
+  void select_clauses() {
+    const bool are_all_implied = std::ranges::all_of(confirmed_, &Hypothesis::is_implied);
+    std::ranges::stable_sort(confirmed_, {}, &Hypothesis::position);
+    for (const Hypothesis& each : confirmed_) {
+      const bool is_new = std::ranges::count(conditions_.clauses, each.text) == 0;
+      if (is_new && (!each.is_implied || are_all_implied)) conditions_.clauses.push_back(each.text);
+    }
+  }
+
   bool is_gone_after(Counterfactual change) {
     budget_.check();
     change.finishes_procedures = change.finishes_procedures || finishes_procedures_;
@@ -110,18 +99,17 @@ class ConditionFinder {
 
   // Records `hypothesis` as a condition if `change`, which takes it away, removes the violation.
   bool test(const Hypothesis& hypothesis, const Counterfactual& change) {
-    if (hypothesis.is_implied) implied_.insert(hypothesis.text);
     if (!is_gone_after(change)) return false;
-    conditions_.events.emplace(hypothesis.position, hypothesis.text);
-    if (summary_.line == 0) summary_.line = hypothesis.line;
+    confirmed_.push_back(hypothesis);
+    if (conditions_.line == 0) conditions_.line = hypothesis.line;
     if (!hypothesis.advice.empty())
-      summary_.changes.push_back({hypothesis.advice, change.scenario.value()});
+      conditions_.changes.push_back({hypothesis.advice, change.scenario.value()});
     return true;
   }
 
   bool test_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
     Hypothesis flaw{change.difference, change.line, change.advice, position};
-    flaw.is_implied = change.is_unfinished;
+    flaw.is_implied = change.is_unfinished || starts_atomic_migration(history_, position);
     if (!flaw.advice.empty() && scenario_.operators.size() > 1)
       flaw.advice.insert(0, "in " + scenario_.operators[op].name.value + ", ");
     return test(flaw, {.scenario = change_plan(scenario_, op, change),
@@ -194,11 +182,11 @@ class ConditionFinder {
       }
       if (!is_gone_after({.scenario = other})) continue;
       conditions_.rules.push_back(describe_rule(rule, !release->has(rule)));
-      if (is_set && summary_.line == 0) summary_.line = setting->rule.at.line;
+      if (is_set && conditions_.line == 0) conditions_.line = setting->rule.at.line;
     }
   }
 
-  void test_setup() {
+  void test_versions() {
     scenario::Scenario other = scenario_;
     for (scenario::NodeSpec& node : other.nodes) {
       node.dialect = {};
@@ -207,25 +195,29 @@ class ConditionFinder {
     if (const std::string versions = describe_versions(history_); !versions.empty()) {
       test({.text = versions, .advice = "run the same version on all nodes"}, {.scenario = other});
     }
-    if (!scenario_.views.empty()) {
-      other = scenario_;
-      other.views.clear();
-      const bool is_open = std::ranges::any_of(scenario_.views, [](const scenario::ViewSpec& view) {
-        return !view.migrating.empty() || !view.importing.empty();
-      });
-      const std::string text =
-          is_open ? "the slot is open from the start" : describe_initial_views(history_);
-      const std::uint32_t line = scenario_.views.front().node.at.line;
-      test({.text = text, .line = line, .is_implied = is_open}, {.scenario = other});
-    }
-    if (const auto& suppressed = scenario_.network.suppressed_heartbeats; !suppressed.empty()) {
-      other = scenario_;
-      other.network.suppressed_heartbeats.clear();
-      const auto& sender = suppressed.front().from;
-      const auto who =
-          suppressed.size() == 1 ? mention(sender.value) + " sends" : "some nodes send";
-      test({.text = who + " no periodic heartbeats", .line = sender.at.line}, {.scenario = other});
-    }
+  }
+
+  void test_initial_views() {
+    if (scenario_.views.empty()) return;
+    scenario::Scenario other = scenario_;
+    other.views.clear();
+    const bool is_open = std::ranges::any_of(scenario_.views, [](const scenario::ViewSpec& view) {
+      return !view.migrating.empty() || !view.importing.empty();
+    });
+    const std::string text =
+        is_open ? "the slot is open from the start" : describe_initial_views(history_);
+    const std::uint32_t line = scenario_.views.front().node.at.line;
+    test({.text = text, .line = line, .is_implied = is_open}, {.scenario = other});
+  }
+
+  void test_heartbeats() {
+    const auto& suppressed = scenario_.network.suppressed_heartbeats;
+    if (suppressed.empty()) return;
+    scenario::Scenario other = scenario_;
+    other.network.suppressed_heartbeats.clear();
+    const auto& sender = suppressed.front().from;
+    const auto who = suppressed.size() == 1 ? mention(sender.value) + " sends" : "some nodes send";
+    test({.text = who + " no periodic heartbeats", .line = sender.at.line}, {.scenario = other});
   }
 
   struct ExecutedStep {
@@ -259,7 +251,6 @@ class ConditionFinder {
     PlanChange change = drop_step(plan, executed.index);
     const std::string command = step.send ? step.send->command_text.value : "MIGRATE";
     change.difference = describe_command(history_, executed.position, command);
-    if (is_atomic_migration(command)) implied_.insert(change.difference);
     return test_plan(executed.op, change, executed.position);
   }
 
@@ -323,7 +314,7 @@ class ConditionFinder {
     }
   }
 
-  void test_clients() {
+  bool test_client_policies() {
     for (std::size_t i = 0; i < scenario_.clients.sessions.size(); ++i) {
       const scenario::SessionSpec& session = scenario_.clients.sessions[i];
       const std::uint32_t line = session.name.at.line;
@@ -331,13 +322,17 @@ class ConditionFinder {
       scenario::Scenario careful = scenario_;
       careful.clients.sessions[i].policy = {};
       const Hypothesis policy{"the client " + behaviour, line, "use the client policy 'careful'"};
-      if (!behaviour.empty() && test(policy, {.scenario = careful})) return;
+      if (!behaviour.empty() && test(policy, {.scenario = careful})) return true;
       careful = scenario_;
       careful.clients.sessions[i].reads_from.clear();
       const std::string replica = "the replica " + mention_without_role(session.reads_from);
       const Hypothesis reads{"the client reads from " + replica, line, "read from masters"};
-      if (!session.reads_from.empty() && test(reads, {.scenario = careful})) return;
+      if (!session.reads_from.empty() && test(reads, {.scenario = careful})) return true;
     }
+    return false;
+  }
+
+  void test_client_requests() {
     if (scenario_.clients.sessions.empty() || scenario_.operators.empty()) return;
     const std::set<std::size_t> requests = find_events(history_.roles().clients);
     if (requests.empty()) return;
@@ -345,30 +340,6 @@ class ConditionFinder {
     const std::string text =
         "a client sends a command" + describe_timing(history_, std::max<std::size_t>(last, 1));
     test({.text = text, .position = last, .is_implied = true}, {.omitted = requests});
-  }
-
-  const sim::FaultRule& get_rule(const RunHistory::Event& fault) const {
-    return history_.target().system->spec().faults[fault.action.rule()];
-  }
-
-  std::string describe_fault(const RunHistory::Event& event) const {
-    const sim::FaultRule& rule = get_rule(event);
-    const std::string actor = mention(event.label.id.actor), &peer = event.label.id.peer;
-    const std::string duration = rule.recovers ? "" : " permanently";
-    if (rule.kind == sim::FaultKind::abort) return "the operator stops";
-    if (rule.kind == sim::FaultKind::pause) return actor + " stalls";
-    if (rule.kind == sim::FaultKind::crash) {
-      return actor + (rule.crash == sim::CrashKind::power_loss ? " loses power" : " crashes") +
-             duration;
-    }
-    if (rule.kind != sim::FaultKind::partition) return event.label.text();
-    if (!rule.symmetric)
-      return fmt::format("the link from {} to {} is partitioned{}", actor, mention(peer), duration);
-    const std::size_t nodes = history_.node_count();
-    const std::size_t peers = split(peer, '+').size();  // `peer` is a list such as "B+C"
-    if (nodes > 2 && peers == nodes - 1) return actor + " is cut off" + duration;
-    return fmt::format("the links between {} and {} are partitioned{}", actor, mention(peer),
-                       duration);
   }
 
   // Whether `delay` only holds back messages of a node that the fault at `position` then stops.
@@ -379,51 +350,38 @@ class ConditionFinder {
            !history_.state(position, sender).is_live();
   }
 
+  // Returns true if the fault is a condition and also accounts for all delays: they hold back only
+  // the last messages of a node that it stops, or only gossip in a permanent partition.
+  bool test_fault(std::size_t position) {
+    const RunHistory::Event& event = history_.event(position);
+    const sim::FaultRule& rule = history_.target().system->spec().faults[event.action.rule()];
+    bool cuts_off_messages = !run_.delays.empty();
+    bool drops_gossip = rule.kind == sim::FaultKind::partition && !rule.recovers;
+    for (const Delay& delay : run_.delays) {
+      if (!holds_last_messages(delay, position)) cuts_off_messages = false;
+      if (delay.kind != Delay::Kind::bus) drops_gossip = false;
+    }
+    std::string text = describe_fault(history_, event) + describe_timing(history_, position);
+    if (cuts_off_messages) text += ", before its last messages arrive";
+    const bool is_needed = test({.text = text, .position = position}, {.omitted = {position}});
+    return is_needed && (cuts_off_messages || drops_gossip);
+  }
+
   void test_faults() {
-    bool explains_delays = false;
+    bool has_unexplained_delays = !run_.delays.empty();
     for (std::size_t position = 1; position <= run_.events; ++position) {
       const RunHistory::Event& event = history_.event(position);
-      if (!sim::is_fault(event.action.kind())) continue;
       if (event.action.kind() == sim::ActionKind::drop_reply) {
         const std::string reply = mention(event.label.to) + " to " + event.label.description;
         test({.text = "the reply of " + reply + " is lost", .position = position},
              {.omitted = {position}});
-        continue;
+      } else if (sim::is_fault(event.action.kind()) && test_fault(position)) {
+        has_unexplained_delays = false;
       }
-      // The fault explains the delays if they only hold back the last messages of a node that it
-      // stops, or if it is a permanent partition and only gossip is delayed.
-      const bool cuts_off_messages =
-          !run_.delays.empty() && std::ranges::all_of(run_.delays, [&](const Delay& d) {
-            return holds_last_messages(d, position);
-          });
-      const bool drops_gossip =
-          get_rule(event).kind == sim::FaultKind::partition && !get_rule(event).recovers &&
-          std::ranges::all_of(run_.delays,
-                              [](const Delay& d) { return d.kind == Delay::Kind::bus; });
-      const std::string text = describe_fault(event) + describe_timing(history_, position) +
-                               (cuts_off_messages ? ", before its last messages arrive" : "");
-      const bool is_needed = test({.text = text, .position = position}, {.omitted = {position}});
-      if (is_needed && (cuts_off_messages || drops_gossip)) explains_delays = true;
     }
-    // The delays need no test: find_needed_delays() has shown that the outcome depends on them.
-    if (!run_.delays.empty() && !explains_delays)
-      conditions_.events.emplace(kAfterAllEvents, summarize_delays());
-  }
-
-  std::string summarize_delays() const {
-    const Delay& first = run_.delays.front();
-    const auto all_share = [&](auto member) {
-      return std::ranges::all_of(run_.delays,
-                                 [&](const Delay& d) { return d.*member == first.*member; });
-    };
-    const sim::System& system = *history_.target().system;
-    if (!all_share(&Delay::kind)) return "messages are delayed";
-    if (first.kind == Delay::Kind::timers && !all_share(&Delay::to)) return "timers are late";
-    if (first.kind == Delay::Kind::timers)
-      return "a timer of " + mention(system.name(first.to)) + " is late";
-    return fmt::format("{}{}{} is delayed", name_delayed_messages(first.kind),
-                       all_share(&Delay::from) ? " from " + mention(system.name(first.from)) : "",
-                       all_share(&Delay::to) ? " to " + mention(system.name(first.to)) : "");
+    // The delays come last. They need no test, because find_needed_delays() has made one.
+    if (has_unexplained_delays)
+      confirmed_.push_back({.text = summarize_delays(history_, run_.delays), .position = SIZE_MAX});
   }
 
   // The last resort if no other condition is found: tests the latest commands, then the tools.
@@ -432,7 +390,7 @@ class ConditionFinder {
     for (const ExecutedStep& step : list_executed_steps()) {
       if (++tested > kMaxTestedCommands || test_command(step)) return;
     }
-    for (std::size_t op = scenario_.operators.size(); conditions_.events.empty() && op-- > 0;) {
+    for (std::size_t op = scenario_.operators.size(); confirmed_.empty() && op-- > 0;) {
       if (scenario_.operators[op].tool) test_tool(op);
     }
   }
@@ -440,98 +398,16 @@ class ConditionFinder {
   const ExaminedRun& run_;
   const RunHistory& history_ = run_.history;
   const sim::Budget& budget_;
-  ViolationSummary& summary_;
   scenario::Scenario scenario_;       // in the checked dialect
   bool finishes_procedures_ = false;  // whether every replay lets the operators finish
   Conditions conditions_;
-  std::set<std::string> implied_;  // conditions that are named only if there is no other
+  std::vector<Hypothesis> confirmed_;
 };
-
-// Whether `delay` spans a fault and a later suspicion (PFAIL), and so outlasts the node timeout.
-bool outlasts_detection(const RunHistory& history, const Delay& delay) {
-  bool has_fault = false;
-  for (std::size_t position = delay.first + 1; position <= delay.end; ++position) {
-    const RunHistory::Event& event = history.event(position);
-    if (sim::is_fault(event.action.kind())) has_fault = true;
-    const auto& args = event.label.id.args;
-    if (has_fault && !args.empty() && args.front() == "suspect") return true;
-  }
-  return false;
-}
 
 }  // namespace
 
-void find_run_cause(const ExaminedRun& run, const std::string& mechanism, const sim::Budget& budget,
-                    ViolationSummary& summary) {
-  const Conditions conditions = ConditionFinder(run, budget, summary).find();
-  if (conditions.events.empty() && conditions.rules.empty()) return;
-  std::vector<std::string> triggers;
-  for (const auto& [position, text] : conditions.events) {
-    if (std::ranges::count(triggers, text) == 0) triggers.push_back(text);
-  }
-  if (triggers.size() > 1) triggers.back().insert(0, "and ");
-  std::vector<std::string> sentences;
-  const std::string setting = describe_setting(run.history);
-  if (!triggers.empty()) {
-    sentences.push_back(make_sentence(fmt::format("{}{}", setting, fmt::join(triggers, ", "))));
-  } else if (!setting.empty() && !mechanism.empty()) {
-    sentences.push_back(make_sentence(setting + "the following happens"));
-  }
-  if (!mechanism.empty()) sentences.push_back(mechanism);
-  std::string text = introduce_nodes(run.history, join_with_spaces(sentences));
-  // A rule is omitted if it makes the cause too long, as the report lists modified rules anyway.
-  for (const std::string& rule : conditions.rules) {
-    if (!triggers.empty() && text.size() + rule.size() >= kMaxCauseSize) continue;
-    text += (text.empty() ? "" : " ") + make_sentence(rule);
-  }
-  if (summary.finding)
-    text += fmt::format(" This is finding {} of docs/findings.md.", *summary.finding);
-  summary.cause = text;
-}
-
-std::string describe_event(const RunHistory& history, std::size_t position) {
-  const RunHistory::Event& event = history.event(position);
-  const sim::ActionKind kind = event.action.kind();
-  // A milestone is an effect such as "B1 replaces B as master". The lowest kind matters most.
-  const properties::Milestone* milestone = nullptr;
-  for (const properties::Milestone& each : history.run().milestones) {
-    if (each.event == position && (milestone == nullptr || each.kind < milestone->kind)) {
-      milestone = &each;
-    }
-  }
-  if (milestone != nullptr && !sim::is_fault(kind) && kind != sim::ActionKind::recovery) {
-    return milestone->text +
-           (event.label.step.empty() ? "" : " (" + format_operator_step(event.label) + ")");
-  }
-  if (kind != sim::ActionKind::deliver) return format_event_clause(event.label, kind);
-  return fmt::format("{} receives a message from {}", event.label.to, event.label.from);
-}
-
-std::vector<std::string> describe_delays(const RunHistory& history,
-                                         const std::vector<Delay>& delays) {
-  const sim::System& system = *history.target().system;
-  std::map<std::pair<Delay::Kind, sim::ActorId>, std::vector<Delay>> groups;
-  for (const Delay& delay : delays) groups[{delay.kind, delay.from}].push_back(delay);
-  std::vector<std::string> clauses;
-  for (const auto& [key, group] : groups) {
-    const Delay::Kind kind = key.first;
-    const std::string& sender = system.name(key.second);
-    std::vector<std::string> receivers;
-    std::size_t end = 0;
-    bool is_long = false;
-    for (const Delay& delay : group) {
-      receivers.push_back(system.name(delay.to));
-      end = std::max(end, delay.end);
-      if (outlasts_detection(history, delay)) is_long = true;
-    }
-    const std::string delayed = kind == Delay::Kind::timers
-                                    ? "a timer of " + sender
-                                    : fmt::format("{} from {} to {}", name_delayed_messages(kind),
-                                                  sender, join_with_and(receivers));
-    clauses.push_back(fmt::format("{}, until {}{}", delayed, describe_event(history, end),
-                                  is_long ? " (longer than the node timeout)" : ""));
-  }
-  return clauses;
+Conditions find_conditions(const ExaminedRun& run, const sim::Budget& budget) {
+  return ConditionFinder(run, budget).find();
 }
 
 }  // namespace slotlab

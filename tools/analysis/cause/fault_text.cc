@@ -1,0 +1,115 @@
+#include "tools/analysis/cause/fault_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "sim/base/text.h"
+#include "tools/analysis/cause/mention.h"
+#include "tools/analysis/check/event_clause.h"
+
+namespace slotlab {
+namespace {
+
+// REQUIRES: `kind` delays messages, not timers.
+const char* name_delayed_messages(Delay::Kind kind) {
+  if (kind == Delay::Kind::bus) return "gossip";
+  return kind == Delay::Kind::replication ? "replication" : "traffic";
+}
+
+// Whether `delay` spans a fault and a later suspicion (PFAIL), and so outlasts the node timeout.
+bool outlasts_detection(const RunHistory& history, const Delay& delay) {
+  bool has_fault = false;
+  for (std::size_t position = delay.first + 1; position <= delay.end; ++position) {
+    const RunHistory::Event& event = history.event(position);
+    if (sim::is_fault(event.action.kind())) has_fault = true;
+    const auto& args = event.label.id.args;
+    if (has_fault && !args.empty() && args.front() == "suspect") return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::string describe_fault(const RunHistory& history, const RunHistory::Event& event) {
+  const sim::FaultRule& rule = history.target().system->spec().faults[event.action.rule()];
+  const std::string actor = mention(event.label.id.actor), &peer = event.label.id.peer;
+  const std::string duration = rule.recovers ? "" : " permanently";
+  if (rule.kind == sim::FaultKind::abort) return "the operator stops";
+  if (rule.kind == sim::FaultKind::pause) return actor + " stalls";
+  if (rule.kind == sim::FaultKind::crash) {
+    return actor + (rule.crash == sim::CrashKind::power_loss ? " loses power" : " crashes") +
+           duration;
+  }
+  if (rule.kind != sim::FaultKind::partition) return event.label.text();
+  if (!rule.symmetric)
+    return fmt::format("the link from {} to {} is partitioned{}", actor, mention(peer), duration);
+  const std::size_t nodes = history.node_count();
+  const std::size_t peers = split(peer, '+').size();  // `peer` is a list such as "B+C"
+  if (nodes > 2 && peers == nodes - 1) return actor + " is cut off" + duration;
+  return fmt::format("the links between {} and {} are partitioned{}", actor, mention(peer),
+                     duration);
+}
+
+std::string summarize_delays(const RunHistory& history, const std::vector<Delay>& delays) {
+  const Delay& first = delays.front();
+  const auto all_share = [&](auto member) {
+    return std::ranges::all_of(delays, [&](const Delay& d) { return d.*member == first.*member; });
+  };
+  const sim::System& system = *history.target().system;
+  if (!all_share(&Delay::kind)) return "messages are delayed";
+  if (first.kind == Delay::Kind::timers && !all_share(&Delay::to)) return "timers are late";
+  if (first.kind == Delay::Kind::timers)
+    return "a timer of " + mention(system.name(first.to)) + " is late";
+  return fmt::format("{}{}{} is delayed", name_delayed_messages(first.kind),
+                     all_share(&Delay::from) ? " from " + mention(system.name(first.from)) : "",
+                     all_share(&Delay::to) ? " to " + mention(system.name(first.to)) : "");
+}
+
+std::string describe_event(const RunHistory& history, std::size_t position) {
+  const RunHistory::Event& event = history.event(position);
+  const sim::ActionKind kind = event.action.kind();
+  // A milestone is an effect such as "B1 replaces B as master". The lowest kind matters most.
+  const properties::Milestone* milestone = nullptr;
+  for (const properties::Milestone& each : history.run().milestones) {
+    if (each.event == position && (milestone == nullptr || each.kind < milestone->kind)) {
+      milestone = &each;
+    }
+  }
+  if (milestone != nullptr && !sim::is_fault(kind) && kind != sim::ActionKind::recovery) {
+    return milestone->text +
+           (event.label.step.empty() ? "" : " (" + format_operator_step(event.label) + ")");
+  }
+  if (kind != sim::ActionKind::deliver) return format_event_clause(event.label, kind);
+  return fmt::format("{} receives a message from {}", event.label.to, event.label.from);
+}
+
+std::vector<std::string> describe_delays(const RunHistory& history,
+                                         const std::vector<Delay>& delays) {
+  const sim::System& system = *history.target().system;
+  std::map<std::pair<Delay::Kind, sim::ActorId>, std::vector<Delay>> groups;
+  for (const Delay& delay : delays) groups[{delay.kind, delay.from}].push_back(delay);
+  std::vector<std::string> clauses;
+  for (const auto& [key, group] : groups) {
+    const Delay::Kind kind = key.first;
+    const std::string& sender = system.name(key.second);
+    std::vector<std::string> receivers;
+    std::size_t end = 0;
+    bool is_long = false;
+    for (const Delay& delay : group) {
+      receivers.push_back(system.name(delay.to));
+      end = std::max(end, delay.end);
+      if (outlasts_detection(history, delay)) is_long = true;
+    }
+    const std::string delayed = kind == Delay::Kind::timers
+                                    ? "a timer of " + sender
+                                    : fmt::format("{} from {} to {}", name_delayed_messages(kind),
+                                                  sender, join_with_and(receivers));
+    clauses.push_back(fmt::format("{}, until {}{}", delayed, describe_event(history, end),
+                                  is_long ? " (longer than the node timeout)" : ""));
+  }
+  return clauses;
+}
+
+}  // namespace slotlab

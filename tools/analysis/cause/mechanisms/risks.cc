@@ -1,0 +1,175 @@
+// Recognizes a change that harmless runs have too, but that can have done the damage in this run.
+// For example, if the key k is lost, and the change `c` promotes a replica that lacks k, the match
+// is "A1 replaces A before it has received the write of the key k."
+// match_risk(), at the end, selects a function by the kind of the change.
+#include "tools/analysis/cause/mechanisms/mechanisms.h"
+
+namespace slotlab::cause {
+namespace {
+
+constexpr Mechanism kFixUnderTraffic{"fix closes a slot while clients write", finding(5)};
+constexpr Mechanism kVolatileKey{"A node restarts without a key"};
+
+// Whether `c.node` may still store the key at the end. Only the model can rule that out.
+bool may_keep_key(const Candidate& c) {
+  return !c.is_model() || !c.is_about_key() || c.keeps_key(c.node);
+}
+
+// `c.node` replaces its master `c.peer` without some of its data.
+OptionalMatch match_missed_data(const Candidate& c) {
+  if (!c.peer_view || c.has_acknowledged(c.node)) return {};
+  const bool has_caught_up = c.reason == Reason::manual && c.sync == Change::Sync::done;
+  const bool follows_write = c.has_acknowledged(c.peer) && c.damage.write->time <= c.time;
+  const bool misses_write = follows_write && !has_caught_up;
+  if (!c.has_key() && !misses_write) return {};
+  if (c.sync == Change::Sync::restarted)
+    return c.match("A restarted replica is promoted before it has synced",
+                   "{node} restarts, and replaces {peer} before it has synced {key}.");
+  if (const Change* const gain = c.find_last_gain(); gain && gain->node == c.peer && !misses_write)
+    return c.match({"The destination fails over before its replica has the moved keys", kCampaign},
+                   "{peer} takes {slot} from {}. {node} replaces it before it has received {key}.",
+                   mention(c.find_claim(c.peer)->peer));
+  return c.match("A replica is promoted without a write of its master",
+                 "{node} replaces {peer} before it has received the write of {key}.");
+}
+
+// `c.node` replaces its master `c.peer` without its open slot, its claim or its data.
+OptionalMatch match_risky_promotion(const Candidate& c) {
+  if (c.misses_import() && c.is_about_key() && may_keep_key(c))
+    return c.match(
+        kMissedImport,
+        "{node} replaces {peer} without its importing state, so clients cannot reach {key}.");
+  // A missed migrating state matters only if a client reads a key that has already moved.
+  const bool may_be_read = c.damage.write || (c.is_about_key() && c.is_model());
+  if (may_be_read && c.has_slot() && c.is_migrating(c.peer_view) && !c.is_migrating(c.after))
+    return c.match({"A node is promoted without the migrating state", kCampaign},
+                   "{node} is promoted without the migrating state of {peer}, so it replies nil "
+                   "instead of ASK for the keys that have moved.");
+  const bool misses_slot = (c.peer_claims() || c.has_listed_master()) && !c.has_slot();
+  if (!misses_slot) return match_missed_data(c);
+  std::string reason = describe_reverted_view(c);
+  if (reason.empty()) reason = c.format("{node} has not heard that {peer} owns {slot}");
+  if (c.is_about_key() && c.deletes_key())
+    return c.match(kMissedSlot, "{}, so it deletes the key when it is promoted.", reason);
+  return c.match(kMissedSlot, "{}, and is promoted without the slot.", reason);
+}
+
+// Says why `c.peer` has no claim although `c.node` has assigned the slot to it.
+std::string describe_missing_claim(const Candidate& c) {
+  if (c.has_claimed(c.peer)) return "no longer claims it";
+  std::string reasons;
+  Candidate end = c;  // The find functions of this copy search from the end of the run.
+  end.index = c.history->changes().size();
+  const Change* const abort = end.find_last_for_slot(c.peer, Kind::import_abort);
+  const Change* const request = end.find_request(c.peer, {"SETSLOT STABLE", "SETSLOT NODE"});
+  if (has_reason(abort, Reason::command) && request) {
+    const std::string step = request->text.empty() ? "" : " (" + request->text + ")";
+    reasons += c.format("; {}{} has aborted the import", request->name_command(), step);
+  }
+  if (const Change* const promotion = end.find_replacement(c.peer))
+    reasons +=
+        c.format("; {peer} {}, and {} inherits only what {peer} owned",
+                 promotion->is_peer_down ? "crashes" : "is replaced", mention(promotion->node));
+  if (reasons.empty()) reasons = ", so no node claims it";
+  return (c.is_peer_down ? "is down and has not taken it" : "has not taken it") + reasons;
+}
+
+// `c.node` gives up the slot, and lists no owner for it.
+OptionalMatch match_dropped_slot(const Candidate& c) {
+  const bool is_taken = find_claimant(*c.history, c.damage.slot) != nullptr;
+  // redis-cli --cluster fix deletes a slot only to add it again. A binary shows both steps as one.
+  if (c.reason == Reason::fix && c.is_model() && is_taken) return {};
+  return c.match(
+      "A master gives up a slot without a new owner",
+      c.is_command() ? "{Command} makes {node} drop {slot}{}." : "{node} drops {slot}{}.",
+      is_taken ? "" : ", and no other node takes it");
+}
+
+// `c.node` gives up the slot, and lists it under `c.peer`.
+OptionalMatch match_risky_release(const Candidate& c) {
+  if (c.peer.empty()) return match_dropped_slot(c);
+  if (const Change* const claim = c.find_new_claim(); is_promotion(claim)) {
+    if (is_promotion(c.find_claim(c.node)) && claim->peer != c.node)
+      return c.match("Two replicas are promoted in one shard",
+                     "{node} and {peer} are both promoted. {}", describe_yield(c));
+    if (!c.has_write_after_claim()) return {};
+    return c.match("A replaced master accepts writes",
+                   "{peer} replaces {node}, which accepts writes until it learns of this.");
+  }
+  if (c.peer_claims()) {
+    const bool loses_write =
+        c.has_write_after_claim() && (!c.is_model() || c.damage.write->time <= c.time);
+    if (!c.has_key() && !loses_write) return {};
+    return c.match("A slot changes its owner without its keys", "{}", describe_yield(c));
+  }
+  const bool is_taken_later =
+      c.find_next([&](const Change& each) { return each.kind == Kind::gain && c.has_slot(each); });
+  if (!c.has_key() && is_taken_later) return {};
+  if (c.reason == Reason::command)
+    return c.match("SETSLOT gives a slot to a node that does not take it",
+                   "{Command} makes {node} give {slot} to {peer}, but {peer} {}.",
+                   describe_missing_claim(c));
+  return c.match("A master yields to a claim that is no longer made", "{}", describe_yield(c));
+}
+
+OptionalMatch match_aborted_import(const Candidate& c) {
+  if (!c.has_key() || !may_keep_key(c)) return {};
+  if (c.reason == Reason::fix)
+    return c.match(kFixUnderTraffic,
+                   "fix closes {slot} before it has moved the keys from {node} to {peer}. In "
+                   "between, clients use {peer}, which lacks them.");
+  return c.match("An import ends and leaves keys behind",
+                 "{node} stops importing {slot} without taking it, and keeps {key}.");
+}
+
+OptionalMatch match_aborted_migration(const Candidate& c) {
+  if (!c.has_key()) return {};
+  if (c.reason != Reason::fix)
+    return c.match("A migration ends and leaves keys behind",
+                   "{node} stops migrating {slot}, and no longer redirects to {key} on {peer}.");
+  if (!c.keeps_key(c.peer)) return {};
+  return c.match(kFixUnderTraffic,
+                 "{Command} clears the migrating state of {node} while {key} is on {peer}, so "
+                 "{node} replies nil instead of ASK.");
+}
+
+// `c.node` migrates the slot to `c.peer`, which is itself, or which migrates another slot back.
+OptionalMatch match_circular_migration(const Candidate& c) {
+  if (c.kind == Kind::migration && c.peer == c.node && c.is_about_key() && !c.keeps_key(c.node))
+    return c.match(
+        "A node migrates a slot to itself",
+        "{node} is migrating {slot} to itself, so it does not redirect for a key that has moved.");
+  if (!c.peer_view || c.is_about_key()) return {};
+  for (const protocol::OpenSlot& open : c.peer_view->myself().migrating) {
+    if (open.id != c.after->myself().id || open.slot == c.damage.slot) continue;
+    return c.match(
+        {"Two masters migrate slots to each other", finding(13)},
+        "{node} and {peer} each block in a MIGRATE, so neither can answer that of the other.");
+  }
+  return {};
+}
+
+Match match_restart_without_key(const Candidate& c) {
+  const bool serves_slot = is_claimed(c.after, c.damage.slot) || c.is_importing(c.after);
+  if (c.is_model() && c.after->myself().master && !serves_slot)
+    return c.match(kVolatileKey,
+                   "{node} deletes {key} at startup, because its nodes.conf shows it neither "
+                   "owning nor importing {slot}.");
+  return c.match(kVolatileKey, "{node} restarts without {key}.");
+}
+
+}  // namespace
+
+OptionalMatch match_risk(const Candidate& c) {
+  if (c.kind == Kind::promotion) return match_risky_promotion(c);
+  if (c.kind == Kind::release) return match_risky_release(c);
+  if (c.kind == Kind::import_abort) return match_aborted_import(c);
+  if (c.kind == Kind::migration_abort) return match_aborted_migration(c);
+  if (c.kind == Kind::migration || c.kind == Kind::block) return match_circular_migration(c);
+  if (!c.has_lost_key()) return {};
+  if (c.kind == Kind::deletion && c.reason == Reason::restart) return match_restart_without_key(c);
+  if (c.kind != Kind::request) return {};
+  return c.match("A command deletes a key", "{node} receives {}.", c.name_command());
+}
+
+}  // namespace slotlab::cause

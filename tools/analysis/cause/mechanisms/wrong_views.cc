@@ -1,0 +1,189 @@
+// Explains why the final view of `c.node` (`c.after`, its CLUSTER NODES table) is wrong about
+// `c.peer`. For example, if B owns slot 7 but C lists A, the match may be "C is still importing
+// slot 7, so it ignores the claim of B." `c.peer` is empty if no running node claims the slot.
+#include <algorithm>
+
+#include "models/properties/names.h"
+#include "models/properties/violation_kinds.h"
+#include "tools/analysis/cause/mechanisms/mechanisms.h"
+
+namespace slotlab::cause {
+namespace {
+
+bool lists_other_owner(const Candidate& c) { return c.find_listed_owner() != c.find_listed_peer(); }
+
+bool is_in_peers_cluster(const Candidate& c) {
+  const History::Node* const peer = c.history->find_node(c.peer);
+  return peer && peer->cluster == c.history->find_node(c.node)->cluster;
+}
+
+// Says that `node` has unassigned the slot because its owner became a replica, or returns "".
+// SOURCE: Redis 7.0.15, the role change in clusterProcessPacket in src/cluster.c.
+std::string describe_unassignment(const Candidate& c) {
+  const Change* const change = c.find_last_for_slot(c.node, Kind::owner_update);
+  if (change == nullptr || !change->peer.empty()) return {};
+  const protocol::NodeLine* const former =
+      change->after->find_node(change->before->find_owner(c.damage.slot)->id);
+  if (former == nullptr || !former->replica) return {};
+  return c.format("{} hears that {} has become a replica, and unassigns its slots", mention(c.node),
+                  c.mention_id(former->id));
+}
+
+Match match_unknown_owner(const Candidate& c) {
+  return c.match(
+      {"A forgotten node owns slots", kCampaign},
+      "{node} has forgotten or never met {peer}, the owner of {slot}, and ignores its messages.");
+}
+
+Match match_replica_with_slots(const Candidate& c, const protocol::NodeLine& replica) {
+  constexpr Mechanism kReplicaOwner{"A node lists a replica as the owner of slots", kCampaign};
+  if (replica.myself)
+    return c.match(kReplicaOwner,
+                   "{node} has become a replica, but still lists slots under itself.");
+  return c.match(kReplicaOwner,
+                 "{node} has learned that {} is a replica, but still lists slots under {}.",
+                 c.mention_id(replica.id), c.mention_id(replica.id));
+}
+
+// Both nodes claim the slot, and each has got a new config epoch during the run.
+OptionalMatch match_tied_claims(const Candidate& c) {
+  const bool both_claim = c.node != c.peer && c.peer_claims() && is_claimed(c.after, c.damage.slot);
+  const Change *const own = c.find_new_epoch(c.node), *const other = c.find_new_epoch(c.peer);
+  if (!c.violates(properties::kOneOwner) || !both_claim || !own || !other) return {};
+  const Change* const lost_vote = c.find_last(Kind::lost_vote);
+  if (lost_vote && is_promotion(own) && is_promotion(other))
+    return c.match(
+        "A node votes twice in one epoch",
+        "Both win an election, because {} forgets its vote in the crash and votes again.",
+        mention(lost_vote->node));
+  return c.match(
+      "Two masters get the same config epoch",
+      "Neither has heard of the other when both get that epoch: {peer} from {} and {node} from {}.",
+      describe_epoch_origin(c, other), describe_epoch_origin(c, own));
+}
+
+// The slot was never assigned, or not reassigned with the other slots of its failed initial owner.
+OptionalMatch match_unassigned_slot(const Candidate& c) {
+  const protocol::Slot slot = c.damage.slot;
+  const auto never_lists_owner = [&](const auto& node) {
+    return contains_slot(node.never_owned, slot);
+  };
+  if (std::ranges::all_of(c.history->nodes(), never_lists_owner))
+    return c.match("A slot is never assigned", "No node has ever been assigned {slot}.");
+  const auto* const initial = c.history->find_node(c.node)->first_view->find_owner(slot);
+  if (initial == nullptr || !c.peer.empty() || c.find_last_gain()) return {};
+  const History::Node* const owner = c.history->find_node(c.history->find_name(initial->id));
+  if (owner && (c.history->is_running(*owner) || !is_claimed(owner->view, slot))) return {};
+  const bool are_others_reassigned = c.find_last([&](const Change& each) {
+    return each.kind == Kind::gain && !ends_import(&each) &&
+           !intersect_ranges(each.slots, initial->slots).empty();
+  });
+  if (!are_others_reassigned) return {};
+  return c.match("A recovery leaves out a slot",
+                 "{} is gone. Some of its slots are assigned to another node, but {slot} is not.",
+                 c.mention_id(initial->id));
+}
+
+// Says why `c.node` lists `rival` as the owner, or why the owner's epoch is low. May return "".
+std::string describe_weak_claim(const Candidate& c, const std::string& rival) {
+  const Change* const update = c.find_last_for_slot(c.node, Kind::owner_update);
+  if (has_reason(update, Reason::command))
+    return c.format("{Command} tells {node} {}that {} owns the slot, but {peer} ends up with it. ",
+                    is_claimed(update->peer_view, c.damage.slot) ? "" : "too early ",
+                    mention(update->peer));
+  if (has_reason(update, Reason::replication))
+    return c.format("{node} applies a replicated SETSLOT NODE {}, but {peer} keeps the slot. ",
+                    rival);
+  const Change* const claim = c.find_claim(c.peer);
+  return is_promotion(claim) ? "" : describe_missing_bump(c, claim);
+}
+
+}  // namespace
+
+OptionalMatch match_wrong_owner(const Candidate& c) {
+  if (auto match = match_tied_claims(c)) return match;
+  if (auto match = match_unassigned_slot(c)) return match;
+  // In the model, a better reason is found later if the slot has no owner or is being imported.
+  const bool has_better_reason = c.is_model() && (c.peer.empty() || c.is_importing(c.after));
+  const protocol::NodeLine* const listed = c.find_listed_owner();
+  if (listed && listed->replica && !has_better_reason) return match_replica_with_slots(c, *listed);
+  const bool has_left_cluster = c.after->nodes.size() == 1;
+  if (has_left_cluster || !is_in_peers_cluster(c)) return {};
+  if (!c.find_listed_peer()) return match_unknown_owner(c);
+  if (!lists_other_owner(c) || !c.is_importing(c.after)) return {};
+  std::string start;
+  if (is_promotion(c.find_claim(c.peer))) start = c.format("{peer} takes over, but ");
+  if (const std::string text = describe_unassignment(c); !text.empty()) start = text + ". ";
+  return c.match({"An unfinished migration leaves a node importing", kCampaign},
+                 "{}{node} is still importing {slot}, so it ignores the claim of {peer}.", start);
+}
+
+OptionalMatch match_outranked_owner(const Candidate& c) {
+  const protocol::NodeLine* const listed = c.find_listed_owner();
+  if (!listed || !is_in_peers_cluster(c) || !lists_other_owner(c)) return {};
+  const protocol::Epoch epoch = c.peer_view->myself().epoch;
+  if (listed->epoch < epoch) return {};
+  const std::string rival = c.mention_id(listed->id);
+  return c.match(
+      "A former owner outranks the owner in one view",
+      "{}{node} ignores the claim of {peer}, whose config epoch {} does not beat {}'s {}.",
+      describe_weak_claim(c, rival), epoch, rival, listed->epoch);
+}
+
+OptionalMatch match_forgotten_owner(const Candidate& c) {
+  if (!is_in_peers_cluster(c) || c.find_listed_peer()) return {};
+  return match_unknown_owner(c);
+}
+
+OptionalMatch match_late_claim(const Candidate& c) {
+  constexpr Mechanism kLateClaim{"A claim does not reach a node"};
+  if (!c.find_listed_peer()) return match_unknown_owner(c);
+  if (!lists_other_owner(c)) return {};
+  if (const std::string text = describe_unassignment(c); !text.empty())
+    return c.match(kLateClaim, "{}, before the claim of {peer} arrives.", text);
+  if (const std::string text = describe_reverted_view(c); !text.empty())
+    return c.match(kLateClaim, "{}, and hears no more from {peer}.", text);
+  return c.match(kLateClaim, "The claim of {peer}, the new owner, does not reach {node}.");
+}
+
+OptionalMatch match_old_address(const Candidate& c) {
+  const History::Node* const peer = c.history->find_node(c.peer);
+  const protocol::NodeLine* const line = c.find_listed_peer();
+  if (!peer || !line || line->myself) return {};
+  if (!c.history->is_running(*peer) || c.history->has_address(*peer, *line)) return {};
+  if (line->no_addr)
+    return c.match({"A running node stays without an address", kCampaign},
+                   "Another node replies at the old address of {peer}, so {node} drops that "
+                   "address. It does not learn the new one.");
+  return c.match("A node does not learn the new address of another",
+                 "{peer} has a new address, which {node} has not learned.");
+}
+
+OptionalMatch match_topology_reply(const Candidate& c) {
+  if (c.violation->kind == properties::Violation::Kind::old_address)
+    return c.match({"A node keeps announcing its old address", kCampaign},
+                   "{node} restarts at a new address, and reads the old one from nodes.conf.");
+  const protocol::NodeLine *const owner = c.find_listed_owner(), *const peer = c.find_listed_peer();
+  if (owner && owner->replica) return match_replica_with_slots(c, *owner);
+  for (const protocol::NodeLine& line : c.after->nodes) {
+    if (line.replica && !line.slots.empty()) return match_replica_with_slots(c, line);
+  }
+  const bool are_two_masters = owner && peer && owner != peer && owner->master && peer->master;
+  if (!are_two_masters || owner->shard_id.empty() || owner->shard_id != peer->shard_id) return {};
+  return c.match({"CLUSTER SHARDS omits slots", kCampaign},
+                 "In the view of {node}, the masters {} and {peer} have the same shard ID. The "
+                 "reply has the slots of only one.",
+                 c.mention_id(owner->id));
+}
+
+OptionalMatch match_failure_flag(const Candidate& c) {
+  if (c.violation->kind != properties::Violation::Kind::undetected_failure) return {};
+  if (c.violation->nodes != std::vector{c.peer, c.node}) return {};
+  const protocol::NodeLine* const peer = c.find_listed_peer();
+  if (!peer || !peer->slots.empty() || peer->fail) return {};
+  return c.match({"A dead replica stays fail?", kCampaign},
+                 "{node} has missed the FAIL message about {peer}. Gossip omits a disconnected "
+                 "node without slots, so it collects no failure reports.");
+}
+
+}  // namespace slotlab::cause

@@ -27,6 +27,7 @@ set(portable_sources
   report/verbose_sections.cc
   report/check_summary.cc
   report/report.cc
+  report/run_table_report.cc
   report/suite_report.cc
   report/wrap.cc
   program.cc

@@ -49,9 +49,7 @@ BriefAnswer make_brief_answer(const CheckResult& result) {
     // Prefer the violation that names the lost key to others in the same run.
     if (!brief.violation || !each.key.empty()) brief.violation = each;
   }
-  if (result.answer != Answer::pass && result.bounded && !result.bounded->level_states.empty()) {
-    brief.delays = static_cast<std::uint32_t>(result.bounded->level_states.size() - 1);
-  }
+  if (result.answer != Answer::pass) brief.delays = result.completed_delays();
   return brief;
 }
 

@@ -19,15 +19,14 @@ namespace slotlab {
 namespace {
 
 // Appends the limits in `options` to the scenario's bounds, since both restrict the search.
-void add_option_bounds(const SearchOptions& options, std::uint64_t default_max_states,
+void add_option_bounds(const SearchOptions& options, std::uint64_t max_states,
                        sim::ExploreResult& result) {
   const auto add = [&](const std::string& name, sim::StopCause reason) {
     result.bounds.push_back({.name = name, .hit = result.stopped_by == reason});
   };
   if (options.max_depth) add(fmt::format("depth {}", *options.max_depth), sim::StopCause::depth);
   if (options.max_states || result.stopped_by == sim::StopCause::states) {
-    add(format_count(options.max_states.value_or(default_max_states), "state"),
-        sim::StopCause::states);
+    add(format_count(max_states, "state"), sim::StopCause::states);
   }
   const sim::Budget& budget = options.budget;
   if (budget.max_memory_bytes != 0)
@@ -61,25 +60,24 @@ Answer choose_answer(const CheckResult& result) {
   return result.verdict == sim::Verdict::holds ? Answer::pass : Answer::no_failure_found;
 }
 
+// Whether a longer search could still give the property its expected verdict and severity.
+bool may_yet_meet_expectation(const CheckTarget& target, const CheckResult& result, std::size_t i) {
+  using enum sim::Verdict;
+  const sim::PropertyResult& found = result.search.properties[i];
+  if (found.verdict == inconclusive || found.verdict == bounded) return true;
+  if (result.search.complete) return false;
+  if (result.max_delays && result.search.stopped_by == sim::StopCause::delays) return false;
+  return found.severity && found.severity < target.expected_severity[i];
+}
+
 // An unexpected verdict takes precedence over an inconclusive one.
 void compare_with_expected(const CheckTarget& target, CheckResult& result) {
   result.status = Status::passed;
-  const auto& properties = result.search.properties;
-  for (std::size_t i = 0; i < properties.size(); ++i) {
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     if (meets_expectation(target, result, i)) continue;
-    // An expected violation may need more delays than were searched, so `bounded` does not refute
-    // it. Nor does a milder violation than expected, unless all requested runs were searched.
-    const bool has_searched_all =
-        result.search.complete ||
-        (result.max_delays && result.search.stopped_by == sim::StopCause::delays);
-    const bool may_be_worse = properties[i].severity &&
-                              properties[i].severity < target.expected_severity[i] &&
-                              !has_searched_all;
-    const bool inconclusive = properties[i].verdict == sim::Verdict::inconclusive ||
-                              properties[i].verdict == sim::Verdict::bounded || may_be_worse;
-    result.unexpected[i] = !inconclusive;
+    result.unexpected[i] = !may_yet_meet_expectation(target, result, i);
     if (result.unexpected[i]) result.status = Status::failed;
-    if (inconclusive && result.status == Status::passed) result.status = Status::inconclusive;
+    if (result.status == Status::passed) result.status = Status::inconclusive;
   }
   result.as_expected = result.status == Status::passed;
 }
@@ -121,6 +119,7 @@ bool validate_reduced_run(const CheckTarget& target, std::size_t index,
   return true;
 }
 
+// Returns false if a run of the reduced cluster does not reproduce on the full one.
 bool add_timelines(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
@@ -242,7 +241,7 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   if (target.reduced) target.settings = target.reduced->settings;
   result.assumptions = select_assumptions(target.searched(), result);
   std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));
-  add_option_bounds(options, choose_default_max_states(target, options), result.search);
+  add_option_bounds(options, choose_max_states(target, options), result.search);
   result.initial_states = target.space->initial().size();
   const auto& properties = result.search.properties;
   result.verdict = combine_verdicts(target, properties);

@@ -15,9 +15,6 @@
 
 namespace slotlab {
 
-// State limit for scenarios when SearchOptions sets no limit.
-inline constexpr std::uint64_t kDefaultMaxStates = 10'000'000;
-
 // The first line of a report, from best to worst. It does not depend on the expectations.
 enum class Answer : std::uint8_t {
   pass,              // An exhaustive search has found no failure.
@@ -64,43 +61,45 @@ struct ProcedureStop {
   bool is_certain = false;  // No run was found in which the procedure finishes.
 };
 
-// The result is summarized in three ways. `verdict` combines the verdicts of the properties.
-// `answer` is the first word of the report. `status` gives the exit status, and also considers the
-// scenario's `expect`: an expected violation passes.
 struct CheckResult {
-  // A verdict per property. The state counts are from the search that finished, if any.
-  sim::ExploreResult search;
-  // The requested delay bound. A delay is one deviation from the default schedule, and level N has
-  // the runs with up to N delays.
-  std::optional<std::uint32_t> max_delays;
-  std::optional<sim::BoundedSummary> bounded;  // Set if delay-bounded levels were searched.
-  sim::WalkStatistics walks;                   // The random walks of a BoundedSearch.
-  sim::SearchCoverage coverage;                // Of the complete levels or exhaustive search.
-  std::vector<RunOrigin> origins;              // Per property; only stages.h sets them.
-  bool always_recovers = false;  // The exhaustive search has shown that every violation ends.
+  // What the search has found. The vectors have one element per property.
+  sim::ExploreResult search;  // The verdicts, and the state counts of the search that finished.
+  std::vector<RunOrigin> origins;     // Empty unless SearchOptions::allow_bounded is set.
+  bool always_recovers = false;       // The exhaustive search has shown that every violation ends.
+  std::optional<ProcedureStop> stop;  // Searched only if the scenario has no `check` key.
+
+  // How far the search went. A delay is one deviation from the default schedule.
+  std::optional<std::uint32_t> max_delays;     // The bound that the user has requested.
+  std::optional<sim::BoundedSummary> bounded;  // Set if a delay-bounded search has run.
+  sim::WalkStatistics walks;                   // The random walks of that search.
+  sim::SearchCoverage coverage;                // The faults and steps that some run has reached.
   bool varies_epochs = false, varies_ids = false;  // Whether all their orders were searched.
-  std::optional<ProcedureStop> stop;               // Searched only with the default properties.
-  std::vector<std::string> gaps;                   // Per property: why `bounded` is unreliable.
-  std::string unhonoured;                          // What the model ignores in the scenario, or "".
-  std::string unreached_step;                      // "no run completes step 2", or empty.
-  sim::Verdict verdict = sim::Verdict::inconclusive;
-  Answer answer = Answer::inconclusive;
-  // nullopt if the target has no expectations: a textbook model, or a dialect that the scenario
-  // does not list.
-  std::optional<bool> as_expected;
-  Status status = Status::inconclusive;
+  std::vector<std::string> gaps;  // Per property: why a violation may have been missed, or "".
+  std::string unhonoured;         // What the model ignores in the scenario, or "".
+  std::string unreached_step;     // "no run completes step 2", or "".
+
+  // The conclusions. An expected violation has the answer `fail`, but the status `passed`.
+  sim::Verdict verdict = sim::Verdict::inconclusive;  // The worst verdict of any property.
+  Answer answer = Answer::inconclusive;               // The first word of the report.
+  Status status = Status::inconclusive;               // Determines the exit status.
+  std::optional<bool> as_expected;                    // nullopt if the target has no expectations.
   std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
+
+  // The evidence for a report.
   std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
   std::vector<std::optional<ViolationSummary>> violations;  // Per property, if a run violates it.
-  // Violations that are too mild to fail the check. A scenario without a `check` key has the
-  // default properties, which fail only on a permanent violation. In `search`, a property listed
-  // here has the verdict of the search for a permanent violation.
+  // A scenario without a `check` key fails only on a permanent violation. Milder ones are listed
+  // here, and do not count in the verdicts of `search`.
   std::vector<properties::Violation> tolerated;
-  // The target's assumptions, followed by the restrictions that arose during the search.
-  std::vector<scenario::Assumption> assumptions;
+  std::vector<scenario::Assumption> assumptions;  // Those of the target, then those of the search.
   std::size_t initial_states = 1;
   std::optional<std::size_t> selected_property;  // Set by the caller to choose the reported trace.
 
+  // Returns the greatest N for which all runs with up to N delays were searched, if there is one.
+  std::optional<std::uint32_t> completed_delays() const {
+    if (!bounded || bounded->level_states.empty()) return std::nullopt;
+    return static_cast<std::uint32_t>(bounded->level_states.size() - 1);
+  }
   // Returns why even a complete search without a counterexample would prove nothing, or "".
   const std::string& unchecked() const { return unhonoured.empty() ? search.omission : unhonoured; }
 };

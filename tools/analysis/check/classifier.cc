@@ -11,7 +11,6 @@
 #include "models/properties/predicates.h"
 #include "models/properties/violation_kinds.h"
 #include "models/properties/violation_text.h"
-#include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/continuation.h"
 
@@ -212,18 +211,6 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
         [&](const sim::SystemView& end) { set_outcome(checked, *monitor, end, result); });
     result.severity = result.outcome.severity;
   }
-  return result;
-}
-
-std::optional<Classification> Classifier::classify(const sim::Property& property,
-                                                   const sim::Run& run) {
-  const auto found = std::ranges::find_if(target_.properties, [&](const sim::Property& other) {
-    return other.name == property.name && other.modality == property.modality;
-  });
-  SIM_ASSERT(found != target_.properties.end(), property.name);
-  Classification result =
-      evaluate(static_cast<std::size_t>(found - target_.properties.begin()), run);
-  if (!result.is_violation) return std::nullopt;
   return result;
 }
 

@@ -47,12 +47,10 @@ class Classifier {
   explicit Classifier(const CheckTarget& target);
   ~Classifier();
 
-  // Returns nullopt unless `run` or its continuation violates the property. If an invariant becomes
+  // Classifies `run` and its continuation for target.properties[property]. If an invariant becomes
   // true again and stays so, the next fault is unrelated to the violation, and `run` is cut there.
   // REQUIRES: `run` is a path of the unreduced system, and a counterexample if it ends in a cycle.
-  // `property` equals an element of target.properties that is not a `sometimes` property.
-  std::optional<Classification> classify(const sim::Property& property, const sim::Run& run);
-  // Like classify(), but takes an index of target.properties, and also describes a passing run.
+  // The property is not a `sometimes` property.
   Classification evaluate(std::size_t property, const sim::Run& run);
 
   Continuation& continuation() { return *continuation_; }

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "models/protocol/key_slot.h"
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/involvement.h"
 #include "sim/base/text.h"
@@ -32,13 +33,14 @@ bool is_used_by_operator(const scenario::Scenario& scenario, const std::string& 
   });
 }
 
-bool can_affect_every_slot(const oper::Command& command) {  // such as FLUSHALL
-  return command.slots.empty() && !scenario::is_query(command);
+bool is_actor_name(const scenario::Scenario& scenario, const Sourced<std::string>& name) {
+  return scenario.node(name.value) != nullptr ||
+         std::ranges::count(scenario.clients.sessions, name, &scenario::SessionSpec::name) > 0 ||
+         std::ranges::count(scenario.operators, name, &scenario::OperatorSpec::name) > 0;
 }
 
-bool is_in_any(const std::vector<protocol::SlotRange>& ranges, int slot) {
-  return std::ranges::any_of(ranges,
-                             [&](auto each) { return each.first <= slot && slot <= each.last; });
+bool can_affect_every_slot(const oper::Command& command) {  // such as FLUSHALL
+  return command.slots.empty() && !scenario::is_query(command);
 }
 
 // Returns the node's last slot outside `named`, if there is one.
@@ -46,7 +48,7 @@ std::optional<protocol::Slot> find_unnamed_slot(const scenario::NodeSpec& node,
                                                 const std::vector<protocol::SlotRange>& named) {
   for (const auto& owned : node.slots | std::views::reverse) {
     for (int slot = owned.value.last; slot >= owned.value.first; --slot) {
-      if (!is_in_any(named, slot)) return static_cast<protocol::Slot>(slot);
+      if (!contains_slot(named, protocol::Slot(slot))) return protocol::Slot(slot);
     }
   }
   return std::nullopt;
@@ -90,7 +92,7 @@ ClientProbes list_client_probes(const scenario::Scenario& scenario) {
       if (keys.names.empty() || is_used_by_operator(scenario, keys.names.front().value)) continue;
       const std::string& key = keys.names.front().value;
       probes.all.push_back({"GET", key});
-      if (!is_in_any(named, keys.slot.value)) continue;
+      if (!contains_slot(named, keys.slot.value)) continue;
       probes.all.push_back({"SET", key, "new"});
       probes.all.push_back({"DEL", key});
     }
@@ -105,12 +107,7 @@ void add_client(scenario::Scenario& scenario, const std::vector<client::Args>& c
                 std::uint8_t max_attempts) {
   scenario::SessionSpec session;
   session.name.value = "c";
-  while (scenario.node(session.name.value) != nullptr ||
-         std::ranges::count(scenario.clients.sessions, session.name, &scenario::SessionSpec::name) >
-             0 ||
-         std::ranges::count(scenario.operators, session.name, &scenario::OperatorSpec::name) > 0) {
-    session.name.value += "1";
-  }
+  while (is_actor_name(scenario, session.name)) session.name.value += "1";
   session.policy.max_attempts = max_attempts;
   for (const client::Args& command : commands) session.program.push_back({.commands = {command}});
   const protocol::Slot slot = protocol::key_slot(commands.front().at(1));

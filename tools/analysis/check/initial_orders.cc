@@ -14,7 +14,6 @@
 #include "sim/parallel/batch.h"
 #include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/procedure_goals.h"
-#include "tools/analysis/check/stages.h"
 
 namespace slotlab {
 namespace {

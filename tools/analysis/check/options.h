@@ -33,9 +33,4 @@ struct SearchOptions {
   std::optional<std::uint32_t> max_delays;
 };
 
-// Converts to the options of sim::explore(). `default_max_states` applies if `search` has no state
-// limit.
-sim::ExploreOptions make_explore_options(const SearchOptions& search,
-                                         std::uint64_t default_max_states = UINT64_MAX);
-
 }  // namespace slotlab

@@ -9,7 +9,6 @@
 #include "models/scenario/involvement.h"
 #include "sim/base/printable.h"
 #include "tools/analysis/check/continuation.h"
-#include "tools/analysis/check/stages.h"
 
 namespace slotlab {
 namespace {

@@ -6,18 +6,11 @@
 
 namespace slotlab {
 
-RunMonitor::RunMonitor(const std::vector<sim::Property>& properties) {
-  for (const sim::Property& property : properties) {
-    verdicts_.push_back({.name = property.name, .modality = property.modality});
-  }
-  history_.resize(verdicts_.size());
-}
-
 RunMonitor::RunMonitor(const sim::Space& space) {
   for (std::size_t i = 0; i < space.property_count(); ++i) {
     verdicts_.push_back({.name = space.property_name(i), .modality = space.property_modality(i)});
   }
-  history_.resize(verdicts_.size());
+  last_false_.resize(verdicts_.size());
 }
 
 void RunMonitor::record(std::size_t property, bool holds, std::size_t events,
@@ -32,7 +25,7 @@ void RunMonitor::record(std::size_t property, bool holds, std::size_t events,
   }
   verdict.holds_at_end = holds;
   verdict.violated = always && verdict.event.has_value();
-  history_[property].push_back(holds);
+  if (!holds) last_false_[property] = events;
 }
 
 void RunMonitor::observe(const std::vector<sim::Property>& properties, const sim::World& world,
@@ -57,8 +50,7 @@ std::vector<RunVerdict> RunMonitor::finish(std::optional<std::size_t> cycle_star
   if (!cycle_start) return verdicts;
   for (std::size_t i = 0; i < verdicts.size(); ++i) {
     if (verdicts[i].modality != sim::Modality::eventually_always) continue;
-    const auto cycle = history_[i].begin() + static_cast<std::ptrdiff_t>(*cycle_start);
-    verdicts[i].violated = std::find(cycle, history_[i].end(), false) != history_[i].end();
+    verdicts[i].violated = last_false_[i] && *last_false_[i] >= *cycle_start;
   }
   return verdicts;
 }

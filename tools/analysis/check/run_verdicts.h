@@ -31,7 +31,6 @@ struct RunVerdict {
 // which repeats forever. It violates `eventually-always P` if P is false in any state of the cycle.
 class RunMonitor {
  public:
-  explicit RunMonitor(const std::vector<sim::Property>& properties);
   explicit RunMonitor(const sim::Space& space);
   // Observes the state after `events` events. The first call passes the initial state and 0.
   void observe(const std::vector<sim::Property>& properties, const sim::World& world,
@@ -45,7 +44,7 @@ class RunMonitor {
   void record(std::size_t property, bool holds, std::size_t events,
               const std::function<std::string()>& explain);
   std::vector<RunVerdict> verdicts_;
-  std::vector<std::vector<bool>> history_;  // Value of P, indexed by property and state.
+  std::vector<std::optional<std::size_t>> last_false_;  // Per property: when P was last false.
 };
 
 // Returns one verdict per property of `space`.

@@ -1,4 +1,4 @@
-// SearchDispatcher runs one request. The functions after it are the guards that search() applies.
+// Each search() runs one engine of sim/, and then applies the rules of search.h in apply_guards().
 #include "tools/analysis/check/search.h"
 
 #include <fmt/format.h>
@@ -32,6 +32,17 @@ std::string encode_node_feature(const sim::Actor& actor) {
   return out.str();
 }
 
+sim::Severity find_run_severity(const CheckTarget& target,
+                                const std::shared_ptr<Classifier>& classifier,
+                                const sim::Property& property, const sim::Run& run) {
+  for (std::size_t i = 0; i < target.properties.size(); ++i) {
+    const sim::Property& each = target.properties[i];
+    if (each.name == property.name && each.modality == property.modality)
+      return classifier->evaluate(i, run).severity;
+  }
+  SIM_ASSERT(false, property.name);
+}
+
 // REQUIRES: `space` was fully explored.
 sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
   sim::SearchCoverage coverage;
@@ -43,39 +54,6 @@ sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
   }
   return coverage;
 }
-
-struct SearchDispatcher {
-  const CheckTarget& target;
-
-  CheckResult operator()(const ExhaustiveSearch& request) const {
-    CheckResult result;
-    result.search = sim::explore(*target.space, request.options);
-    sim::concretize(*target.space, *target.full_space(), result.search);
-    for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-      result.gaps.push_back(target.space->describe_approximation(i));
-    }
-    const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
-    if (space != nullptr && result.search.complete) result.coverage = compute_coverage(*space);
-    return result;
-  }
-
-  CheckResult operator()(const BoundedSearch& request) const {
-    sim::BoundedModel model = make_bounded_model(target);
-    if (!request.properties.empty()) model.properties.clear();
-    for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
-    if (std::ranges::count(model.properties, kGoal, &sim::Property::name) > 0) {
-      model.make_classifier = nullptr;  // A goal has no severity.
-    }
-    sim::BoundedResult bounded = sim::search_bounded(model, request.options);
-    CheckResult result;
-    result.search = std::move(bounded.search);
-    result.bounded = std::move(bounded.summary);
-    result.walks = std::move(bounded.walks);
-    result.gaps = std::move(bounded.gaps);
-    result.coverage = std::move(bounded.coverage);
-    return result;
-  }
-};
 
 // TCP does not drop messages, so a counterexample that overflows a link may be spurious.
 void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
@@ -123,14 +101,53 @@ std::string find_coverage_gap(const CheckTarget& target, const CheckResult& resu
   return step.empty() && always_stops ? "no run completes the procedure" : step;
 }
 
+CheckResult apply_guards(const CheckTarget& target, const auto& request, CheckResult result) {
+  result.unhonoured = describe_unhonoured(target);
+  for (sim::PropertyResult& property : result.search.properties) {
+    if (result.unchecked().empty() || property.run) continue;
+    property.verdict = sim::Verdict::inconclusive;
+    property.explanation = result.unchecked();
+  }
+  if (request.requires_coverage) require_coverage(target, result);
+  reject_overflowing_runs(target, result);
+  return result;
+}
+
 }  // namespace
+
+CheckResult search(const CheckTarget& target, const ExhaustiveSearch& request) {
+  CheckResult result;
+  result.search = sim::explore(*target.space, request.options);
+  sim::concretize(*target.space, *target.full_space(), result.search);
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
+    result.gaps.push_back(target.space->describe_approximation(i));
+  }
+  const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
+  if (space != nullptr && result.search.complete) result.coverage = compute_coverage(*space);
+  return apply_guards(target, request, std::move(result));
+}
+
+CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
+  sim::BoundedModel model = make_bounded_model(target);
+  if (!request.properties.empty()) model.properties.clear();
+  for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
+  if (std::ranges::count(model.properties, kGoal, &sim::Property::name) > 0) {
+    model.make_classifier = nullptr;  // A goal has no severity.
+  }
+  sim::BoundedResult bounded = sim::search_bounded(model, request.options);
+  CheckResult result;
+  result.search = std::move(bounded.search);
+  result.bounded = std::move(bounded.summary);
+  result.walks = std::move(bounded.walks);
+  result.gaps = std::move(bounded.gaps);
+  result.coverage = std::move(bounded.coverage);
+  return apply_guards(target, request, std::move(result));
+}
 
 sim::BoundedModel make_bounded_model(const CheckTarget& target) {
   const auto make_classifier = [&target]() -> sim::RunClassifier {
-    return [classifier = std::make_shared<Classifier>(target)](const sim::Property& property,
-                                                               const sim::Run& run) {
-      return classifier->classify(property, run).value_or(Classification{}).severity;
-    };
+    return std::bind_front(find_run_severity, std::cref(target),
+                           std::make_shared<Classifier>(target));
   };
   sim::BoundedModel model{target.system, target.properties, target.roles->nodes,
                           encode_node_feature, make_classifier};
@@ -145,8 +162,7 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target) {
 }
 
 void require_coverage(const CheckTarget& target, CheckResult& result) {
-  const bool has_level = result.bounded && !result.bounded->level_states.empty();
-  if (!target.system || (!result.search.complete && !has_level)) return;
+  if (!target.system || (!result.search.complete && !result.completed_delays())) return;
   const std::string scope =
       result.search.complete ? "" : " " + sim::format_delay_bound(*result.bounded);
   result.unreached_step = find_unreached_step(target, result.coverage);
@@ -163,20 +179,6 @@ void mark_inconclusive(const std::string& gap, CheckResult& result) {
     property.verdict = sim::Verdict::inconclusive;
     property.explanation = gap;
   }
-}
-
-CheckResult search(const CheckTarget& target, const SearchRequest& request) {
-  CheckResult result = std::visit(SearchDispatcher{target}, request);
-  result.unhonoured = describe_unhonoured(target);
-  for (sim::PropertyResult& property : result.search.properties) {
-    if (result.unchecked().empty() || property.run) continue;
-    property.verdict = sim::Verdict::inconclusive;
-    property.explanation = result.unchecked();
-  }
-  if (std::visit([](const auto& each) { return each.requires_coverage; }, request))
-    require_coverage(target, result);
-  reject_overflowing_runs(target, result);
-  return result;
 }
 
 }  // namespace slotlab

@@ -9,7 +9,6 @@
 // A counterexample that overflows a link also becomes inconclusive, since TCP drops no messages.
 #pragma once
 
-#include <variant>
 #include <vector>
 
 #include "tools/analysis/check/check.h"
@@ -30,11 +29,10 @@ struct BoundedSearch {
   bool requires_coverage = true;
 };
 
-using SearchRequest = std::variant<ExhaustiveSearch, BoundedSearch>;
-
 // Sets only the members of CheckResult that are declared before `verdict`. Each returned run is a
 // path of the unreduced system, even if the search has used a reduction.
-CheckResult search(const CheckTarget& target, const SearchRequest& request);
+CheckResult search(const CheckTarget& target, const ExhaustiveSearch& request);
+CheckResult search(const CheckTarget& target, const BoundedSearch& request);
 
 // Applies the third rule above to the merged results of searches without `requires_coverage`.
 void require_coverage(const CheckTarget& target, CheckResult& result);

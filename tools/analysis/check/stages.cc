@@ -43,8 +43,8 @@ constexpr std::uint64_t kMinFollowUpWork = 20'000, kMaxFollowUpWork = 2'000'000;
 constexpr std::uint64_t kMaxWaitWork = 200'000;
 // The probes with faults get this fraction of the work so far, and at least the minimum.
 constexpr std::uint64_t kProbeWorkDivisor = 5, kMinProbeWork = 400'000;
-constexpr std::uint64_t kFaultFreeProbeWork =
-    100'000;  // each, with a delay or beside other clients
+// The work of each probe without faults, if it has a delay or runs beside other clients.
+constexpr std::uint64_t kFaultFreeProbeWork = 100'000;
 // The highest level that is searched unless the user asks for more.
 constexpr std::uint32_t kMaxDefaultDelays = 2;
 
@@ -64,12 +64,14 @@ bool can_wait_forever(const scenario::Scenario& scenario) {
   });
 }
 
+enum class KeptFaults : std::uint8_t { none, recovering };
+
 // Returns the scenario with operators that neither idle nor abort, and at most the faults that end.
 // It checks that `goal` is eventually reached and, without faults, that some run finishes.
-CheckTarget make_recovering_target(const CheckTarget& original, const char* goal, bool has_faults) {
+CheckTarget make_recovering_target(const CheckTarget& original, const char* goal, KeptFaults kept) {
   scenario::Scenario recovering = *original.scenario;
   std::erase_if(recovering.faults, [&](const scenario::FaultSpec& fault) {
-    return !has_faults || !fault.recovers || fault.kind == sim::FaultKind::abort;
+    return kept == KeptFaults::none || !fault.recovers || fault.kind == sim::FaultKind::abort;
   });
   for (scenario::OperatorSpec& op : recovering.operators) {
     op.fair = true;
@@ -77,7 +79,7 @@ CheckTarget make_recovering_target(const CheckTarget& original, const char* goal
   }
   recovering.checks.clear();
   scenario::add_check(recovering, sim::Modality::eventually_always, goal);
-  if (!has_faults)
+  if (kept == KeptFaults::none)
     scenario::add_check(recovering, sim::Modality::sometimes, properties::kProcedureDone);
   CheckTarget target = make_target(recovering, original.dialect);
   prune_bystanders(target);
@@ -126,59 +128,6 @@ class StageRunner {
   }
 
  private:
-  // Returns a permanent failure that one client command adds to the scenario.
-  std::optional<CheckResult> search_probes() {
-    if (!has_default_checks_ || has_failed()) return std::nullopt;
-    const ClientProbes probes = list_client_probes(*target_.scenario);
-    const std::uint32_t delays = std::min(result_.max_delays.value_or(kMinDelays), kMinDelays);
-    // Stated clients multiply the runs of a probe, and have been searched with the faults.
-    const bool has_clients = !target_.scenario->clients.sessions.empty();
-    // A DEL is undone by the copy that a MIGRATE leaves when it times out. The report assumes that
-    // none does, but under `handover` a delayed replica is enough; see "Costs" in docs/handover.md.
-    const bool may_time_out = target_.scenario->servers.max_migrate_timeouts > 0;
-    for (std::uint32_t level = 0; level <= delays; ++level) {
-      const std::uint64_t max_work = level == 0 && !has_clients ? budget_ : kFaultFreeProbeWork;
-      for (const client::Args& command : probes.all) {
-        if (level > 0 && command.front() == "DEL" && !may_time_out) continue;
-        if (auto failure = search_probe(command, /*faults=*/0, level, max_work)) return failure;
-      }
-    }
-    if (has_clients) return std::nullopt;
-    const std::uint64_t work = std::max(work_ / kProbeWorkDivisor, delays * kMinProbeWork);
-    for (const client::Args& command : probes.moving_writes) {
-      const std::uint64_t share = work / probes.moving_writes.size();
-      if (auto failure = search_probe(command, UINT32_MAX, delays, share)) return failure;
-    }
-    const char* const sample = "no clients, except for single commands in a sample of the runs";
-    result_.assumptions.push_back({"no-clients", probes.all.empty() ? "no clients exist" : sample});
-    return std::nullopt;
-  }
-
-  // The properties stay those of target_, since no-lost-writes also judges the client's reply.
-  // But no-key-loss would report the key that a DEL removes, so it is replaced then.
-  std::optional<CheckResult> search_probe(const client::Args& command, std::uint32_t faults,
-                                          std::uint32_t delays, std::uint64_t max_work) {
-    if (cancelled_by_) return std::nullopt;
-    scenario::Scenario probed = *target_.scenario;
-    add_client(probed, {command}, /*max_attempts=*/2);  // enough for one redirection
-    for (scenario::CheckSpec& check : probed.checks) {
-      std::string& name = check.property.value;
-      if (command.front() == "DEL" && name == properties::kNoKeyLoss)
-        name = properties::kLinearizable;
-    }
-    CheckTarget target = make_target(probed, target_.dialect);
-    if (target_.reduced) prune_bystanders(target);
-    target.has_bystanders = target_.has_bystanders;
-    StageRunner runner(target, options_, context_);
-    runner.has_default_checks_ = runner.is_silent_ = true;
-    runner.max_faults_ = faults;
-    runner.search_levels(delays, max_work);
-    cancelled_by_ = runner.cancelled_by_;
-    if (!runner.has_failed()) return std::nullopt;
-    runner.result_.coverage.add(result_.coverage);  // It may have injected no fault itself.
-    return runner.finish();
-  }
-
   // The first permanent violation ends the search, so the simplest runs come first.
   void search_default_properties() {
     search_levels(kMinDelays, kMinLevelsFactor * budget_);
@@ -221,30 +170,6 @@ class StageRunner {
     return static_cast<std::uint32_t>(summary_.level_states.size());
   }
   std::uint64_t find_work_left(std::uint64_t limit) const { return limit - std::min(limit, work_); }
-
-  // Records a search of one order. found.search.properties[i] is the property `indices[i]`.
-  void record(std::size_t order, const CheckResult& found, const std::vector<std::size_t>& indices,
-              std::uint32_t delays) {
-    orders_.add_id_orders(order, context_.communicator);
-    for (std::size_t i = 0; i < indices.size(); ++i) {
-      PropertyEvidence& evidence = evidence_[indices[i]];
-      const sim::PropertyResult& property = found.search.properties[i];
-      if (property.run) evidence.add_run(property, order, delays);
-      if (evidence.gap.empty()) evidence.gap = found.gaps[i];
-    }
-    result_.coverage.add(found.coverage);
-    result_.unhonoured = found.unhonoured;
-    omission_ = std::max(omission_, found.search.omission);  // keeps a non-empty text
-    if (bounds_.empty()) bounds_ = found.search.bounds;
-    for (std::size_t i = 0; i < found.search.bounds.size() && !exhaustive_.complete; ++i) {
-      if (found.search.bounds[i].hit) bounds_.at(i).hit = true;
-    }
-    const std::optional<sim::StopCause> cause = found.search.stopped_by;
-    if (cause == sim::StopCause::interrupt || cause == sim::StopCause::time ||
-        cause == sim::StopCause::memory) {
-      cancelled_by_ = cause;
-    }
-  }
 
   // Continues beyond `max_states` if the search has expanded most of the states that it has found.
   void try_exhaustive_search(std::uint64_t max_states) {
@@ -342,6 +267,30 @@ class StageRunner {
     return request;
   }
 
+  // Records a search of one order. found.search.properties[i] is the property `indices[i]`.
+  void record(std::size_t order, const CheckResult& found, const std::vector<std::size_t>& indices,
+              std::uint32_t delays) {
+    orders_.add_id_orders(order, context_.communicator);
+    for (std::size_t i = 0; i < indices.size(); ++i) {
+      PropertyEvidence& evidence = evidence_[indices[i]];
+      const sim::PropertyResult& property = found.search.properties[i];
+      if (property.run) evidence.add_run(property, order, delays);
+      if (evidence.gap.empty()) evidence.gap = found.gaps[i];
+    }
+    result_.coverage.add(found.coverage);
+    result_.unhonoured = found.unhonoured;
+    omission_ = std::max(omission_, found.search.omission);  // keeps a non-empty text
+    if (bounds_.empty()) bounds_ = found.search.bounds;
+    for (std::size_t i = 0; i < found.search.bounds.size() && !exhaustive_.complete; ++i) {
+      if (found.search.bounds[i].hit) bounds_.at(i).hit = true;
+    }
+    const std::optional<sim::StopCause> cause = found.search.stopped_by;
+    if (cause == sim::StopCause::interrupt || cause == sim::StopCause::time ||
+        cause == sim::StopCause::memory) {
+      cancelled_by_ = cause;
+    }
+  }
+
   CheckResult search_order(std::size_t order, BoundedSearch request, std::uint32_t delays) {
     announce_violations();
     request.options.progress = [&](const std::string& text) {
@@ -423,6 +372,7 @@ class StageRunner {
     }
   }
 
+  // Tries to replace each of the most severe counterexamples with a simpler one.
   void simplify_failures() {
     std::optional<sim::Severity> greatest;
     for (const PropertyEvidence& each : checked())
@@ -472,6 +422,59 @@ class StageRunner {
            std::ranges::none_of(found.properties, stops);
   }
 
+  // Returns a permanent failure that one client command adds to the scenario.
+  std::optional<CheckResult> search_probes() {
+    if (!has_default_checks_ || has_failed()) return std::nullopt;
+    const ClientProbes probes = list_client_probes(*target_.scenario);
+    const std::uint32_t delays = std::min(result_.max_delays.value_or(kMinDelays), kMinDelays);
+    // Stated clients multiply the runs of a probe, and have been searched with the faults.
+    const bool has_clients = !target_.scenario->clients.sessions.empty();
+    // A DEL is undone by the copy that a MIGRATE leaves when it times out. The report assumes that
+    // none does, but under `handover` a delayed replica is enough; see "Costs" in docs/handover.md.
+    const bool may_time_out = target_.scenario->servers.max_migrate_timeouts > 0;
+    for (std::uint32_t level = 0; level <= delays; ++level) {
+      const std::uint64_t max_work = level == 0 && !has_clients ? budget_ : kFaultFreeProbeWork;
+      for (const client::Args& command : probes.all) {
+        if (level > 0 && command.front() == "DEL" && !may_time_out) continue;
+        if (auto failure = search_probe(command, /*faults=*/0, level, max_work)) return failure;
+      }
+    }
+    if (has_clients) return std::nullopt;
+    const std::uint64_t work = std::max(work_ / kProbeWorkDivisor, delays * kMinProbeWork);
+    for (const client::Args& command : probes.moving_writes) {
+      const std::uint64_t share = work / probes.moving_writes.size();
+      if (auto failure = search_probe(command, UINT32_MAX, delays, share)) return failure;
+    }
+    const char* const sample = "no clients, except for single commands in a sample of the runs";
+    result_.assumptions.push_back({"no-clients", probes.all.empty() ? "no clients exist" : sample});
+    return std::nullopt;
+  }
+
+  // The properties stay those of target_, since no-lost-writes also judges the client's reply.
+  // But no-key-loss would report the key that a DEL removes, so it is replaced then.
+  std::optional<CheckResult> search_probe(const client::Args& command, std::uint32_t faults,
+                                          std::uint32_t delays, std::uint64_t max_work) {
+    if (cancelled_by_) return std::nullopt;
+    scenario::Scenario probed = *target_.scenario;
+    add_client(probed, {command}, /*max_attempts=*/2);  // enough for one redirection
+    for (scenario::CheckSpec& check : probed.checks) {
+      std::string& name = check.property.value;
+      if (command.front() == "DEL" && name == properties::kNoKeyLoss)
+        name = properties::kLinearizable;
+    }
+    CheckTarget target = make_target(probed, target_.dialect);
+    if (target_.reduced) prune_bystanders(target);
+    target.has_bystanders = target_.has_bystanders;
+    StageRunner runner(target, options_, context_);
+    runner.has_default_checks_ = runner.is_silent_ = true;
+    runner.max_faults_ = faults;
+    runner.search_levels(delays, max_work);
+    cancelled_by_ = runner.cancelled_by_;
+    if (!runner.has_failed()) return std::nullopt;
+    runner.result_.coverage.add(result_.coverage);  // It may have injected no fault itself.
+    return runner.finish();
+  }
+
   // A named property does not end the search, so the user learns of its violation at once.
   void announce_violations() {
     if (is_silent_ || result_.max_delays || exhaustive_.complete || is_decided()) return;
@@ -494,7 +497,7 @@ class StageRunner {
   // Looks for a run in which an operator ends early or waits in vain, although all nodes recover.
   std::optional<ProcedureStop> find_unfinished_run() {
     const CheckTarget target =
-        make_recovering_target(target_, properties::kProcedureDone, /*has_faults=*/true);
+        make_recovering_target(target_, properties::kProcedureDone, KeptFaults::recovering);
     StageRunner runner(target, options_, context_);
     runner.is_silent_ = true;
     runner.budget_ = kMaxWaitWork;
@@ -507,7 +510,7 @@ class StageRunner {
   // Looks for a run without faults in which an operator waits forever.
   std::optional<ProcedureStop> find_endless_wait() {
     const CheckTarget target =
-        make_recovering_target(target_, properties::kProcedureTerminates, /*has_faults=*/false);
+        make_recovering_target(target_, properties::kProcedureTerminates, KeptFaults::none);
     StageRunner runner(target, options_, context_);
     runner.is_silent_ = true;
     runner.search_levels(result_.max_delays.value_or(kMinDelays), UINT64_MAX);
@@ -633,26 +636,23 @@ CheckResult search_in_stages(const CheckTarget& target, const SearchOptions& opt
   return StageRunner(target, options, context).run();
 }
 
-std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options) {
+std::uint64_t choose_max_states(const CheckTarget& target, const SearchOptions& options) {
+  constexpr std::uint64_t kDefaultMaxStates = 10'000'000;
   const sim::Budget& budget = options.budget;
-  const bool has_limit = options.max_states || options.max_depth || budget.max_memory_bytes != 0 ||
-                         budget.max_seconds > 0;
-  return has_limit || target.system == nullptr ? UINT64_MAX : kDefaultMaxStates;
+  const bool is_limited = options.max_depth || budget.max_memory_bytes || budget.max_seconds > 0;
+  return options.max_states.value_or(is_limited || !target.system ? UINT64_MAX : kDefaultMaxStates);
 }
 
 sim::ExploreOptions make_exhaustive_options(const CheckTarget& target, const SearchOptions& options,
                                             const AnalysisContext& context) {
-  sim::ExploreOptions explore =
-      make_explore_options(options, choose_default_max_states(target, options));
+  sim::ExploreOptions explore;
+  explore.threads = context.communicator == nullptr ? options.threads : 1;
+  explore.budget = options.budget;
+  explore.max_depth = options.max_depth.value_or(UINT32_MAX);
+  explore.max_states = choose_max_states(target, options);
   explore.progress = context.on_search_progress;
   explore.communicator = context.communicator;
-  if (explore.communicator != nullptr) explore.threads = 1;
   return explore;
-}
-
-bool has_default_checks(const CheckTarget& target) {
-  return target.scenario && !target.has_own_properties &&
-         scenario::has_default_checks(*target.scenario);
 }
 
 std::uint32_t count_faults(const sim::Run& run) {

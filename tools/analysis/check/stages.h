@@ -17,16 +17,13 @@ inline constexpr std::uint32_t kMinDelays = 1;
 CheckResult search_in_stages(const CheckTarget& target, const SearchOptions& options,
                              const AnalysisContext& context);
 
-// Returns the state limit of an exhaustive search if `options` has none: UINT64_MAX for a textbook
-// model, or if `options` limits the depth, time or memory.
-std::uint64_t choose_default_max_states(const CheckTarget& target, const SearchOptions& options);
+// Returns the state limit of an exhaustive search. A scenario gets a default limit if `options`
+// limits neither the states nor the depth, time or memory.
+std::uint64_t choose_max_states(const CheckTarget& target, const SearchOptions& options);
 
 // Returns the options of an exhaustive search that has the whole budget.
 sim::ExploreOptions make_exhaustive_options(const CheckTarget& target, const SearchOptions& options,
                                             const AnalysisContext& context);
-
-// Whether the target has the default properties, which fail only on a permanent violation.
-bool has_default_checks(const CheckTarget& target);
 
 std::uint32_t count_faults(const sim::Run& run);
 

@@ -31,12 +31,22 @@ struct CaseResult {
   CheckResult check;                  // Valid if `target` is set.
 };
 
+// Returns true for a directory on disk or a directory of built-in scenarios.
+bool is_scenario_directory(const std::string& path);
+// Returns the named files and the contents of directories, recursively and sorted. The built-in
+// scenarios/large, which takes hours, is included only when named; otherwise its files are appended
+// to `omitted`.
+// ERRORS: throws InputError for a path that does not exist or a directory without scenarios.
+std::vector<std::string> find_scenario_files(const std::vector<std::string>& paths,
+                                             std::vector<std::string>* omitted = nullptr);
+
 // Expands files and directories into cases. `dialect` replaces the dialects that the files list.
 // ERRORS: throws InputError for a path that does not exist or a directory without scenarios.
 Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect);
 
 // Loads and checks one case. `prune` removes equivalent uninvolved masters; see prune_bystanders().
 // If the search's budget is already cancelled, the case is inconclusive and is not loaded.
+// ERRORS: as for load_target() and check_target().
 CaseResult check_case(const SuiteCase& test_case, const SearchOptions& options, bool prune,
                       const AnalysisContext& context = {});
 

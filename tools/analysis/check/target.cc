@@ -9,6 +9,7 @@
 #include "models/protocol/dialect.h"
 #include "models/scenario/build.h"
 #include "models/scenario/bystander_reduction.h"
+#include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
 #include "models/scenario/write.h"
@@ -165,6 +166,11 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
   const std::string name =
       is_listed_dialect(scenario, dialect) ? dialect : find_closest_release(scenario, dialect);
   return scenario.expected(check.name(), name.empty() ? scenario.dialects.front().value : name);
+}
+
+bool has_default_checks(const CheckTarget& target) {
+  return target.scenario && !target.has_own_properties &&
+         scenario::has_default_checks(*target.scenario);
 }
 
 void reset_space(const CheckTarget& target) {

@@ -65,6 +65,9 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
                                                       const scenario::CheckSpec& check,
                                                       const std::string& dialect);
 
+// Whether the target has the default properties, which fail only on a permanent violation.
+bool has_default_checks(const CheckTarget& target);
+
 // Bystanders are nodes that the scenario's migration and faults do not involve. Sets
 // `has_bystanders`, and `reduced` if some can be removed. Ignores a full search or textbook model.
 void prune_bystanders(CheckTarget& target);

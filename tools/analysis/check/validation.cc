@@ -19,29 +19,33 @@ class CounterexampleValidator {
       : target_(target), property_(target.properties[property]), world_(target.system) {}
 
   std::optional<sim::Run> validate(const Timeline& timeline) {
-    const std::size_t stem = timeline.cycle_start.value_or(timeline.events.size());
-    if (!take(timeline, 0, stem)) return std::nullopt;
-    if (property_.modality == sim::Modality::always ||
-        property_.modality == sim::Modality::sometimes) {
+    using enum sim::Modality;
+    const std::span events(timeline.events);
+    const std::size_t cycle_start = timeline.cycle_start.value_or(events.size());
+    if (!replay(events.first(cycle_start))) return std::nullopt;
+    if (property_.modality == always || property_.modality == sometimes) {
       while (!was_decided_ && !is_decided()) {
         if (!step_pruned_nodes()) return std::nullopt;
       }
-      return std::move(run_);
+    } else if (!close_cycle(events.subspan(cycle_start)) || !is_permanently_violated()) {
+      return std::nullopt;
     }
-    // Repeats the cycle until the whole state recurs, including that of the pruned nodes.
-    const bool has_cycle = stem < timeline.events.size();
-    for (int i = 0; has_cycle; ++i) {
-      if (i == kMaxCycleIterations) return std::nullopt;
-      const std::string before = world_.encode_state();
-      run_.cycle_start = run_.actions.size();
-      if (!take(timeline, stem, timeline.events.size())) return std::nullopt;
-      if (world_.encode_state() == before) break;
-    }
-    if (!is_permanently_violated()) return std::nullopt;
     return std::move(run_);
   }
 
  private:
+  // Repeats the cycle until the whole state recurs, including that of the pruned nodes.
+  bool close_cycle(std::span<const TimelineEvent> cycle) {
+    if (cycle.empty()) return true;
+    for (int i = 0; i < kMaxCycleIterations; ++i) {
+      const std::string before = world_.encode_state();
+      run_.cycle_start = run_.actions.size();
+      if (!replay(cycle)) return false;
+      if (world_.encode_state() == before) return true;
+    }
+    return false;
+  }
+
   // Whether the current state violates the invariant, or satisfies the `sometimes` property.
   bool is_decided() const {
     return property_.holds(world_) == (property_.modality == sim::Modality::sometimes);
@@ -53,16 +57,13 @@ class CounterexampleValidator {
     run_.actions.push_back(action);
   }
 
-  // Replays events [from, to). Returns false if steps of the pruned nodes cannot enable one.
-  bool take(const Timeline& timeline, std::size_t from, std::size_t to) {
-    for (std::size_t i = from; i < to; ++i) {
-      const sim::EventId& id = timeline.events[i].label.id;
-      std::optional<sim::Action> action = sim::find_action(world_, id);
-      while (!action) {
+  // Returns false if the steps of the pruned nodes cannot enable one of the events.
+  bool replay(std::span<const TimelineEvent> events) {
+    for (const TimelineEvent& event : events) {
+      while (!sim::find_action(world_, event.label.id)) {
         if (!step_pruned_nodes()) return false;
-        action = sim::find_action(world_, id);
       }
-      take(*action);
+      take(*sim::find_action(world_, event.label.id));
     }
     return true;
   }
@@ -114,24 +115,21 @@ class CounterexampleValidator {
     return out.str();
   }
 
-  bool is_violated() const {
-    return property_.modality == sim::Modality::leads_to ? !property_.then(world_)
-                                                         : !property_.holds(world_);
-  }
-
   // Executes all fair actions until the actors reach a fixed point, then evaluates the property.
   bool is_permanently_violated() {
+    const bool is_leads_to = property_.modality == sim::Modality::leads_to;
     std::string before = encode_actors();
     for (int round = 0, stable_rounds = 0; round < kMaxFairRounds; ++round) {
       for (const sim::Action action : world_.enabled_actions()) {
         if (!world_.is_enabled(action) || !is_fair(action)) continue;
         world_.take(action);
-        if (property_.modality == sim::Modality::leads_to && property_.then(world_)) return false;
+        if (is_leads_to && property_.then(world_)) return false;
       }
       std::string after = encode_actors();
       stable_rounds = after == before ? stable_rounds + 1 : 0;
       // Two rounds, because a message sent in one round is delivered in the next.
-      if (stable_rounds == 2) return is_violated();
+      if (stable_rounds == 2)
+        return is_leads_to ? !property_.then(world_) : !property_.holds(world_);
       before = std::move(after);
     }
     return false;

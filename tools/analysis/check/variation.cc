@@ -1,14 +1,12 @@
-// One function for each option of Variation. load_varied_target() applies them in turn.
+// Applies options to a scenario, with one function for each. For example, `--crash B --between 4,5`
+// replaces its faults with {crash: B, restart: never, between-steps: [4, 5]}.
 #include "tools/analysis/check/variation.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <map>
 
 #include "models/protocol/dialect.h"
-#include "models/protocol/rules.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
@@ -16,14 +14,11 @@
 #include "models/scenario/repetitions.h"
 #include "models/scenario/write.h"
 #include "sim/base/input_error.h"
-#include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/violation.h"
 
 namespace slotlab {
 namespace {
-
-constexpr const char* kDefaultName = "the documented migration";
 
 [[noreturn]] void reject_option(const char* option, const std::string& message) {
   throw InputError(fmt::format("{}: {}", option, message));
@@ -44,38 +39,6 @@ std::vector<std::string> split_option(const char* option, const std::string& lis
     names.push_back(name);
   }
   return names;
-}
-
-scenario::Scenario make_default_scenario(const Variation& variation) {
-  const std::string slots = variation.slots.value_or("7");
-  const auto range = protocol::parse_slot_range(slots);
-  if (!range) {
-    reject_option("--slots", quote_input(slots) + " is neither a slot nor a range such as 0-99");
-  }
-  const std::uint32_t masters = variation.masters.value_or(3);
-  const std::uint32_t replicas = variation.replicas.value_or(1);
-  const std::string cluster = fmt::format("dialect: {}\ncluster: {{masters: {}, replicas: {}}}\n",
-                                          protocol::kDefaultDialect, masters, replicas);
-  // Loads the cluster alone, with a dummy title, to find out which masters own the slots.
-  std::vector<std::string> sources, others;
-  for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
-    if (node.replica_of) continue;
-    const protocol::SlotRange owned = node.slots.front().value;
-    (owned.overlaps(*range) ? sources : others).push_back(node.name.value);
-  }
-  if (others.empty()) {
-    reject_option("--slots", "every master owns some of these slots, so none can receive them");
-  }
-  const std::string subject =
-      range->first == range->last ? "Slot " + slots + " moves" : "Slots " + slots + " move";
-  return scenario::load_text(
-      fmt::format("title: {} from {} to {}, on {} and {}\n{}"
-                  "operator: {{migrate: {}, to: {}}}\n"
-                  "faults: [{{crash: any, restart: never}}]\n",
-                  subject, fmt::join(sources, " and "), others.front(),
-                  format_count(masters, "master"), format_count(masters * replicas, "replica"),
-                  cluster, slots, others.front()),
-      kDefaultName);
 }
 
 // Names a master (A to Z, then M26 and so on), or a replica of the master `prefix` (A1, A2).
@@ -271,45 +234,6 @@ void validate_windows(const scenario::Scenario& scenario) {
   }
 }
 
-// Returns the command that starts an atomic migration of `slots`, and the poll for its end.
-// SOURCE: the documentation of CLUSTER MIGRATION (Redis) and CLUSTER MIGRATESLOTS (Valkey).
-oper::Plan make_atomic_plan(bool is_redis, const std::string& from, const std::string& to,
-                            const std::vector<protocol::Slot>& slots) {
-  std::vector<oper::CommandArg> start = {"CLUSTER", is_redis ? "MIGRATION" : "MIGRATESLOTS",
-                                         is_redis ? "IMPORT" : "SLOTSRANGE"};
-  for (const protocol::Slot slot : slots) start.insert(start.end(), 2, oper::slot_arg(slot));
-  if (!is_redis) start.insert(start.end(), {"NODE", oper::id_arg(to)});
-  oper::Step poll = oper::make_command_step(to, {"CLUSTER", "NODES"});
-  poll.until = {.test = oper::Condition::Test::owner, .number = slots.back(), .nodes = {to}};
-  poll.error_policy.max_retries = 0;  // unlimited
-  return {oper::make_command_step(is_redis ? to : from, std::move(start)), poll};
-}
-
-// Replaces the documented steps with one atomic migration from each source.
-void use_atomic_migration(scenario::Scenario& scenario) {
-  const std::string& name = scenario.dialects.front().value;
-  const protocol::Dialect dialect = *protocol::find_dialect(name);
-  const bool is_redis = dialect.descends_from(protocol::Release::redis_8);
-  if (!is_redis && !dialect.descends_from(protocol::Release::valkey_9)) {
-    reject_option("--atomic", name + " has no atomic migration; expected redis-8 or valkey-9");
-  }
-  oper::Plan& steps = scenario.operators.front().steps;
-  std::map<std::pair<std::string, std::string>, std::vector<protocol::Slot>> moves;  // by from, to
-  for (const oper::Step& step : steps) {
-    if (!step.move) continue;
-    moves[{step.move->from.value, step.move->to.value}].push_back(step.move->slot.value);
-  }
-  steps.clear();
-  for (const auto& [nodes, slots] : moves) {
-    oper::Plan part = make_atomic_plan(is_redis, nodes.first, nodes.second, slots);
-    // Under `handover`, a migration may time out without a fault, so the poll must give up.
-    if (dialect.has(protocol::Rule::slot_records)) part.back().error_policy.max_retries = 1;
-    steps.insert(steps.end(), part.begin(), part.end());
-  }
-  oper::number_steps(steps);
-  scenario.title += ", by atomic migration";
-}
-
 }  // namespace
 
 void drop_expectations(scenario::Scenario& scenario) {
@@ -322,29 +246,24 @@ void drop_expectations(scenario::Scenario& scenario) {
 CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
                                const std::optional<std::string>& dialect,
                                std::optional<SearchKind> search) {
-  scenario::Scenario scenario;
-  if (path) {
-    CheckTarget target = load_target(*path, dialect, search);
-    if (variation == Variation{}) return target;
-    if (!target.scenario) throw InputError("a textbook model has no nodes or steps to vary");
-    if (variation.slots) reject_option("--slots", "the scenario names its slots; edit the file");
-    if (variation.atomic) reject_option("--atomic", "the scenario has its steps; edit the file");
-    scenario = std::move(*target.scenario);
-    drop_expectations(scenario);
-    if (variation.masters) add_masters(*variation.masters, scenario);
-    if (variation.replicas) add_replicas(*variation.replicas, scenario);
-    if (scenario.nodes.size() > scenario::kMaxNodes) {
-      throw InputError(fmt::format("a cluster has at most {} nodes", scenario::kMaxNodes));
-    }
-    scenario.title += ", varied";
-  } else {
-    scenario = make_default_scenario(variation);
+  if (!path) {
+    const std::string name = dialect.value_or(protocol::kDefaultDialect);
+    return make_varied_target(make_default_scenario(variation, name), variation, search);
   }
-  if (dialect) {
-    require_dialect(*dialect);
-    scenario.dialects = {{*dialect, {}}};
+  CheckTarget target = load_target(*path, dialect, search);
+  if (variation == Variation{}) return target;
+  if (!target.scenario) throw InputError("a textbook model has no nodes or steps to vary");
+  if (variation.slots) reject_option("--slots", "the scenario names its slots; edit the file");
+  if (variation.atomic) reject_option("--atomic", "the scenario has its steps; edit the file");
+  scenario::Scenario scenario = std::move(*target.scenario);
+  drop_expectations(scenario);
+  if (variation.masters) add_masters(*variation.masters, scenario);
+  if (variation.replicas) add_replicas(*variation.replicas, scenario);
+  if (scenario.nodes.size() > scenario::kMaxNodes) {
+    throw InputError(fmt::format("a cluster has at most {} nodes", scenario::kMaxNodes));
   }
-  if (variation.atomic) use_atomic_migration(scenario);
+  scenario.title += ", varied";
+  if (dialect) scenario.dialects = {{*dialect, {}}};
   return make_varied_target(std::move(scenario), variation, search);
 }
 
@@ -357,33 +276,6 @@ CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& var
   // The loader rejects what an option may have broken, such as an 'if' on a step that is gone.
   scenario::load_text(scenario::to_yaml(scenario), "the varied scenario");
   return make_target(scenario, std::nullopt, search);
-}
-
-std::string format_commented_scenario(const scenario::Scenario& scenario) {
-  static const std::map<std::string, std::string> kComments = {
-      {"dialect:", "# The server version to model; 'slotlab list' shows the others.\n"},
-      {"cluster:",
-       "# The nodes, with their slots and the keys in each slot.\n"
-       "# Short form: cluster: {masters: 3, replicas: 1}\n"},
-      {"operator:",
-       "# The commands, in order. Node names stand for node IDs.\n"
-       "# Short form of the documented steps: operator: {migrate: 0-99, from: A, to: B}\n"},
-      {"faults:",
-       "# What may go wrong, once each: crash, pause, partition, abort or drop-reply.\n"
-       "# For example: - {crash: B, between-steps: [4, 5], restart: never}\n"},
-      {"max-delays:", "# How often in a run a link, timer or node may be held back.\n"}};
-  std::string text =
-      "# Check this file with 'slotlab check FILE'. All keys: docs/reference/scenario-format.md\n";
-  const std::string yaml = scenario::to_yaml(scenario);
-  for (const std::string_view line :
-       split(std::string_view(yaml).substr(0, yaml.size() - 1), '\n')) {
-    const auto comment = kComments.find(std::string(line.substr(0, line.find(':') + 1)));
-    text += (comment == kComments.end() ? "" : comment->second) + std::string(line) + "\n";
-  }
-  if (!scenario::has_default_checks(scenario)) return text;
-  return text +
-         "\n# Without 'check', only permanent damage to slots, keys or replies is a failure.\n"
-         "# To judge a property as written: check: {always: [slot-has-owner]}\n";
 }
 
 }  // namespace slotlab

@@ -26,9 +26,11 @@ struct Variation {
   bool operator==(const Variation&) const = default;
 };
 
+// Returns the documented migration, with the `masters`, `replicas`, `slots` and `atomic` given.
+scenario::Scenario make_default_scenario(const Variation& variation, const std::string& dialect);
+
 // Loads `path` and applies `variation`, which drops the expected verdicts and reachability goals.
-// Without a path, starts from the documented migration of a slot with one key on three masters and
-// three replicas of Redis 8, with a permanent crash of any node.
+// Without a path, starts from make_default_scenario().
 // ERRORS: throws InputError that names the option, and as load_target().
 CheckTarget load_varied_target(const std::optional<std::string>& path, const Variation& variation,
                                const std::optional<std::string>& dialect,
@@ -41,8 +43,5 @@ CheckTarget make_varied_target(scenario::Scenario scenario, const Variation& var
 // Removes the expected verdicts and the reachability goals, which a variant need not share. If no
 // property remains, the scenario gets the default ones.
 void drop_expectations(scenario::Scenario& scenario);
-
-// Returns the scenario as YAML, with a comment that explains each section.
-std::string format_commented_scenario(const scenario::Scenario& scenario);
 
 }  // namespace slotlab

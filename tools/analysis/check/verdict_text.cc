@@ -98,9 +98,7 @@ std::string describe_bounded_search(const sim::BoundedSummary& summary) {
 
 std::string describe_severity_search(const CheckResult& result) {
   std::vector<std::string> parts;
-  if (result.bounded && !result.bounded->level_states.empty()) {
-    parts.push_back(sim::format_delay_bound(*result.bounded));
-  }
+  if (result.completed_delays()) parts.push_back(sim::format_delay_bound(*result.bounded));
   if (result.bounded && result.bounded->walks > 0) {
     parts.push_back("in " + format_count(result.bounded->walks, "walk"));
   }

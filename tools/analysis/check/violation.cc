@@ -1,13 +1,10 @@
 #include "tools/analysis/check/violation.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
 
 #include "models/properties/names.h"
 #include "models/properties/violation_kinds.h"
 #include "models/properties/violation_text.h"
-#include "sim/base/text.h"
 #include "sim/drive/run.h"
 #include "sim/explain/shrink.h"
 #include "tools/analysis/check/classifier.h"
@@ -77,43 +74,30 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
   return must_show_outcome ? postpone_fault(target, run, keeps_outcome) : run;
 }
 
-// If a node changes its role, hides the implied changes of its election and replication state.
-void hide_role_details(TimelineEvent& event) {
-  if (std::ranges::count(event.gained, "role", &sim::Fact::subject) == 0) return;
-  for (std::vector<sim::Fact>* const facts : {&event.gained, &event.lost}) {
-    for (sim::Fact& fact : *facts) {
-      if (fact.subject == "election" || fact.subject == "replication") fact.routine = true;
+// Shrinks result.run, and sets the severity, depth and explanation to match the new run.
+ViolationSummary summarize_violation(const CheckTarget& target, std::size_t property,
+                                     const sim::Budget& budget, sim::PropertyResult& result) {
+  Classifier classifier(target);
+  result.run = shrink_violation(target, classifier, property, result, budget);
+  const sim::Run& run = *result.run;
+  const Classification classification = classifier.evaluate(property, run);
+  std::size_t depth = std::min(run.cycle_start, run.actions.size());
+  if (result.modality == sim::Modality::always) depth = classification.first_violation;
+  result.depth = static_cast<std::uint32_t>(depth);
+  const sim::Property& checked = target.properties[property];
+  sim::World world(target.system);
+  for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
+  if (checked.explain && checked.modality != sim::Modality::leads_to && !checked.holds(world)) {
+    result.explanation = checked.explain(world);
+    // If the property first fails for slot 3, but in the end for slot 7, describe slot 7.
+    const auto first = properties::find_violation(checked, world);
+    const properties::Violation& last = classification.outcome;
+    if (first && last.slots && first->row() == last.row() && first->slots != last.slots) {
+      result.explanation = format_violation(last);
     }
   }
-}
-
-void hide_anchor_slot(const std::string& slot, TimelineEvent& event) {
-  const auto is_hidden = [&](const sim::Fact& fact) { return fact.subject == "owner of " + slot; };
-  std::erase_if(event.gained, is_hidden);
-  std::erase_if(event.lost, is_hidden);
-  // Heartbeats list their claims as "slots {7,16382}".
-  replace_all(event.label.description, "," + slot + "}", "}");
-  replace_all(event.label.description, "{" + slot + "}", "{}");
-}
-
-// Returns the activity to which an internal step or a message of a node belongs. Returns "" for
-// other events, including calls, which are steps with a peer. args[0] names the step or message.
-std::string find_routine_activity(const sim::EventId& id) {
-  static const std::map<std::string, std::set<std::string>> kActivities = {
-      {"gossip", {"heartbeat", "heartbeat-reply", "ping", "HEARTBEAT", "PING", "PONG", "UPDATE"}},
-      {"failure detection",
-       {"suspect", "report-timeout", "fail-undo-timeout", "update-state", "rejoin", "FAIL"}},
-      {"election",
-       {"election-start", "election-continue", "election-due", "vote-cooldown", "AUTH_REQUEST",
-        "AUTH_ACK"}},
-      {"replication",
-       {"ack", "full-sync", "sync-request", "sync-data", "load-snapshot", "detach",
-        "replica-crashed"}}};
-  const bool is_call = id.kind != sim::EventKind::deliver && !id.peer.empty();
-  for (const auto& [activity, names] : kActivities) {
-    if (!is_call && !id.args.empty() && names.contains(id.args.front())) return activity;
-  }
-  return {};
+  result.severity = classification.severity;
+  return {.outcome = format_outcome(classification), .violation = classification.outcome};
 }
 
 }  // namespace
@@ -171,31 +155,6 @@ std::string format_headline(const properties::Violation& outcome) {
   return properties::format_outcome(outcome);
 }
 
-ViolationSummary summarize_violation(const CheckTarget& target, std::size_t property,
-                                     const sim::Budget& budget, sim::PropertyResult& result) {
-  Classifier classifier(target);
-  result.run = shrink_violation(target, classifier, property, result, budget);
-  const sim::Run& run = *result.run;
-  const Classification classification = classifier.evaluate(property, run);
-  std::size_t depth = std::min(run.cycle_start, run.actions.size());
-  if (result.modality == sim::Modality::always) depth = classification.first_violation;
-  result.depth = static_cast<std::uint32_t>(depth);
-  const sim::Property& checked = target.properties[property];
-  sim::World world(target.system);
-  for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
-  if (checked.explain && checked.modality != sim::Modality::leads_to && !checked.holds(world)) {
-    result.explanation = checked.explain(world);
-    // If the property first fails for slot 3, but in the end for slot 7, describe slot 7.
-    const auto first = properties::find_violation(checked, world);
-    const properties::Violation& last = classification.outcome;
-    if (first && last.slots && first->row() == last.row() && first->slots != last.slots) {
-      result.explanation = format_violation(last);
-    }
-  }
-  result.severity = classification.severity;
-  return {.outcome = format_outcome(classification), .violation = classification.outcome};
-}
-
 properties::Violation summarize_outcome(const CheckTarget& target, std::size_t property,
                                         const sim::PropertyResult& result) {
   Classifier classifier(target);
@@ -214,34 +173,6 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
     } else {
       property.severity.reset();
     }
-  }
-}
-
-void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& timeline) {
-  std::set<std::string> subjects = {"role"};  // A change of one of these is never routine.
-  for (std::size_t i = 0; i < target.roles->slots.count(); ++i) {
-    protocol::SlotSet slot;
-    slot.add(static_cast<protocol::SlotClass>(i));
-    const std::string name = protocol::format_slots(target.roles->slots, slot);
-    subjects.insert("keys of " + name);
-    if (target.roles->anchor_owner[i] == sim::kNoActor) {
-      subjects.insert("owner of " + name);
-    } else {
-      for (TimelineEvent& event : timeline.events) hide_anchor_slot(name, event);
-    }
-  }
-  const auto is_significant = [&](const sim::Fact& fact) {
-    return fact.authoritative || fact.significant || subjects.contains(fact.subject);
-  };
-  for (std::size_t i = 0; i < timeline.events.size(); ++i) {
-    TimelineEvent& event = timeline.events[i];
-    hide_role_details(event);
-    if (i + 1 == keep || !event.replies.empty() ||
-        std::ranges::any_of(event.gained, is_significant) ||
-        std::ranges::any_of(event.lost, is_significant)) {
-      continue;
-    }
-    event.routine_activity = find_routine_activity(event.label.id);
   }
 }
 

@@ -11,17 +11,12 @@
 
 namespace slotlab {
 
-// Extends result.run until it shows the outcome, shrinks it without changing that outcome, and sets
-// the severity, depth and explanation. If `budget` runs out, shrinking stops early.
-// REQUIRES: `target` is a scenario, and result.run violates target.properties[property].
-ViolationSummary summarize_violation(const CheckTarget& target, std::size_t property,
-                                     const sim::Budget& budget, sim::PropertyResult& result);
-
-// Calls summarize_violation() for each counterexample of a scenario, and fills result.violations.
+// Extends each counterexample of a scenario until it shows its outcome, shrinks it without changing
+// that outcome, and fills result.violations. If `budget` runs out, shrinking stops early.
 void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
                           CheckResult& result);
 
-// Classifies result.run without shrinking it. REQUIRES: as for summarize_violation().
+// Classifies result.run without shrinking it. REQUIRES: it violates the scenario's `property`.
 properties::Violation summarize_outcome(const CheckTarget& target, std::size_t property,
                                         const sim::PropertyResult& result);
 

@@ -31,7 +31,7 @@ EvaluatedRun evaluate_on_space(const CheckTarget& target, const sim::Trace& trac
 EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& trace) {
   Timeline timeline{.events = {}, .cycle_start = trace.cycle_start};
   sim::World world(target.system);
-  RunMonitor monitor(target.properties);
+  RunMonitor monitor(*target.space);
   sim::Run run{.actions = {}, .cycle_start = trace.cycle_start.value_or(SIZE_MAX)};
   monitor.observe(target.properties, world, 0);
   for (const sim::TraceEvent& event : trace.events) {

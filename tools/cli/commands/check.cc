@@ -11,7 +11,6 @@
 #include "tools/analysis/cause/variants.h"
 #include "tools/analysis/check/initial_orders.h"
 #include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/scenario_files.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"

@@ -31,6 +31,8 @@ struct AnswerParts {
 std::string format_answer(const CheckTarget& target, const CheckResult& result,
                           const AnswerParts& parts);
 
+std::string format_run_table(const RunTable& table);  // Returns "" for a table without rows.
+
 // Returns the first lines of a report: the verdict `word`, such as "PASS", and then `text`. Each
 // line of `text` becomes a paragraph, indented by the width of `word`.
 std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),

@@ -17,10 +17,9 @@ const char* search_stage_name(sim::SearchStage stage) {
 
 Json bounded_search_to_json(const CheckResult& result) {
   if (!result.bounded) return Json();
-  const std::vector<std::uint64_t>& levels = result.bounded->level_states;  // for 0, 1, ... delays
   return {{"requested_delays", value_or_null(result.max_delays)},
-          {"completed_delays", levels.empty() ? Json() : Json(levels.size() - 1)},
-          {"level_states", levels},
+          {"completed_delays", value_or_null(result.completed_delays())},
+          {"level_states", result.bounded->level_states},
           {"walks", result.bounded->walks}};
 }
 

@@ -9,6 +9,7 @@
 #include "sim/base/input_error.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/search.h"
+#include "tools/analysis/check/stages.h"
 
 namespace slotlab::repair {
 namespace {
@@ -136,7 +137,8 @@ bool is_certain(const SlotContext& context, const Scenario& setup, const std::st
     return !(done(view) && agree(view) && intact(view));
   };
   set_properties({unavoidable}, target);
-  sim::ExploreOptions options = make_explore_options(make_search_options(context, std::nullopt));
+  sim::ExploreOptions options =
+      make_exhaustive_options(target, make_search_options(context, std::nullopt), /*context=*/{});
   options.stop_when_decided = true;
   const ExhaustiveSearch request{.options = options, .requires_coverage = false};
   return slotlab::search(target, request).search.properties.front().verdict == Verdict::holds;

@@ -1,0 +1,101 @@
+// Builds the scenario of `slotlab check` without a file. With `--masters 4 --slots 0-99`,
+// that is "Slots 0-99 move from A to B, on 4 masters and 4 replicas", with a crash of any node.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <map>
+
+#include "models/protocol/dialect.h"
+#include "models/protocol/rules.h"
+#include "models/scenario/load.h"
+#include "sim/base/input_error.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/variation.h"
+
+namespace slotlab {
+namespace {
+
+scenario::Scenario make_manual_migration(const Variation& variation) {
+  const std::string slots = variation.slots.value_or("7");
+  const auto range = protocol::parse_slot_range(slots);
+  if (!range) {
+    throw InputError("--slots: " + quote_input(slots) +
+                     " is neither a slot nor a range such as 0-99");
+  }
+  const std::uint32_t masters = variation.masters.value_or(3);
+  const std::uint32_t replicas = variation.replicas.value_or(1);
+  const std::string cluster = fmt::format("dialect: {}\ncluster: {{masters: {}, replicas: {}}}\n",
+                                          protocol::kDefaultDialect, masters, replicas);
+  // Loads the cluster alone, with a dummy title, to find out which masters own the slots.
+  std::vector<std::string> sources, others;
+  for (const scenario::NodeSpec& node : scenario::load_text("title: t\n" + cluster, "").nodes) {
+    if (node.replica_of) continue;
+    const protocol::SlotRange owned = node.slots.front().value;
+    (owned.overlaps(*range) ? sources : others).push_back(node.name.value);
+  }
+  if (others.empty()) {
+    throw InputError("--slots: every master owns some of these slots, so none can receive them");
+  }
+  const std::string subject =
+      range->first == range->last ? "Slot " + slots + " moves" : "Slots " + slots + " move";
+  return scenario::load_text(
+      fmt::format("title: {} from {} to {}, on {} and {}\n{}"
+                  "operator: {{migrate: {}, to: {}}}\n"
+                  "faults: [{{crash: any, restart: never}}]\n",
+                  subject, fmt::join(sources, " and "), others.front(),
+                  format_count(masters, "master"), format_count(masters * replicas, "replica"),
+                  cluster, slots, others.front()),
+      "the documented migration");
+}
+
+// Returns the command that starts an atomic migration of `slots`, and the poll for its end.
+// SOURCE: the documentation of CLUSTER MIGRATION (Redis) and CLUSTER MIGRATESLOTS (Valkey).
+oper::Plan make_atomic_plan(bool is_redis, const std::string& from, const std::string& to,
+                            const std::vector<protocol::Slot>& slots) {
+  std::vector<oper::CommandArg> start = {"CLUSTER", is_redis ? "MIGRATION" : "MIGRATESLOTS",
+                                         is_redis ? "IMPORT" : "SLOTSRANGE"};
+  for (const protocol::Slot slot : slots) start.insert(start.end(), 2, oper::slot_arg(slot));
+  if (!is_redis) start.insert(start.end(), {"NODE", oper::id_arg(to)});
+  oper::Step poll = oper::make_command_step(to, {"CLUSTER", "NODES"});
+  poll.until = {.test = oper::Condition::Test::owner, .number = slots.back(), .nodes = {to}};
+  poll.error_policy.max_retries = 0;  // unlimited
+  return {oper::make_command_step(is_redis ? to : from, std::move(start)), poll};
+}
+
+// Replaces the documented steps with one atomic migration from each source.
+void use_atomic_migration(scenario::Scenario& scenario) {
+  const std::string& name = scenario.dialects.front().value;
+  const protocol::Dialect dialect = *protocol::find_dialect(name);
+  const bool is_redis = dialect.descends_from(protocol::Release::redis_8);
+  if (!is_redis && !dialect.descends_from(protocol::Release::valkey_9)) {
+    throw InputError("--atomic: " + name +
+                     " has no atomic migration; expected redis-8 or valkey-9");
+  }
+  oper::Plan& steps = scenario.operators.front().steps;
+  std::map<std::pair<std::string, std::string>, std::vector<protocol::Slot>> moves;  // by from, to
+  for (const oper::Step& step : steps) {
+    if (!step.move) continue;
+    moves[{step.move->from.value, step.move->to.value}].push_back(step.move->slot.value);
+  }
+  steps.clear();
+  for (const auto& [nodes, slots] : moves) {
+    oper::Plan part = make_atomic_plan(is_redis, nodes.first, nodes.second, slots);
+    // Under `handover`, a migration may time out without a fault, so the poll must give up.
+    if (dialect.has(protocol::Rule::slot_records)) part.back().error_policy.max_retries = 1;
+    steps.insert(steps.end(), part.begin(), part.end());
+  }
+  oper::number_steps(steps);
+  scenario.title += ", by atomic migration";
+}
+
+}  // namespace
+
+scenario::Scenario make_default_scenario(const Variation& variation, const std::string& dialect) {
+  scenario::Scenario scenario = make_manual_migration(variation);
+  require_dialect(dialect);
+  scenario.dialects = {{dialect, {}}};
+  if (variation.atomic) use_atomic_migration(scenario);
+  return scenario;
+}
+
+}  // namespace slotlab

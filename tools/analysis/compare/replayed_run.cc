@@ -34,9 +34,9 @@ bool is_command_event(const sim::EventId& id) {
 // Returns the RecordedEvent::kind of an event. Related steps and messages share one kind.
 std::string classify_label(const sim::EventLabel& label) {
   const sim::EventId& id = label.id;
-  const std::vector<std::string_view> words = split_whitespace(label.description);
-  if (is_command_event(id) && !words.empty() && to_upper(words[0]) == words[0]) {
-    return classify_command({words.begin(), words.end()});
+  if (is_command_event(id)) {  // A client's event is "send" or "refresh", not the command itself.
+    if (id.args.front() == "refresh") return "cluster-slots";
+    return id.args.front() == "send" ? "command" : classify_command(id.args);
   }
   if (id.kind == sim::EventKind::crash || id.kind == sim::EventKind::restart) return "restart";
   if (id.args.empty()) return "network";

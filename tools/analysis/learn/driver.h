@@ -22,6 +22,7 @@ namespace slotlab::learn {
 struct Answer {
   std::string line;   // Line::text of the command
   std::string reply;  // see format_reply()
+  bool is_error = false;
 };
 
 struct EventRecord {

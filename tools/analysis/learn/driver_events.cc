@@ -72,7 +72,8 @@ bool Driver::record(EventRecord result) {
     if (calls_[i].line.empty() || console.reply_count() == calls_[i].replies) continue;
     result.is_visible = true;
     result.answers.push_back({std::exchange(calls_[i].line, {}),
-                              format_reply(console.last_reply(), model_->roles->directory)});
+                              format_reply(console.last_reply(), model_->roles->directory),
+                              console.last_reply().is_error()});
     answers_.push_back(result.answers.back());
   }
   if (observer_ != nullptr && observer_->on_event) observer_->on_event(*this, result);

@@ -161,8 +161,7 @@ void Referee::update_steps(const Driver& driver, const std::vector<Answer>& answ
   for (std::size_t i = 0; i < level_.steps.size(); ++i) {
     const LevelStep& step = level_.steps[i];
     const auto succeeds = [&](const Answer& answer) {
-      return normalize_line(answer.line) == normalize_line(step.line) &&
-             !answer.reply.starts_with("(error)");
+      return normalize_line(answer.line) == normalize_line(step.line) && !answer.is_error;
     };
     const bool is_done = step.done.empty() ? std::ranges::any_of(answers, succeeds)
                                            : predicates_.at(step.done)(driver.world());

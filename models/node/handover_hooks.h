@@ -40,8 +40,6 @@ void fail_wait(Context& context, const PendingSetslot& pending);
 
 // Membership.
 bool is_electable(const NodeState& state, const NodeSettings& settings);
-// False for a member of this shard, and for a master that a known node may have to replace.
-bool can_forget(const NodeState& state, NodeId node);
 // Call after a node is removed. It may have sent the others something since they acknowledged.
 void restart_waits(Context& context);
 // Call after CLUSTER RESET. Makes this node the only member of a new shard.

@@ -181,7 +181,7 @@ struct VolatileState {
   std::map<Caller, Connection> connections;  // non-default entries only
   std::optional<Migration> migration;        // the MIGRATE that blocks the node
   std::vector<WaitingCommand> waiting;       // postponed commands, in arrival order
-  std::uint8_t data_connection = 0;          // ID of the current MIGRATE connection
+  std::uint32_t data_connection = 0;         // ID of the current MIGRATE connection
   // Both are empty unless NodeSettings::uses_wait is set.
   std::map<NodeId, std::uint64_t> acknowledged;  // replication offset by attached replica
   std::map<std::uint8_t, PendingWait> waits;     // by timer number

@@ -15,6 +15,7 @@ operator:
     - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
     - {step: down, to: A, send: CLUSTER NODES, until: failing B, retries: unlimited}
     - {step: forget, to: A, send: CLUSTER FORGET B}
+    - {step: forget-on-c, to: C, send: CLUSTER FORGET B}
     - {step: close, to: A, send: CLUSTER SETSLOT 7 STABLE}
 
 faults: [{crash: B, restart: never, after-step: 2}]

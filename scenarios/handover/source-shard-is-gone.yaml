@@ -16,6 +16,8 @@ operator:
     - {step: 3, migrate-keys: 7, from: A, to: B}
     - {step: down, to: C, send: CLUSTER NODES, until: failing A, retries: unlimited}
     - {step: forget, to: C, send: CLUSTER FORGET A}
+    - {step: down-on-b, to: B, send: CLUSTER NODES, until: failing A, retries: unlimited}
+    - {step: forget-on-b, to: B, send: CLUSTER FORGET A}
     - {step: assign, to: C, send: CLUSTER ADDSLOTS 7}
 
 faults: [{crash: A, restart: never, after-step: 3}]

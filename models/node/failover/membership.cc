@@ -112,7 +112,6 @@ void process_forgotten(Context& context, const protocol::Packet& packet) {
     // A node in handshake has a random ID on a server, so it is not found by its real one.
     const NodeRecord* record = context.find(node);
     if (record == nullptr || record->handshake) continue;
-    if (context.uses_handover() && !handover::can_forget(context.state, node)) continue;
     if (node == context.me()) {
       context.effects.note("forgotten node ignored: refers to this node");
     } else if (node == context.my_record().master) {

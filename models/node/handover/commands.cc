@@ -45,8 +45,16 @@ Reply block_caller(Context& context, Purpose purpose, const SlotSet& slots,
 // Takes the slots of a lost shard once no node can have, or still receive, a newer record of them.
 Reply reassign_slots(Context& context, const SlotSet& slots) {
   if (context.in_exec) return err("ADDSLOTS cannot wait for the other nodes in a transaction");
+  for (const auto& [shard, term] : own(context).terms) {
+    if (term.is_dissolved || context.find(term.master) || is_forgotten(context.state, shard))
+      continue;
+    return err("Meet or forget the master " + context.settings.directory[term.master].id +
+               " first");
+  }
+  for (const SlotClass slot : to_list(slots))
+    own(context).slots[slot].is_promised = !is_ours(context, slot);
+  replicate(context, slots);
   ++own(context).attempts[context.me()];
-  save(context);
   context.todo.broadcast = true;
   return block_caller(context, Purpose::reassign, slots, context.settings.node_timeout.us / 1000);
 }
@@ -91,7 +99,7 @@ bool is_importing(Context& context) {
 bool can_leave_shard(Context& context) {
   if (!is_master(context.state)) return true;
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
-    if (is_ours(context, slot)) return false;
+    if (is_ours(context, slot) || own(context).slots[slot].is_promised) return false;
     // No other node may have the record of its last handover yet.
     if (own(context).slots[slot].target != kNoShard) return false;
   }
@@ -146,9 +154,10 @@ Reply assign_slots(Context& context, const SlotSet& slots) {
   const auto had_owner = [&](SlotClass slot) {
     return own(context).slots[slot].record.version > 0;
   };
-  if (std::ranges::any_of(to_list(slots), had_owner)) return reassign_slots(context, slots);
+  if (own(context).roster.size() > 1 || std::ranges::any_of(to_list(slots), had_owner))
+    return reassign_slots(context, slots);
   for (const SlotClass slot : to_list(slots)) create_assignment(context, slot);
-  return context.in_exec ? Reply::ok() : block_caller(context, Purpose::setslot, {}, kWaitMs);
+  return Reply::ok();
 }
 
 void append_migration(const NodeState& state, SlotClass slot, Args& args) {

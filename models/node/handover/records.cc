@@ -50,6 +50,16 @@ NodeId derive_owner(Context& context, const SlotState& slot) {
   return context.find(master)->shard == slot.record.shard ? master : kNoNode;
 }
 
+// True from CLUSTER RESET until a handshake completes. Such a node may be forgotten and rejoin. It
+// does not announce its shard, because a forgotten shard must never return.
+bool is_outside_cluster(const NodeState& state) {
+  const HandoverState& mine = *state.config.handover;
+  const auto is_kept = [&](const SlotState& slot) { return is_kept_by(slot, mine.shard); };
+  const auto is_known = [](const auto& entry) { return !entry.second.handshake; };
+  return mine.incarnation > 0 && std::ranges::count_if(state.config.nodes, is_known) == 1 &&
+         std::ranges::none_of(mine.slots, is_kept);
+}
+
 void publish_record(Context& context, SlotClass slot, const SlotRecord& record) {
   merge_record(context, slot, record);
   context.todo.broadcast = true;
@@ -183,6 +193,7 @@ HandoverGossip make_gossip(const NodeState& state) {
     const bool is_due = each.is_atomic || is_waiting(state, Purpose::hand_over, slot);
     if (is_due && lacks_promise(state, slot)) gossip.offers[slot] = each.target;
   }
+  if (is_outside_cluster(state)) gossip.terms.erase(std::exchange(gossip.shard, kNoShard));
   return gossip;
 }
 
@@ -210,6 +221,9 @@ void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossi
   for (const auto& [node, count] : gossip.attempts) {
     if (count <= mine.attempts[node]) continue;
     mine.attempts[node] = count;
+    for (PendingSetslot& pending : context.memory().pending) {
+      if (pending.purpose == Purpose::reassign) pending.slots = {};  // at most one may succeed
+    }
     context.todo.broadcast = true;
   }
   if (is_master(context.state) && std::ranges::count_if(mine.terms, is_last_term) > dissolved) {

@@ -64,8 +64,9 @@ NodeId find_master(const NodeState& state, ShardId shard);
 bool is_master(const NodeState& state);  // of this node's newest term
 // True if the node table has no node of the shard, other than `except`.
 bool is_gone(const NodeState& state, ShardId shard, NodeId except = kNoNode);
-// True for kNoShard, and for a gone shard whose master FORGET has named on this node. Gossip does
-// not count: it names only a node, which may have been reset and have joined another shard since.
+// False for a member of this shard, and for a master that a known node may have to replace.
+bool can_forget(const NodeState& state, NodeId node);
+// True for kNoShard, and for a gone shard whose master this node has forgotten.
 bool is_forgotten(const NodeState& state, ShardId shard);
 bool is_dissolved(const NodeState& state, ShardId shard);
 bool can_join(Context& context, NodeId member);  // its shard is known, and is not dissolved

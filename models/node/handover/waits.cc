@@ -89,7 +89,7 @@ void hand_over(Context& context, const PendingSetslot& pending) {
   send_reply(context, get_caller(pending), err("The destination has left its shard"));
 }
 
-// A new record of any of the slots has emptied `pending.slots`.
+// A new record of any of the slots, or another node's attempt, has emptied `pending.slots`.
 void finish_reassignment(Context& context, const PendingSetslot& pending) {
   const auto is_lost = [&](SlotClass slot) {
     const SlotState& mine = own(context).slots[slot];

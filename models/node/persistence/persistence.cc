@@ -121,11 +121,9 @@ void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim:
   record_interrupted_clients(state);
   if (settings.persist_keys) restore_unlogged_keys(state, settings);
   // Under `handover`, the reply to an interrupted MIGRATE can be sent after the restart.
-  const int unused_connection = state.memory.data_connection + (state.memory.migration ? 1 : 0);
+  const auto unused_connection = state.memory.data_connection + (state.memory.migration ? 1u : 0u);
   state.memory = {};
-  if (state.config.handover) {
-    state.memory.data_connection = static_cast<std::uint8_t>(unused_connection);
-  }
+  if (state.config.handover) state.memory.data_connection = unused_connection;
   discard_volatile_jobs(state.jobs, settings);
   if (settings.dialect.has(Rule::first_eval_counts_zero_masters)) state.memory.size = 0;
   if (settings.timed_guards) state.memory.rejoin_delay = RejoinDelay::after_start;

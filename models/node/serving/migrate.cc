@@ -128,9 +128,8 @@ void send_all(Context& context) {
 }
 
 void close_connection(Context& context) {
-  std::uint8_t& number = context.memory().data_connection;
-  const int modulus = context.uses_handover() ? 256 : kConnectionIdModulus;
-  number = static_cast<std::uint8_t>((number + 1) % modulus);
+  ++context.memory().data_connection;
+  if (!context.uses_handover()) context.memory().data_connection %= kConnectionIdModulus;
 }
 
 // Propagates all deletions to the replicas and the AOF together, at the end of the command.

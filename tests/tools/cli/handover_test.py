@@ -15,6 +15,10 @@ MASTERS = {
 }
 
 
+def forget(node, receivers):
+    return "; ".join(f"{each}> CLUSTER FORGET {node}" for each in receivers.split())
+
+
 @pytest.fixture
 def play(slotlab, tmp_path):
     """Runs commands, requires that nothing is lost, and returns the output of the last one."""
@@ -55,9 +59,9 @@ def test_a_shard_with_new_members_is_not_gone(play):
     )
 
 
-@pytest.mark.parametrize("forget", ["A> CLUSTER FORGET B", "C> CLUSTER FORGET A"])
-def test_a_running_owner_or_destination_cannot_be_forgotten(play, forget):
-    assert "Can't forget" in play(f"{MOVE_KEY}; {forget}", B="slots: []")
+@pytest.mark.parametrize("command", ["A> CLUSTER FORGET B", "C> CLUSTER FORGET A"])
+def test_a_running_owner_or_destination_cannot_be_forgotten(play, command):
+    assert "Can't forget" in play(f"{MOVE_KEY}; {command}", B="slots: []")
 
 
 def test_a_reset_node_cannot_take_a_slot(play):
@@ -145,7 +149,7 @@ def test_a_reset_node_does_not_rejoin_the_shard_that_it_created(play):
 
 def test_a_reassigned_slot_moves_to_the_only_copy_of_its_keys(play):
     assert '"v0"' in play(
-        f"{MOVE_KEY}; crash A; advance 25s; C> CLUSTER FORGET A; settle; C> CLUSTER FORGET A;"
+        f"{MOVE_KEY}; crash A; advance 25s; {forget('A', 'B C D')};"
         "hold B C; C> CLUSTER ADDSLOTS 7; advance 20ms; hold C B; hold D B; release B C;"
         "advance 3s; C> CLUSTER SETSLOT 7 MIGRATING D;"
         "C> CLUSTER SETSLOT 7 NODE D; advance 20ms; release C B; release D B;"
@@ -157,7 +161,7 @@ def test_a_reassigned_slot_moves_to_the_only_copy_of_its_keys(play):
 
 def test_a_forgotten_shard_that_returns_keeps_its_keys(play):
     assert '"v0"' in play(
-        "crash A; advance 25s; C> CLUSTER FORGET A; C> CLUSTER ADDSLOTS 7; advance 3s;"
+        f"crash A; advance 25s; {forget('A', 'B C')}; C> CLUSTER ADDSLOTS 7; advance 3s;"
         "C> CLUSTER SETSLOT 7 MIGRATING B; C> CLUSTER SETSLOT 7 NODE B; advance 200s; restart A;"
         f"B> CLUSTER MEET A; advance 60s; settle; A> GET {KEY}",
         A="slots: [7], keys: {7: 1}",
@@ -180,7 +184,7 @@ def test_a_master_replaces_the_forgotten_member_that_deposed_it(play):
 
 def test_the_destination_takes_a_slot_long_after_its_source_was_forgotten(play):
     assert "(error)" not in play(
-        f"{MOVE_KEY}; crash A; advance 25s; B> CLUSTER FORGET A; advance 200s; B> CLUSTER FORGET A;"
+        f"{MOVE_KEY}; crash A; advance 25s; {forget('A', 'B C')}; advance 200s;"
         "B> CLUSTER ADDSLOTS 7; settle; B> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE C; settle;"
         f"C> GET {KEY}",
         A="slots: [7], keys: {7: 1}",
@@ -212,7 +216,7 @@ def test_a_replica_replaces_a_master_that_it_knows_second_hand(play, newcomer, p
 def test_a_replica_keeps_a_key_that_arrives_after_an_unrelated_record(play):
     assert '"v0"' in play(
         f'{OPEN}; settle; hold B B1; A> MIGRATE B "" 0 5000 KEYS {KEY}; advance 20ms; crash A;'
-        "advance 25s; C> CLUSTER FORGET A; advance 3s; hold B C; C> CLUSTER ADDSLOTS 7;"
+        f"advance 25s; {forget('A', 'B B1 C')}; advance 3s; hold B C; C> CLUSTER ADDSLOTS 7;"
         "advance 20ms; hold C B; hold B1 B; release B C;"
         "advance 3s; release B B1; advance 100ms; crash B; release C B; release B1 B;"
         f"B1> CLUSTER FAILOVER TAKEOVER; advance 5s; restart B; advance 200s; B1> GET {KEY}",
@@ -257,7 +261,7 @@ def test_a_shard_waits_for_a_former_id_until_it_is_forgotten(play, mode, then, w
 def test_a_forgotten_running_owner_and_its_heir_both_keep_their_writes(play):
     assert "(integer) 3" in play(
         "A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 2s; partition B C; partition B A;"
-        f"B> SET y{KEY} 2; advance 25s; C> CLUSTER FORGET B; C> CLUSTER ADDSLOTS 7; advance 9s;"
+        f"B> SET y{KEY} 2; advance 25s; {forget('B', 'A C')}; C> CLUSTER ADDSLOTS 7; advance 9s;"
         f"C> SET x{KEY} 1; heal B C; heal B A; advance 200s; C> CLUSTER MEET B; advance 200s;"
         f'C> MIGRATE B "" 0 5000 KEYS x{KEY}; settle; C> CLUSTER SETSLOT 7 NODE B; settle;'
         "B> DBSIZE",
@@ -557,7 +561,7 @@ def test_two_reset_nodes_do_not_take_a_returned_slot(play):
 def test_a_forgotten_destination_that_rejoins_gets_no_key_of_the_old_migration(play):
     assert '"v0"' in play(
         "A> CLUSTER SETSLOT 7 MIGRATING B; settle; partition B A; partition B A1; partition B C;"
-        "partition B D; B> CLUSTER RESET SOFT; advance 25s; A> CLUSTER FORGET B; advance 3s;"
+        f"partition B D; B> CLUSTER RESET SOFT; advance 25s; {forget('B', 'A A1 C D')}; advance 3s;"
         "hold C A; A> CLUSTER SETSLOT 7 STABLE; advance 20ms; hold A A1; hold A C; hold A D;"
         "release C A; advance 3s; crash A;"
         "partition A A1; partition A C; partition A D; release A A1; release A C; release A D;"
@@ -577,7 +581,7 @@ def test_a_forgotten_destination_that_rejoins_is_no_second_owner(play, command):
     assert "(error)" in play(
         "partition B A; partition B C; partition B D; B> CLUSTER RESET SOFT;"
         "A> CLUSTER SETSLOT 6 MIGRATING B; A> CLUSTER SETSLOT 6 NODE B; advance 25s;"
-        f"A> CLUSTER FORGET B; advance 3s; hold C A; A> CLUSTER {command}; advance 20ms;"
+        f"{forget('B', 'A C D')}; advance 3s; hold C A; A> CLUSTER {command}; advance 20ms;"
         "hold A C; hold A D; release C A; advance 3s;"
         "heal B C; heal B D; B> CLUSTER MEET C; B> CLUSTER MEET D; advance 7s;"
         f"A> SET {KEY_OF_6} a; release A C; release A D; heal A B; B> SET {KEY_OF_6} b",
@@ -664,4 +668,65 @@ def test_no_client_is_sent_to_a_destination_that_lacks_the_record(play, then, re
         f"hold A C; hold B C; {OPEN}; {MIGRATE}; advance 20ms; A> CLUSTER SETSLOT 7 NODE B;"
         "advance 20ms; C> CLUSTER SETSLOT 7 IMPORTING B; B> CLUSTER SETSLOT 7 MIGRATING C;"
         f"release A C; release B C; {then}; B> SET x{KEY} 1"
+    )
+
+
+def test_forget_of_a_reset_node_does_not_cover_its_new_shard(play):
+    assert "forget all of its nodes first" in play(
+        "B> CLUSTER RESET SOFT; advance 3s; partition C A; partition C B; C> CLUSTER FORGET B;"
+        "B> CLUSTER MEET A; advance 9s; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 1s;"
+        "heal C A; advance 5s; heal C B; C> CLUSTER ADDSLOTS 7",
+        B="slots: []",
+    )
+
+
+def test_no_migration_starts_to_a_node_that_has_not_rejoined(play):
+    commands = "B> CLUSTER RESET SOFT; advance 3s; A> CLUSTER SETSLOT 7 MIGRATING B"
+    assert "shard is not known yet" in play(commands, "ping-pong", B="slots: []")
+
+
+def test_two_nodes_that_rejoin_do_not_forget_each_other(play):
+    assert '"v0"' in play(
+        "B> CLUSTER RESET SOFT; C> CLUSTER RESET SOFT; A> CLUSTER FORGET B; A> CLUSTER FORGET C;"
+        f"B> CLUSTER MEET A; advance 4s; {OPEN}; hold B A; C> CLUSTER MEET A; advance 4s;"
+        f"A> CLUSTER SETSLOT 6 MIGRATING C; release B A; advance 5s; {MIGRATE}; advance 1s;"
+        "A> CLUSTER SETSLOT 7 NODE B; A> CLUSTER SETSLOT 6 NODE C; advance 3s;"
+        f"A> CLUSTER RESET SOFT; advance 3s; crash A; advance 100s; B> GET {KEY}",
+        A="slots: [6, 7], keys: {7: 1}",
+        B="slots: []",
+        C="slots: []",
+    )
+
+
+LOSE_D = f"crash D; advance 25s; {forget('D', 'A B C')};"
+D_WITH_SLOT_6 = {"A": "slots: [7, anchor], keys: {7: 1}", "D": "slots: [6]"}
+
+
+def test_a_shard_stays_while_its_addslots_may_have_succeeded(play):
+    assert "(nil)" in play(
+        f"{LOSE_D} B1> CLUSTER FORGET D; hold C B; B> CLUSTER ADDSLOTS 6; advance 20ms;"
+        "partition B1 A; partition B1 B; partition B1 C; release C B; advance 1s; crash B;"
+        "B1> CLUSTER FAILOVER TAKEOVER; advance 25s; B1> CLUSTER FORGET B; B1> CLUSTER REPLICATE A;"
+        f"heal B1 A; heal B1 C; advance 30s; B1> GET {KEY_OF_6}",
+        **D_WITH_SLOT_6,
+        B="slots: []",
+        B1="replica-of: B",
+    )
+
+
+def test_two_concurrent_addslots_both_fail(play):
+    assert "(nil)" in play(
+        f"{LOSE_D} hold A B; hold A C; A> CLUSTER ADDSLOTS 6; C> CLUSTER ADDSLOTS 6; release A B;"
+        "release A C; advance 20s;"
+        f"B> CLUSTER ADDSLOTS 6; advance 9s; B> GET {KEY_OF_6}",
+        **D_WITH_SLOT_6,
+    )
+
+
+def test_a_reset_node_must_meet_the_others_before_addslots(play):
+    assert "(nil)" in play(
+        f"{LOSE_D} B> CLUSTER RESET SOFT; B> CLUSTER FORGET D; B> CLUSTER ADDSLOTS 6;"
+        f"B> CLUSTER MEET A; advance 9s; C> CLUSTER ADDSLOTS 6; advance 9s; C> GET {KEY_OF_6}",
+        **D_WITH_SLOT_6,
+        B="slots: []",
     )

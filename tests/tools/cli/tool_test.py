@@ -151,6 +151,20 @@ def test_recorded_scenario_can_be_checked(slotlab, tmp_path, bug, status):
 
 
 @pytest.mark.no_sanitize
+def test_recorded_scenario_keeps_a_copy_and_an_ignored_error(slotlab, tmp_path):
+    file = tmp_path / "recorded.yaml"
+    migrate = f"{CLI} MIGRATE {{B.host}} {{B.port}}"
+    script = (
+        f"{CLI} SET b 1; redis-cli -u redis://{{B}} CLUSTER SETSLOT 3300 IMPORTING {{A.id}};"
+        f"{CLI} CLUSTER SETSLOT 3300 MIGRATING {{B.id}}; {migrate} b 0 5000 COPY;"
+        f"{migrate} '{{b}}none' 0 5000; {migrate} b 0 5000; {CLI} PING"
+    )
+    slotlab.run("test", THREE_NODES, "--faults", 0, "--record", file, "--", "sh", "-c", script)
+    _, after_copy = file.read_text().split("COPY")[-2:]
+    assert after_copy.count("migrate-keys") == 1 and "on-error: continue" in after_copy
+
+
+@pytest.mark.no_sanitize
 def test_recorded_scenario_keeps_the_dialect(slotlab, tmp_path):
     file = tmp_path / "recorded.yaml"
     run_controller(slotlab, "--faults", 0, "--record", file, "--dialect", "valkey-9")

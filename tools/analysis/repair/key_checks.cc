@@ -41,13 +41,14 @@ SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Me
   return counts;
 }
 
-// Returns the number of calls with which a client may have deleted a key. It excludes `known`: the
-// commands that servers, the repair and monitoring send, followed by some that delete no key.
-std::uint64_t count_client_calls(const Statistics& statistics) {
+// Returns the number of calls with which a client may have deleted a key.
+std::uint64_t count_possible_deletions(const Statistics& statistics) {
   static const std::vector<std::string_view> known = split_whitespace(
+      // Servers, monitoring and the repair itself send these.
       "acl asking auth bgsave client cluster command config dbsize debug dump exec exists get "
       "hello info keys latency memory mget migrate multi pfcount ping psync pttl replconf "
       "restore-asking role save scan select slowlog ttl watch "
+      // These delete no key.
       "append decr decrby hget hgetall hincrby hmget hmset hset incr incrby llen lpush lrange "
       "mset publish readonly restore rpush sadd set setex setnx smembers type wait xadd zadd "
       "zincrby zrange");
@@ -118,8 +119,8 @@ std::uint64_t count_growth(std::uint64_t before, std::uint64_t after) {
 
 // The possible reasons why the repaired slots have fewer keys than before.
 struct KeyDecrease {
-  std::uint64_t keys = 0;               // expired, evicted, or counted in no slot
-  std::uint64_t client_calls = 0;       // see count_client_calls()
+  std::uint64_t keys = 0;               // expired, evicted, or hidden in a foreign slot
+  std::uint64_t client_calls = 0;       // see count_possible_deletions()
   std::string node_without_statistics;  // a node whose statistics are missing or were reset
 };
 
@@ -137,7 +138,8 @@ KeyDecrease account_for_decrease(const RepairEnvironment& environment, const Top
   for (const auto& [name, member] : now.members) {
     const Member* earlier = start.find_by_id(member.line.id);
     if (!member.replied || earlier == nullptr) continue;
-    if (member.line.replica && earlier->line.replica) continue;  // neither total includes its keys
+    if (member.line.replica && earlier->line.replica) continue;  // count_keys() omits replicas
+    // INFO keyspace includes hidden keys, but COUNTKEYSINSLOT does not.
     decrease.keys += static_cast<std::uint64_t>(std::max<std::int64_t>(member.facts.uncounted, 0));
     // Keys can expire while they are counted, so the statistics of the diagnosis are too old.
     const Statistics after = sessions.read_info(name, {"stats", "commandstats"}).statistics;
@@ -148,7 +150,7 @@ KeyDecrease account_for_decrease(const RepairEnvironment& environment, const Top
       decrease.node_without_statistics = name;
       continue;
     }
-    decrease.client_calls += count_client_calls(after) - count_client_calls(before);
+    decrease.client_calls += count_possible_deletions(after) - count_possible_deletions(before);
     const std::uint64_t evicted = count_growth(before.evicted, after.evicted);
     if (evicted > 0 && receivers.contains(member.line.id)) {
       throw RepairStop{RepairOutcome::keys_lost,

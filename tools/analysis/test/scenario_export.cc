@@ -32,17 +32,19 @@ bool is_step(const ToolCommand& command) {
 }
 
 // Converts a command such as `MIGRATE B "" 0 5000 REPLACE KEYS k` into a step for the slot of k.
-// Returns nullopt for other commands.
+// The log has the node's name in place of host and port. Returns nullopt if no key moves.
 std::optional<oper::MigrateKeys> parse_migrate(const std::string& from, const Args& args) {
   if (!equals_ignore_case(args[0], "MIGRATE") || args.size() < 5) return std::nullopt;
   // The key is args[2] or, if that is empty, the argument after KEYS.
-  const auto keys = std::ranges::find(args, "KEYS", to_upper);
+  const auto keys = std::ranges::find(args.begin() + 5, args.end(), "KEYS", to_upper);
+  const std::ranges::subrange options(args.begin() + 5, keys);
+  if (std::ranges::count(options, "COPY", to_upper) > 0) return std::nullopt;
   const bool has_key_list = args[2].empty() && args.end() - keys > 1;
   const std::string& key = has_key_list ? *std::next(keys) : args[2];
   return oper::MigrateKeys{.slot = {.value = protocol::key_slot(key), .at = {}},
                            .from = {.value = from, .at = {}},
                            .to = {.value = args[1], .at = {}},
-                           .replace = std::ranges::count(args, "REPLACE", to_upper) > 0};
+                           .replace = std::ranges::count(options, "REPLACE", to_upper) > 0};
 }
 
 // Whether both steps migrate keys of one slot between the same nodes, and so can be merged.
@@ -51,32 +53,23 @@ bool continues_migration(const oper::Step& step, const oper::Step& previous) {
   return a && b && a->slot == b->slot && a->from == b->from && a->to == b->to;
 }
 
-oper::Plan make_steps(const TestRun& test_run) {
+oper::Plan make_steps(std::span<const ToolCommand> commands) {
   oper::Plan steps;
-  for (std::size_t i = 0; i < test_run.first_command_count; ++i) {
-    const ToolCommand& command = test_run.commands[i];
-    const Args& args = command.args;
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    const ToolCommand& command = commands[i];
     if (!command.executed || !is_step(command)) continue;
-    if (command.is_truncated && !command.is_migrate()) {
-      throw InputError(fmt::format("cannot record a scenario: command {} is too long", i + 1));
-    }
     oper::Step step;
     step.label.value = std::to_string(i + 1);
     step.to.value = command.node;
-    step.move = parse_migrate(command.node, args);
-    if (!steps.empty() && continues_migration(step, steps.back())) {
-      if (step.move->replace) steps.back().move->replace = true;
-      continue;
+    step.move = parse_migrate(command.node, command.args);
+    if (command.is_truncated && !step.move) {
+      throw InputError(fmt::format("cannot record a scenario: command {} is too long", i + 1));
     }
-    if (!step.move) {
-      step.send.emplace();
-      step.send->command_text.value = command.text();
-    }
-    // If the program continued after an error reply, the step must do so too.
-    if (!command.error.empty() && i + 1 < test_run.first_command_count) {
-      step.error_policy.on_error = oper::OnError::proceed;
-    }
-    steps.push_back(std::move(step));
+    if (!step.move) step.send.emplace().command_text.value = command.text();
+    if (steps.empty() || !continues_migration(step, steps.back())) steps.push_back(step);
+    if (step.move && step.move->replace) steps.back().move->replace = true;
+    const bool has_ignored_error = !command.error.empty() && i + 1 < commands.size();
+    if (has_ignored_error) steps.back().error_policy.on_error = oper::OnError::proceed;
   }
   return steps;
 }
@@ -84,6 +77,7 @@ oper::Plan make_steps(const TestRun& test_run) {
 }  // namespace
 
 std::string export_scenario(const ToolTestOptions& options, const TestRun& test_run) {
+  // Starts from the cluster that the program saw: all slots covered, and no clients or faults.
   scenario::Scenario scenario = serve::prepare_for_serving(options.scenario);
   scenario.title = "Commands recorded by slotlab test";
   scenario.description = fmt::format("Checks all interleavings of the commands sent by: {}",
@@ -95,7 +89,7 @@ std::string export_scenario(const ToolTestOptions& options, const TestRun& test_
   scenario::OperatorSpec& program = scenario.operators.emplace_back();
   program.name.value = "program";
   program.may_abort = true;
-  program.steps = make_steps(test_run);
+  program.steps = make_steps(test_run.first_commands());  // without those of --rerun
   if (program.steps.empty())
     throw InputError("cannot record a scenario: the program changed nothing");
   for (const char* property :

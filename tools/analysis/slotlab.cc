@@ -12,6 +12,7 @@
 #include "models/scenario/tree.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
+#include "tools/analysis/check/brief_answer.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/check/verdict_text.h"
 
@@ -51,12 +52,11 @@ SearchOptions make_search_options(const CheckOptions& options) {
         fmt::format("max_delays is {}; expected 0 to {}", *options.max_delays, sim::kMaxDelays));
   }
   SearchOptions search;
-  search.allow_bounded = true;
   search.max_delays = options.max_delays;
   search.threads = options.threads;
   search.max_states = options.max_states;
   search.max_depth = options.max_depth;
-  search.budget.max_seconds = options.max_seconds.value_or(0);
+  search.budget.max_seconds = options.max_seconds.value_or(0);  // 0 means no limit.
   search.budget.max_memory_bytes = options.max_memory_bytes.value_or(0);
   search.budget.interrupt = options.cancel;
   return search;
@@ -171,8 +171,8 @@ Report check(const Scenario& input, const CheckOptions& options) {
   const SearchOptions search = make_search_options(options);
   return translate_errors([&] {
     CheckTarget target = make_target(input.data_->parsed, options.dialect);
-    prune_bystanders(target);
-    const CheckResult result = check_target(target, search, make_context(options));
+    // Omits the masters that the scenario does not involve, as `slotlab check` does.
+    const CheckResult result = check_pruned_target(target, search, make_context(options));
     return make_report(target, result);
   });
 }

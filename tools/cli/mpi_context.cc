@@ -49,7 +49,7 @@ class MpiCommunicator final : public sim::Communicator {
   // Sends to[r] to each rank r, and returns what each rank has sent here. The ranks first exchange
   // the sizes, so that all messages fit into one buffer. A rank's own data is not copied.
   std::vector<std::string_view> transfer(std::vector<sim::SendBuffer>& to) override {
-    outgoing_.swap(to);
+    outgoing_.swap(to);  // Keeps this rank's own data alive; the caller gets the old buffers.
     to.resize(size());
     std::vector<std::uint64_t> send_sizes, receive_sizes(size());
     for (const sim::SendBuffer& buffer : outgoing_) send_sizes.push_back(buffer.size());
@@ -58,7 +58,7 @@ class MpiCommunicator final : public sim::Communicator {
     incoming_.clear();
     const auto total =
         std::accumulate(receive_sizes.begin(), receive_sizes.end(), std::uint64_t{0});
-    incoming_.prepare(total - receive_sizes[rank()]);
+    incoming_.prepare(total - receive_sizes[rank()]);  // Like reserve().
     std::vector<std::string_view> received;
     std::vector<MPI_Request> requests;
     for (unsigned r = 0; r < size(); ++r) {
@@ -71,7 +71,7 @@ class MpiCommunicator final : public sim::Communicator {
         MPI_Irecv(incoming_.end(), to_mpi_count(receive_sizes[r]), MPI_BYTE, static_cast<int>(r), 0,
                   MPI_COMM_WORLD, &requests.emplace_back());
       }
-      incoming_.commit(receive_sizes[r]);
+      incoming_.commit(receive_sizes[r]);  // Advances end().
     }
     for (unsigned r = 0; r < size(); ++r) {
       if (r == rank() || send_sizes[r] == 0) continue;

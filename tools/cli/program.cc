@@ -54,7 +54,7 @@ std::vector<std::string> list_long_options(const CLI::App& app) {
 // Formats a CLI11 error. An unknown argument takes precedence and gets a spelling hint, because a
 // required argument that appears to be missing is often just misspelled.
 std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error) {
-  const auto commands = app.get_subcommands();
+  const auto commands = app.get_subcommands();  // The command that was given, if any.
   const std::string prefix = commands.empty() ? "" : commands.front()->get_name() + ": ";
   std::vector<std::string> unknown_args = app.remaining(/*recurse=*/true);
   std::erase(unknown_args, "--");  // separates the options from a program to run
@@ -68,7 +68,7 @@ std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error
         format_name_hint(option, list_long_options(commands.empty() ? app : *commands.front())));
   }
   if (!commands.empty()) return fmt::format("{}unexpected argument '{}'", prefix, arg);
-  std::vector<std::string> names;
+  std::vector<std::string> names;  // With an empty filter, get_subcommands() lists all commands.
   for (const CLI::App* command : app.get_subcommands({})) names.push_back(command->get_name());
   return fmt::format("unknown command '{}'{}", arg, format_name_hint(arg, names));
 }
@@ -104,7 +104,7 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.parse_complete_callback([&app] {
     for (const CLI::App* command : app.get_subcommands()) {
       require_nonempty_values(*command);
-      require_distinct_files(*command);
+      require_distinct_files(*command);  // No output may overwrite an input or another output.
     }
   });
   try {

@@ -41,6 +41,7 @@ class BlockingHost final : public ActorHost {
 ActorDriver::ActorDriver(ActorHost& host, std::map<sim::ActorId, sim::Process*> actors)
     : host_(host), actors_(std::move(actors)) {}
 
+// A step's guard says whether `step.peer` must be reachable or not for the step to be taken.
 bool ActorDriver::is_guard_met(sim::ActorId actor, const sim::EnabledStep& step) const {
   if (step.guard == sim::Guard::none) return true;
   // A step that waits for a peer's crash is never needed: the actor sees a failed call instead.

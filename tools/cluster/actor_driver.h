@@ -36,7 +36,6 @@ class ActorDriver {
 
   // Schedules the enabled steps. Call it at the start and whenever reachability changes.
   void schedule_enabled_steps();
-  // Returns true if no step is scheduled and no reply is outstanding.
   bool is_idle() const { return scheduled_.empty() && outstanding_ == 0; }
 
  private:
@@ -44,7 +43,7 @@ class ActorDriver {
 
   bool is_guard_met(sim::ActorId actor, const sim::EnabledStep& step) const;
   void take_step(StepKey key, std::uint64_t timer);
-  void dispatch(sim::ActorId actor, const sim::Effects& effects);
+  void dispatch(sim::ActorId actor, const sim::Effects& effects);  // delivers what it has sent
   void call_node(sim::ActorId actor, sim::ActorId node, const protocol::Command& command);
 
   ActorHost& host_;

@@ -180,8 +180,7 @@ class Cluster {
 // Whether `args` begins with the words of `name`, ignoring case, and has `min_operands` more.
 bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands = 0);
 
-// Returns "up", "paused" or "down".
-std::string format_status(sim::Status status);
+std::string format_status(sim::Status status);  // "up", "paused" or "down"
 
 // Whether faults of this kind change the status of a node.
 inline bool is_process_fault(sim::FaultKind kind) {

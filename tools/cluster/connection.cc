@@ -81,7 +81,7 @@ class Connection::Stream {
     error_code error;
     const auto entries = tcp::resolver(io_).resolve(host, std::to_string(port), error);
     for (const auto& entry : entries) {
-      socket_.close(error);
+      socket_.close(error);  // a failed attempt leaves it open
       restart_deadline();
       socket_.async_connect(entry.endpoint(), Completion{this});
       error = wait();

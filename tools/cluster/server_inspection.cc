@@ -146,7 +146,7 @@ properties::NodeSnapshot snapshot_server(Cluster& cluster, const std::string& no
     } else if (status == sim::Status::down) {
       result.in_sync = false;
       result.view = parse_local_view(nodes_conf, "nodes.conf");
-      result.view->config_epoch = result.view->compute_config_epoch();
+      result.view->config_epoch = result.view->compute_config_epoch();  // there is no CLUSTER INFO
     } else {
       for (const protocol::Slot slot : key_slots)
         result.keys[slot] = query_keys(cluster, node, slot);

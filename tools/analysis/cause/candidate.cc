@@ -142,7 +142,7 @@ bool Candidate::has_claimed(const std::string& name) const {
 bool Candidate::has_ever_stored(const std::string& name) const {
   const History::Node* const other = history->find_node(name);
   if (other != nullptr && other->keys.contains(damage.key)) return true;
-  return std::ranges::any_of(history->changes(), [&](const Change& each) {
+  return std::ranges::any_of(history->changes(), [&](const Change& each) {  // or deleted it
     return each.kind == Kind::deletion && each.node == name && lists_key(each, damage);
   });
 }

@@ -31,7 +31,7 @@ constexpr int finding(int number) { return number; }
 struct Mechanism {
   constexpr Mechanism(const char* title, int where = kUnlisted) : name(title), entry(where) {}
   const char* name;  // "A node restarts without a key"; the same in every run
-  int entry;
+  int entry;         // kUnlisted, kCampaign or finding(N)
 };
 
 struct Match {

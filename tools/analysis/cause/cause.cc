@@ -36,11 +36,11 @@ bool concerns_other_slots(const Candidate& c) {
 }
 
 // No mechanism explains a crash or hang of `c.node`, or a failed assertion of a script. This lists
-// the last changes of that node, or of any node, instead.
+// the last changes of that node, or of any node, instead, with "" as the name of the mechanism.
 OptionalMatch match_last_changes(const Candidate& c) {
   const bool has_node_failed = !c.violates(properties::kScriptAssertion);
   std::string list;
-  int remaining = 3;
+  int remaining = 3;  // changes to list
   for (const Change& each : std::views::reverse(c.history->changes())) {
     if (has_node_failed && each.node != c.node) continue;
     std::string event = describe_change(each);
@@ -87,7 +87,7 @@ class MechanismFinder {
   // only the last gets one.
   std::map<std::size_t, std::string> find_context(const Match& main) const {
     std::map<std::size_t, std::string> sentences;
-    if (main.change.kind == Kind::redirection) {
+    if (main.change.kind == Kind::redirection) {  // Add only the other half of the loop.
       if (const Result other = find_other_redirection(main.change))
         sentences[other->index] = other->text;
       return sentences;
@@ -109,8 +109,8 @@ class MechanismFinder {
     const std::string& key = violation_.key;
     if (std::ranges::count(history_.keys(), key) > 0) {
       const bool has_element = violation_.kind == properties::Violation::Kind::lost_element;
-      return Damage{protocol::key_slot(key), key,
-                    history_.find_write(key, has_element ? violation_.values[0] : "")};
+      const std::string element = has_element ? violation_.values[0] : "";  // names the lost write
+      return Damage{protocol::key_slot(key), key, history_.find_write(key, element)};
     }
     if (violation_.slots) return Damage{violation_.slots->first};
     return std::nullopt;
@@ -194,7 +194,6 @@ class MechanismFinder {
     return other ? other : find_first({match_cluster_merge}, kSlotOfChange);
   }
 
-  // Selects the search that suits the violated property and the known damage.
   Result find_for_property() const {
     if (violates(properties::kTopologyRepliesAgree)) return find_for_topology_reply();
     if (violates(properties::kFailuresDetected)) return find_for_failure_flag();
@@ -204,7 +203,7 @@ class MechanismFinder {
       return find_for_open_slot();
     }
     if (violates(properties::kReplicasHaveMaster) && violation_.nodes.size() == 2) {
-      return find_for_masterless_replica();
+      return find_for_masterless_replica();  // The two nodes are the replica and its master.
     }
     if (!damage_ && history_.is_complete()) return find_for_stalled_progress();
     return find_for_damage();
@@ -329,7 +328,7 @@ class MechanismFinder {
     return {};
   }
 
-  // Finds the reason why a procedure or a client does not finish.
+  // Finds why a procedure or a client does not finish. The earliest kind in the list is preferred.
   Result find_for_stalled_progress() const {
     for (const Kind kind : {Kind::block, Kind::redirection, Kind::crash, Kind::refusal}) {
       if (kind == Kind::crash && !violates(properties::kProcedureTerminates)) continue;
@@ -340,7 +339,6 @@ class MechanismFinder {
     return {};
   }
 
-  // Finds a redirection by another node or with another error than `first`.
   Result find_other_redirection(const Change& first) const {
     return find_first({match_symptom}, kSlotOfChange, [&](const Change& change) {
       return change.kind == Kind::redirection &&
@@ -356,12 +354,12 @@ class MechanismFinder {
   }
 
   Result find_for_election() const {
-    const Result reuse =
+    const Result reused_votes =
         find_first({match_known_failure}, kSlotOfChange, [&](const Change& change) {
           return change.reason == Change::Reason::old_votes &&
                  change.node == violation_.nodes.at(0);
         });
-    return reuse ? reuse : find_first({match_invalid_election}, kSlotOfChange);
+    return reused_votes ? reused_votes : find_first({match_invalid_election}, kSlotOfChange);
   }
 
   Result find_for_open_slot() const {
@@ -378,6 +376,7 @@ class MechanismFinder {
     return {};
   }
 
+  // Tries the view as a whole, and then each pair of an owner and another node in it.
   Result find_for_topology_reply() const {
     const Node* const node = history_.find_node(violation_.nodes.at(0));
     if (std::ranges::count(running_, node) == 0) return {};

@@ -41,7 +41,7 @@ const char* describe_reason(Change::Reason reason) {
   return kTexts.contains(reason) ? kTexts.at(reason) : "";
 }
 
-const char* find_action(Change::Kind kind) {
+const char* find_action_pattern(Change::Kind kind) {
   using enum Change::Kind;
   static const std::map<Change::Kind, const char*> kTexts = {
       {promotion, "replaces {peer} as the master of {slots}, with config epoch {epoch}"},
@@ -72,13 +72,13 @@ bool Change::takes_slot(protocol::Slot slot) const {
 }
 
 bool Change::is_setslot(protocol::Slot slot) const {
-  if (args.size() < 4) return false;
+  if (args.size() < 4) return false;  // CLUSTER SETSLOT <slot> <action>
   return equals_ignore_case(args[1], "SETSLOT") && protocol::parse_slot(args[2]) == slot;
 }
 
 std::string describe_change(const Change& change) {
   if (!change.text.empty()) return change.node + " logs: " + change.text;
-  const char* const action = find_action(change.kind);
+  const char* const action = find_action_pattern(change.kind);
   if (action == nullptr) return {};
   std::string keys = change.keys.empty() ? "" : change.keys.front();
   if (change.keys.size() > 1) keys += " and " + format_count(change.keys.size() - 1, "other key");

@@ -19,7 +19,7 @@ namespace slotlab {
 namespace {
 
 struct StartedMigration {
-  protocol::SlotClass slot = 0;
+  protocol::SlotClass slot = 0;  // a range of slots that the model treats as one
   std::string source = {}, destination = {};
   bool is_atomic = false;
   std::optional<std::size_t> op = {};  // nullopt if the slot is open from the start
@@ -31,10 +31,10 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
                                                         protocol::SlotClass slot) {
   const sim::EventLabel& label = history.event(position).label;
   const auto op = history.find_operator(position), node = history.find_node(label.to);
-  if (!op || !node || history.is_fix(*op)) return std::nullopt;
+  if (!op || !node || history.is_fix(*op)) return std::nullopt;  // redis-cli --cluster fix
   const protocol::Args& words = history.event(position).commands.front();
-  const std::string number = std::to_string(history.roles().slots.range(slot).first);
-  if (std::ranges::count(words, number) == 0) return std::nullopt;
+  const std::string slot_number = std::to_string(history.roles().slots.range(slot).first);
+  if (std::ranges::count(words, slot_number) == 0) return std::nullopt;
   const std::string command = history.command_name(position), operand(words.back());
   const std::string owner = history.name(history.state(position - 1, *node).config.owner[slot]);
   const std::string& receiver = label.to;
@@ -51,7 +51,7 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   if (command != "SETSLOT NODE") return std::nullopt;
   // A lone SETSLOT NODE is no migration. It must be a step of the documented six-step procedure.
   const oper::Plan& plan = history.target().scenario->operators[*op].steps;
-  const std::size_t step = history.event(position - 1).operators[*op].phase;
+  const std::size_t step = history.event(position - 1).operators[*op].phase;  // its index in `plan`
   if (step >= plan.size()) return std::nullopt;
   const bool changes_owner = owner != operand && history.find_node(owner);
   if (!changes_owner || !is_documented_step(plan, step)) return std::nullopt;
@@ -99,10 +99,11 @@ std::size_t count_role_swaps(const RunHistory& history, std::size_t a, std::size
 
 // Returns true for a command that moves no slot, key or role, and so marks no point of progress.
 bool is_auxiliary_command(const protocol::Args& args) {
-  static const std::set<std::string> kReads = {"COUNTKEYSINSLOT", "GETKEYSINSLOT", "INFO",
-                                               "NODES",           "SAVECONFIG",    "SLOTS"};
+  static const std::set<std::string> kAuxiliary = {"COUNTKEYSINSLOT", "GETKEYSINSLOT", "INFO",
+                                                   "NODES",           "SAVECONFIG",    "SLOTS"};
   const std::string name = abbreviate_command(args);
-  return name != "MIGRATE" && (!equals_ignore_case(args[0], "CLUSTER") || kReads.contains(name));
+  return name != "MIGRATE" &&
+         (!equals_ignore_case(args[0], "CLUSTER") || kAuxiliary.contains(name));
 }
 
 // Describes a command by which the master `node` takes history.slot(), if the master had given the
@@ -113,9 +114,9 @@ std::string describe_forced_claim(const RunHistory& history, std::size_t positio
   const auto claims = [&](std::size_t p) { return history.state(p, node).claims(history.slot()); };
   const bool takes_slot_now = claims(position) && !claims(position - 1);
   if (!takes_slot_now || !history.state(position - 1, node).is_master()) return {};
-  const std::size_t release =
+  const std::size_t released_at =  // 0 if never
       RunHistory::find_last(position, [&](std::size_t p) { return claims(p - 1) && !claims(p); });
-  if (release > 0 && history.find_operator(release)) {
+  if (released_at > 0 && history.find_operator(released_at)) {
     return fmt::format("{} gives {} away and takes it back with {}", mention(history.name(node)),
                        history.slot_name(), history.command_name(position));
   }
@@ -221,12 +222,12 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
            !is_auxiliary_command(history.event(p).commands.front());
   });
   const RunHistory::OperatorState& before_event = history.event(position - 1).operators.front();
-  if (sent_at == 0) {
+  if (sent_at == 0) {  // There is no such command.
     const bool is_pending = !before_event.next_step.empty() && !describe_setting(history).empty();
     return is_pending ? " before the first step" : "";
   }
   const sim::EventLabel& label = history.event(sent_at).label;
-  if (starts_atomic_migration(history, sent_at)) return {};
+  if (starts_atomic_migration(history, sent_at)) return {};  // describe_setting() names it.
   const std::string command =
       fmt::format("{} on {}", history.command_name(sent_at), mention(label.to));
   const RunHistory::OperatorState& before_command = history.event(sent_at - 1).operators.front();

@@ -1,7 +1,7 @@
 // Phrases for the conditions under which a violation occurs. They are written for a reader who
 // knows neither the scenario nor the numbers of its steps. A `position` counts the events of the
-// run, and `op` is the index of an operator. The names of nodes are marked, so that
-// introduce_nodes() can add their roles; see mention.h. Internal to tools/analysis/cause.
+// run, and `op` is the index of an operator. The names of nodes are marked by mention(), so that
+// introduce_nodes() can add their roles. history.slot() is the slot that the violation concerns.
 #pragma once
 
 #include <cstddef>

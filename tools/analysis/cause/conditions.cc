@@ -53,7 +53,7 @@ class ConditionFinder {
  public:
   ConditionFinder(const ExaminedRun& run, const sim::Budget& budget)
       : run_(run), budget_(budget), scenario_(*history_.target().scenario) {
-    scenario_.dialects = {{history_.target().dialect, {}}};
+    scenario_.dialects = {{history_.target().dialect, {}}};  // The file may list several.
     scenario_.expects.clear();
   }
 
@@ -70,7 +70,7 @@ class ConditionFinder {
     test_versions();
     test_initial_views();
     test_heartbeats();
-    test_commands();
+    test_undocumented_commands();
     test_concurrency();
     if (!test_client_policies()) test_client_requests();
     test_faults();
@@ -107,7 +107,7 @@ class ConditionFinder {
     return true;
   }
 
-  bool test_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
+  bool test_changed_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
     Hypothesis flaw{change.difference, change.line, change.advice, position};
     flaw.is_implied = change.is_unfinished || starts_atomic_migration(history_, position);
     if (!flaw.advice.empty() && scenario_.operators.size() > 1)
@@ -129,7 +129,7 @@ class ConditionFinder {
   void test_procedures() {
     for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
       for (const PlanChange& change : list_corrections(scenario_, scenario_.operators[op].steps)) {
-        if (test_plan(op, change)) break;
+        if (test_changed_plan(op, change)) break;  // one correction per operator
       }
     }
   }
@@ -166,8 +166,8 @@ class ConditionFinder {
   // Tests each protocol rule that the scenario or its dialect sets differently from the release.
   void test_rules() {
     const std::string& name = history_.target().dialect;
-    const auto actual = protocol::find_dialect(name);
-    const auto release = protocol::find_dialect(protocol::strip_switches(name));
+    const auto actual = protocol::find_dialect(name);  // such as "redis-7.0-bump-on-import"
+    const auto release = protocol::find_dialect(protocol::strip_switches(name));  // "redis-7.0"
     for (std::size_t i = 0; actual && release && i < protocol::kRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
       const auto setting = std::ranges::find_if(
@@ -231,10 +231,10 @@ class ConditionFinder {
     for (std::size_t position = history_.outcome_position(); position > 0; --position) {
       const auto op = history_.find_operator(position);
       if (!op || scenario_.operators[*op].tool || history_.event(position).label.to.empty()) {
-        continue;
+        continue;  // A tool has no steps to drop, and an event without a receiver sends nothing.
       }
       const std::size_t index = history_.event(position - 1).operators[*op].phase;
-      const auto& command = scenario_.operators[*op].steps[index].send;
+      const auto& command = scenario_.operators[*op].steps[index].send;  // unset for a move of keys
       const auto is = [&](const char* name) {
         return equals_ignore_case(command->args[0].text, name);
       };
@@ -251,11 +251,10 @@ class ConditionFinder {
     PlanChange change = drop_step(plan, executed.index);
     const std::string command = step.send ? step.send->command_text.value : "MIGRATE";
     change.difference = describe_command(history_, executed.position, command);
-    return test_plan(executed.op, change, executed.position);
+    return test_changed_plan(executed.op, change, executed.position);
   }
 
-  // Tests the commands that are not part of the documented procedure.
-  void test_commands() {
+  void test_undocumented_commands() {
     std::size_t tested = 0, named = 0;
     for (const ExecutedStep& step : list_executed_steps()) {
       if (is_documented_step(scenario_.operators[step.op].steps, step.index)) continue;
@@ -263,7 +262,7 @@ class ConditionFinder {
       if (test_command(step)) ++named;
     }
     for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
-      if (history_.is_fix(op)) test_tool(op);
+      if (history_.is_fix(op)) test_tool(op);  // redis-cli --cluster fix
     }
   }
 
@@ -274,7 +273,7 @@ class ConditionFinder {
     test({.text = tool + " runs", .line = other.operators[op].name.at.line}, {.scenario = other});
   }
 
-  std::set<std::size_t> find_events(sim::ActorId actor) const {
+  std::set<std::size_t> find_actions_of(sim::ActorId actor) const {
     std::set<std::size_t> positions;
     for (std::size_t position = 1; position <= run_.events; ++position) {
       const sim::Action action = history_.event(position).action;
@@ -288,10 +287,10 @@ class ConditionFinder {
   // Tests whether it helps to start the operator `second` only when `first` has finished.
   bool test_overlap(std::size_t first, std::size_t second) {
     const std::vector<sim::ActorId>& actors = history_.roles().operators;
-    for (const std::size_t op : {first, second}) {
+    for (const std::size_t op : {first, second}) {  // Both must act, and neither already wait.
       const scenario::OperatorSpec& spec = scenario_.operators[op];
       const bool waits = spec.wait_for || (!spec.steps.empty() && spec.steps.front().wait_for);
-      if (waits || find_events(actors[op]).empty()) return false;
+      if (waits || find_actions_of(actors[op]).empty()) return false;
     }
     const auto &earlier = scenario_.operators[first].name,
                &later = scenario_.operators[second].name;
@@ -303,7 +302,7 @@ class ConditionFinder {
         .line = later.at.line,
         .advice = fmt::format("start '{}' only when '{}' has finished", later.value, earlier.value),
         .is_implied = migration.empty()};
-    return test(overlap, {.scenario = sequential, .omitted = find_events(actors[second])});
+    return test(overlap, {.scenario = sequential, .omitted = find_actions_of(actors[second])});
   }
 
   void test_concurrency() {
@@ -320,7 +319,7 @@ class ConditionFinder {
       const std::uint32_t line = session.name.at.line;
       const std::string behaviour = describe_policy(session.policy);
       scenario::Scenario careful = scenario_;
-      careful.clients.sessions[i].policy = {};
+      careful.clients.sessions[i].policy = {};  // The default is the policy 'careful'.
       const Hypothesis policy{"the client " + behaviour, line, "use the client policy 'careful'"};
       if (!behaviour.empty() && test(policy, {.scenario = careful})) return true;
       careful = scenario_;
@@ -334,7 +333,7 @@ class ConditionFinder {
 
   void test_client_requests() {
     if (scenario_.clients.sessions.empty() || scenario_.operators.empty()) return;
-    const std::set<std::size_t> requests = find_events(history_.roles().clients);
+    const std::set<std::size_t> requests = find_actions_of(history_.roles().clients);
     if (requests.empty()) return;
     const std::size_t last = std::min(*requests.rbegin(), history_.run().first_violation);
     const std::string text =
@@ -345,7 +344,7 @@ class ConditionFinder {
   // Whether `delay` only holds back messages of a node that the fault at `position` then stops.
   bool holds_last_messages(const Delay& delay, std::size_t position) const {
     if (delay.kind == Delay::Kind::timers || delay.end > position) return false;
-    const std::size_t sender = sim::index(delay.from);
+    const std::size_t sender = sim::index(delay.from);  // Nodes are the first actors.
     return sender < history_.node_count() && history_.state(position - 1, sender).is_live() &&
            !history_.state(position, sender).is_live();
   }
@@ -379,7 +378,7 @@ class ConditionFinder {
         has_unexplained_delays = false;
       }
     }
-    // The delays come last. They need no test, because find_needed_delays() has made one.
+    // The delays come last. They need no test: `run_.delays` has only those that the outcome needs.
     if (has_unexplained_delays)
       confirmed_.push_back({.text = summarize_delays(history_, run_.delays), .position = SIZE_MAX});
   }

@@ -82,7 +82,7 @@ class CounterfactualReplay {
 
   sim::ActorId actor(std::size_t op) const { return history_.roles().operators[op]; }
 
-  bool send_next_command(std::size_t op) {
+  bool send_next_command(std::size_t op) {  // If the operator is waiting, it times out or polls.
     using oper::Operator;
     const auto try_step = [&](sim::StepCode code) {
       const auto id = static_cast<std::uint32_t>(sim::index(actor(op)));
@@ -109,7 +109,7 @@ class CounterfactualReplay {
   }
 
   const RunHistory& history_;
-  Continuation& continuation_;
+  Continuation& continuation_;  // the simulator of the changed scenario
   PromptReplay replay_;
   const std::vector<Delay>& delays_;
   const Counterfactual& change_;
@@ -131,7 +131,7 @@ bool has_new_refusal(const RunHistory& history, Continuation& continuation) {
 
 // Returns nullopt if the scenario is invalid, because a step refers to one that was dropped.
 std::optional<CheckTarget> make_changed_target(scenario::Scenario scenario) {
-  scenario.expects.clear();
+  scenario.expects.clear();  // The expected verdicts are those of the original.
   // The replayed events determine when the faults occur, so no window must restrict them.
   for (scenario::FaultSpec& fault : scenario.faults) fault.window.reset();
   try {
@@ -186,7 +186,7 @@ bool removes_violation(const ExaminedRun& run, const Counterfactual& change) {
   const std::string& name = history.target().properties[run.property].name;
   const auto same = std::ranges::find(changed->properties, name, &sim::Property::name);
   if (same == changed->properties.end()) return false;
-  Classifier judge(*changed);
+  Classifier judge(*changed);  // It continues a run until quiescence, and rates the outcome.
   return replay(judge, static_cast<std::size_t>(same - changed->properties.begin()));
 }
 

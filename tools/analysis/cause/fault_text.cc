@@ -24,7 +24,7 @@ bool outlasts_detection(const RunHistory& history, const Delay& delay) {
   for (std::size_t position = delay.first + 1; position <= delay.end; ++position) {
     const RunHistory::Event& event = history.event(position);
     if (sim::is_fault(event.action.kind())) has_fault = true;
-    const auto& args = event.label.id.args;
+    const auto& args = event.label.id.args;  // For a timer, the first is its name.
     if (has_fault && !args.empty() && args.front() == "suspect") return true;
   }
   return false;
@@ -43,7 +43,7 @@ std::string describe_fault(const RunHistory& history, const RunHistory::Event& e
            duration;
   }
   if (rule.kind != sim::FaultKind::partition) return event.label.text();
-  if (!rule.symmetric)
+  if (!rule.symmetric)  // only one direction is cut
     return fmt::format("the link from {} to {} is partitioned{}", actor, mention(peer), duration);
   const std::size_t nodes = history.node_count();
   const std::size_t peers = split(peer, '+').size();  // `peer` is a list such as "B+C"
@@ -95,19 +95,19 @@ std::vector<std::string> describe_delays(const RunHistory& history,
     const Delay::Kind kind = key.first;
     const std::string& sender = system.name(key.second);
     std::vector<std::string> receivers;
-    std::size_t end = 0;
-    bool is_long = false;
+    std::size_t end = 0;  // the position of the last event that overtakes a delay of the group
+    bool outlasts_timeout = false;
     for (const Delay& delay : group) {
       receivers.push_back(system.name(delay.to));
       end = std::max(end, delay.end);
-      if (outlasts_detection(history, delay)) is_long = true;
+      if (outlasts_detection(history, delay)) outlasts_timeout = true;
     }
     const std::string delayed = kind == Delay::Kind::timers
                                     ? "a timer of " + sender
                                     : fmt::format("{} from {} to {}", name_delayed_messages(kind),
                                                   sender, join_with_and(receivers));
     clauses.push_back(fmt::format("{}, until {}{}", delayed, describe_event(history, end),
-                                  is_long ? " (longer than the node timeout)" : ""));
+                                  outlasts_timeout ? " (longer than the node timeout)" : ""));
   }
   return clauses;
 }

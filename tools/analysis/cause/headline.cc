@@ -23,11 +23,6 @@ namespace {
 
 using DamageKind = properties::Damage::Kind;
 
-bool has_scope(const sim::Property& property, properties::Scope scope) {
-  const properties::PropertyInfo* const info = properties::find_property(property.name);
-  return info != nullptr && info->scope == scope;
-}
-
 std::string describe_hang(const RunHistory& history) {
   for (std::size_t node = 0; node < history.node_count(); ++node) {
     const RunHistory::NodeState& state = history.state(history.size(), node);
@@ -37,13 +32,13 @@ std::string describe_hang(const RunHistory& history) {
   }
   const auto op = history.find_unfinished_operator(history.size());
   if (!op) return format_outcome(history.run());
-  const std::string step = describe_next_step(history, history.size(), *op);
+  const std::string step = describe_next_step(history, history.size(), *op);  // has marked names
   return "the procedure never gets past " + resolve_mentions(step);
 }
 
 // Says what ends a transient violation, such as "A gets SETSLOT NODE", or returns "".
 std::string describe_recovery(const RunHistory& history) {
-  const std::size_t position = history.run().recovery.value_or(0);
+  const std::size_t position = history.run().recovery.value_or(0);  // where the violation ends
   if (position == 0 || position > history.size()) return {};
   const RunHistory::Event& event = history.event(position);
   for (std::size_t node = 0; node < history.node_count(); ++node) {
@@ -89,7 +84,7 @@ std::string describe_transient_state(const RunHistory& history, Classifier& clas
 std::string describe_final_state(const Classification& run, Classifier& classifier,
                                  const sim::Property& property) {
   if (run.damage && run.damage != DamageKind::documented_slot) return {};
-  if (has_scope(property, properties::Scope::history)) return {};
+  if (find_scope(property) == properties::Scope::history) return {};
   const std::string state = describe_violation_at(run.actions.size(), run, classifier, property);
   const bool is_about_views = properties::has_row(property, properties::kViewsAgree);
   return is_about_views && !state.empty() ? "the nodes never agree on " + state : state;
@@ -107,11 +102,12 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
   const Classification& run = history.run();
   if (is_hang(run, property)) return describe_hang(history);
   if (is_about_ownership(run, property) && !history.has_owner(history.size(), history.slot())) {
-    const bool is_one = history.roles().slots.size(history.slot()) == 1;
-    return history.slot_name() + (is_one ? " is" : " are") + " left without an owner";
+    const bool is_one_slot = history.roles().slots.size(history.slot()) == 1;
+    return history.slot_name() + (is_one_slot ? " is" : " are") + " left without an owner";
   }
   std::string text;  // A violating state says more than the general outcome, so it is preferred.
-  if (run.damage == DamageKind::documented_data && has_scope(property, properties::Scope::data)) {
+  const bool is_about_keys = find_scope(property) == properties::Scope::data;
+  if (run.damage == DamageKind::documented_data && is_about_keys) {
     text = describe_violation_at(run.first_violation, run, classifier, property);
   } else if (run.severity == sim::Severity::transient) {
     text = describe_transient_state(history, classifier, property);

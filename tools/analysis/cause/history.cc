@@ -131,7 +131,7 @@ SharedView History::set_view(Node& node, SharedView view) {
 }
 
 void History::record_new_id(Node& node, const SharedView& before, const std::string& old_name) {
-  names_[before->myself().id] = old_name;
+  names_[before->myself().id] = old_name;  // Other views may still list the old ID.
   node.shard = next_group_++;
   add(node, {.kind = Kind::new_id, .slots = before->myself().slots}, before);
 }
@@ -179,7 +179,7 @@ void History::add_promotion(Node& node, const SharedView& before) {
       compare_keys(*old_master, &node, slots);
     }
   }
-  node.sync = Change::Sync::done;
+  node.sync = Change::Sync::done;  // A master has nothing to sync.
 }
 
 // Records the slots that the node newly claims, and returns the reason of the last such change.
@@ -196,7 +196,7 @@ Change::Reason History::add_gains(Node& node, const SharedView& before) {
     if (open != importing.end() && reason != Reason::fix) reason = Reason::import;
     if (node.has_atomic_import) reason = Reason::atomic;
     add(node, {.kind = Kind::gain, .peer = source, .slots = slots, .reason = reason}, before);
-    observe_keys(node, slots);
+    observe_keys(node, slots);  // so that a later release can tell which keys it deletes
   }
   return reason;
 }
@@ -332,8 +332,8 @@ void History::observe_keys(Node& node, const protocol::SlotRanges& slots, Change
 }
 
 void History::compare_keys(Node& holder, Node* other, const protocol::SlotRanges& slots) {
-  const std::size_t index = changes_.size() - 1;
-  std::set<std::string> held = holder.keys;  // includes the keys that the change has deleted
+  const std::size_t index = changes_.size() - 1;  // observe_keys() may append further changes.
+  std::set<std::string> held = holder.keys;       // includes the keys that the change has deleted
   observe_keys(holder, slots);
   // A promotion deletes nothing on the old master, so only the keys that it has now count.
   if (changes_[index].kind == Kind::promotion) held.clear();

@@ -22,7 +22,7 @@ std::string resolve_mentions(std::string_view text, const Introducer& introduce)
   for (std::size_t i = 0; i < text.size(); ++i) {
     const bool is_mark = text[i] == kMentionStart || text[i] == kBareMentionStart;
     const std::size_t end = is_mark ? text.find(kMentionEnd, i) : text.npos;
-    if (end == text.npos) {
+    if (end == text.npos) {  // ordinary text
       out += text[i];
       continue;
     }

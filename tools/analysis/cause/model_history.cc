@@ -54,7 +54,7 @@ ModelHistory::ModelHistory(const RunHistory& run, const sim::Property& property)
     ++position_;
     record_event();
   }
-  sender_.clear();
+  sender_.clear();  // The remaining changes describe the final state, so no message causes them.
   if (has_lost_key()) record_served_key();
   record_blocked_nodes();
   record_refusals();
@@ -127,7 +127,7 @@ void ModelHistory::record_initial_state() {
   if (has_lost_key()) keys.insert(violation().key);
   keys_.assign(keys.begin(), keys.end());
   for (const protocol::Identity& identity : run_.roles().directory.identities) {
-    if (sim::index(identity.actor) < nodes_.size())
+    if (sim::index(identity.actor) < nodes_.size())  // Nodes are the first actors.
       names_[identity.id] = nodes_[sim::index(identity.actor)].name;
   }
   for (Node& node : nodes_) {
@@ -167,7 +167,7 @@ void ModelHistory::record_event() {
     if (run_.replies_to(position_, run_.roles().operators[op])) end_request(op);
   }
   if (!violation().slots && violation().property == properties::kBoundedRedirects)
-    record_redirections();
+    record_redirections();  // They are the cause only if no slot is damaged.
 }
 
 void ModelHistory::record_operator_step(std::size_t op) {
@@ -196,10 +196,10 @@ void ModelHistory::record_node(std::size_t index) {
   const bool is_timer = run_.event(position_).action.kind() == sim::ActionKind::step &&
                         run_.event(position_).label.from == node.name;
   if (is_timer && old.pauses_writes && !state.pauses_writes) add(node, {Kind::pause_timeout});
-  if (state.config != old.config) {
+  if (state.config != old.config) {  // the contents of nodes.conf
     note_reasons(index);
     const SharedView before = set_view(node, make_view(state.config));
-    if (state.config.me != old.config.me) {
+    if (state.config.me != old.config.me) {  // The node has a new ID.
       record_new_id(node, before, run_.name(old.config.me));
     } else {
       record_differences(node, before);
@@ -218,7 +218,7 @@ void ModelHistory::note_reasons(std::size_t index) {
   const protocol::SlotClass slot = run_.slot();
   if (run_.find_replaced_master(position_, index)) node.promotion = find_failover_kind(index);
   node.has_collision = run_.resolves_collision(position_, index);
-  node.has_atomic_import = old.has_job && !run_.find_operator(position_);
+  node.has_atomic_import = old.has_job && !run_.find_operator(position_);  // job: atomic migration
   if (run_.is_fault_or_recovery(position_)) {
     const bool loses_power = std::ranges::count(run_.event(position_).label.id.args, "power-loss");
     node.reason = loses_power ? Reason::power_loss : Reason::restart;
@@ -292,8 +292,8 @@ void ModelHistory::record_key(std::size_t index) {
 // Notes the write. It also becomes a Change if another node claims the slot at that time.
 void ModelHistory::record_client_write(std::size_t index) {
   Node& node = nodes_[index];
-  record_write(node.name, run_.key(), "");
-  if (!run_.find_value(position_, index)) node.keys.erase(run_.key());
+  record_write(node.name, run_.key(), /*element=*/"");
+  if (!run_.find_value(position_, index)) node.keys.erase(run_.key());  // The write was a deletion.
   const bool is_exec = run_.is_client(position_) && run_.command_name(position_) == "EXEC";
   const Reason reason = is_exec ? Reason::transaction : Reason::other;
   if (get_state(node).is_open(run_.slot())) return;  // A migration allows writes on both nodes.
@@ -304,7 +304,6 @@ void ModelHistory::record_client_write(std::size_t index) {
   }
 }
 
-// Records MOVED, ASK and TRYAGAIN replies.
 void ModelHistory::record_redirections() {
   const RunHistory::Event& event = run_.event(position_);
   const Node* const node = find_node(event.label.to);
@@ -324,7 +323,6 @@ void ModelHistory::record_redirections() {
   }
 }
 
-// Records whether the node that serves the key lacks its last write, or another master's value.
 void ModelHistory::record_served_key() {
   std::optional<std::size_t> server;
   for (std::size_t index = 0; !server && index < nodes_.size(); ++index) {
@@ -336,7 +334,7 @@ void ModelHistory::record_served_key() {
   const auto& write = focus_.last_write;
   if (write && write->node != *server && run_.find_value(position_, write->node) == write->value) {
     Change change{.kind = Kind::missed_write, .peer = nodes_[write->node].name};
-    if (write->value) change.keys = {run_.key()};
+    if (write->value) change.keys = {run_.key()};  // No key stands for a deletion.
     return add(nodes_[*server], change);
   }
   for (std::size_t index = 0; index < nodes_.size(); ++index) {

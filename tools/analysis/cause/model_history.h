@@ -38,7 +38,6 @@ class ModelHistory : public History {
   protocol::SlotRanges get_slot() const;  // the slot, as a list of one range
   bool has_lost_key() const { return !violation().key.empty(); }
 
-  // `index` is the number of a node. A position is the number of an event; 0 is the initial state.
   void record_initial_state();
   void record_leftover_keys();
   void record_event();

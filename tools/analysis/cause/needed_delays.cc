@@ -6,7 +6,6 @@
 namespace slotlab {
 namespace {
 
-// Starts with everything delayed, and keeps each smaller set of delays that has the same outcome.
 class DelayReducer {
  public:
   DelayReducer(Continuation& continuation, const std::vector<sim::Action>& actions,
@@ -23,21 +22,21 @@ class DelayReducer {
       for (std::size_t count = (before + 1) / 2; count > 0; count /= 2) remove_chunks(count);
     }
     for (std::size_t i = 0; i < delays_.size(); ++i) shorten(i);
-    remove_chunks(1);
+    remove_chunks(1);  // Shortening one can have the same effect.
     return delays_;
   }
 
  private:
   void delay_everything() {
     for (const sim::LinkSpec& link : space_.system().spec().links) {
-      if (!delays_.empty() && covers_link(delays_.back(), link)) continue;
+      if (!delays_.empty() && covers_link(delays_.back(), link)) continue;  // no duplicates
       delays_.push_back({classify_link(link), link.from, link.to, 0, actions_.size()});
     }
     for (std::size_t i = 0; i < space_.system().actor_count(); ++i) {
       const auto actor = static_cast<sim::ActorId>(i);
       delays_.push_back({Delay::Kind::timers, actor, actor, 0, actions_.size()});
     }
-    std::ranges::stable_sort(delays_, {}, &Delay::to);
+    std::ranges::stable_sort(delays_, {}, &Delay::to);  // A chunk then has few receivers.
   }
 
   // Tries to keep only the delays whose `end` (sender or receiver) is one actor. That is the
@@ -80,15 +79,15 @@ class DelayReducer {
   bool try_delays(const std::vector<Delay>& delays) {
     PromptReplay replay(continuation_);
     for (std::size_t i = 0; i < actions_.size(); ++i) {
-      replay.catch_up(delays, i, actions_[i]);
-      replay.try_take(actions_[i]);
+      replay.catch_up(delays, i, actions_[i]);  // handles all that is pending and not delayed
+      replay.try_take(actions_[i]);             // skips an event that is no longer possible
     }
     if (!has_same_outcome_(replay.run())) return false;
     delays_ = delays;
     return true;
   }
 
-  Continuation& continuation_;
+  Continuation& continuation_;  // the simulator
   const sim::SystemSpace& space_ = continuation_.space();
   const std::vector<sim::Action>& actions_;
   const std::function<bool(const sim::Run&)>& has_same_outcome_;

@@ -23,7 +23,7 @@ struct MigrationStep {
 };
 
 std::optional<MigrationStep> parse_migration_step(const oper::Step& step) {
-  if (step.move) {
+  if (step.move) {  // A step either moves all keys of a slot, or sends one command to `step.to`.
     return MigrationStep{step.move->slot.value, "MIGRATE", step.move->from.value,
                          step.move->to.value};
   }
@@ -148,7 +148,7 @@ class MigrationComparer {
     const std::string steps = (numbers.size() == 1 ? "" : "steps ") + join_with_and(names);
     change.difference =
         numbers.size() == 1 ? steps + " is left out" : join_with_and(commands) + " are left out";
-    change.advice = "add " + resolve_mentions(steps);
+    change.advice = "add " + resolve_mentions(steps);  // removes the marks that mention() adds
     change.is_unfinished = true;  // unless the plan has a step that belongs after an added one
     for (std::size_t later = numbers.front(); later <= kSteps; ++later) {
       if (indices_[later]) change.is_unfinished = false;
@@ -203,7 +203,7 @@ std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
   for (std::size_t index = 0; index < plan.size(); ++index) {
     if (!is_documented_step(plan, index)) continue;
     const MigrationStep step = *parse_migration_step(plan[index]);
-    first_steps.emplace(step.slot, step);
+    first_steps.emplace(step.slot, step);  // keeps an earlier entry
   }
   std::vector<PlanChange> changes;
   for (const auto& [slot, first] : first_steps) {

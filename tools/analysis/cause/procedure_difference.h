@@ -26,8 +26,8 @@ struct PlanChange {
   static constexpr std::size_t kDropped = SIZE_MAX;
 };
 
-// Returns a change for each pair of steps that is out of order, then for each missing step,
-// then for all missing steps together. Covers steps 1 to 5 of the first migration of each slot.
+// Returns a change for wrong node arguments, for each pair of steps out of order, for each missing
+// step, and for all missing steps together. Covers steps 1 to 5 of each slot's first migration.
 std::vector<PlanChange> list_corrections(const scenario::Scenario& scenario,
                                          const oper::Plan& plan);
 

@@ -10,7 +10,7 @@ constexpr std::size_t kMaxPromptEvents = 2000;  // The limit for one call of cat
 
 Delay::Kind classify_link(const sim::LinkSpec& link) {
   if (link.stream == protocol::kOutbound || link.stream == protocol::kReplies)
-    return Delay::Kind::bus;
+    return Delay::Kind::bus;  // A node sends on its own bus connection, and replies on its peer's.
   return link.stream == protocol::kReplication ? Delay::Kind::replication : Delay::Kind::connection;
 }
 
@@ -70,7 +70,7 @@ void PromptReplay::suspend_links(const std::vector<Delay>& active) {
   }
 }
 
-void PromptReplay::suspend(sim::Suspension suspension) {
+void PromptReplay::suspend(sim::Suspension suspension) {  // The scheduler needs a sorted list.
   state_.suspended.insert(std::ranges::lower_bound(state_.suspended, suspension), suspension);
 }
 
@@ -84,7 +84,7 @@ bool PromptReplay::fires_first(sim::Action timer, sim::Action next,
     return delay.kind == Delay::Kind::timers && delay.to == timer.actor();
   };
   if (std::ranges::any_of(active, holds_timer)) return false;
-  return find_step(timer)->delay_max < later->delay_min;
+  return find_step(timer)->delay_max < later->delay_min;  // Each timer has a range of durations.
 }
 
 // Returns the enabled timer or command that `action` stands for, or null if there is none.

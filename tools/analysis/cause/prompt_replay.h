@@ -23,7 +23,7 @@ bool covers_link(const Delay& delay, const sim::LinkSpec& link);
 // which handles the pending messages, gossip and earlier timers, and then try_take().
 class PromptReplay {
  public:
-  explicit PromptReplay(Continuation& continuation);
+  explicit PromptReplay(Continuation& continuation);  // Uses its scheduler, not its state.
 
   // Takes the actions that would precede `next`, the event at `index` of the original run. A delay
   // in `active` holds back its links or timers only if it is in effect at `index`.
@@ -44,7 +44,7 @@ class PromptReplay {
   sim::DelayScheduler& scheduler_;
   sim::ScheduledState state_;
   sim::Run run_;
-  std::vector<sim::Choice> choices_;
+  std::vector<sim::Choice> choices_;  // a buffer, reused between calls
 };
 
 }  // namespace slotlab

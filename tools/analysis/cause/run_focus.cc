@@ -28,12 +28,12 @@ properties::Violation identify_violation(const RunHistory& history, const sim::P
   violation.property = info == nullptr ? property.name : info->name;
   violation.severity = run.severity;
   if (run.damage) violation.property = run.outcome.row();  // the property that the damage violates
-  const auto has_scope = [&](properties::Scope scope) {
+  const auto has_scope = [&](properties::Scope scope) {    // what the checked property reads
     return !run.damage && info != nullptr && info->scope == scope;
   };
   const auto is_about = [&](const char* name) { return violation.property == name; };
   if (run.damage == DamageKind::undone_failover || is_about(properties::kReplicasHaveMaster))
-    violation.nodes = run.outcome.nodes;
+    violation.nodes = run.outcome.nodes;  // Only these two causes are looked up by their nodes.
   const bool is_about_key = history.loses_data() || is_about(properties::kNoOrphanedKeys) ||
                             has_scope(properties::Scope::data);
   const bool is_about_progress = is_hang(run, property) || has_scope(properties::Scope::history);
@@ -48,7 +48,7 @@ properties::Violation identify_violation(const RunHistory& history, const sim::P
 // Returns the position of the first successful read of the key from the violation onwards.
 std::optional<std::size_t> find_wrong_read(const RunHistory& history) {
   const auto reads_key = [&](const protocol::Args& args) {
-    return to_upper(args[0]).ends_with("GET") &&
+    return to_upper(args[0]).ends_with("GET") &&  // or MGET
            std::find(args.begin() + 1, args.end(), history.key()) != args.end();
   };
   for (std::size_t p = history.run().first_violation; p <= history.size(); ++p) {
@@ -84,7 +84,7 @@ RunFocus find_run_focus(const RunHistory& history, const sim::Property& property
   }
   // The whole run matters if a fault leaves the slot without an owner, to include the failover, or
   // if the violation names no slot, to include the replies to a redirected command.
-  const std::size_t outcome = history.outcome_position();
+  const std::size_t outcome = history.outcome_position();  // where the outcome is visible
   const bool is_fault = outcome > 0 && history.is_fault_or_recovery(outcome);
   const bool loses_owner = is_fault && !history.has_owner(outcome, history.slot());
   focus.end =

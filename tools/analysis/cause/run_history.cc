@@ -93,8 +93,8 @@ bool RunHistory::NodeState::is_open(protocol::SlotClass slot) const {
 
 RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const Classification& run)
     : target_(target), run_(run) {
-  sim::World world(classifier.continuation().system());
-  record(world, {});
+  sim::World world(classifier.continuation().system());  // has the extra retries that `run` may use
+  record(world, {});                                     // position 0
   std::vector<properties::KeyStatus> at_violation;
   for (const sim::Action action : run.actions) {
     const sim::World::Event taken = world.take(action);
@@ -115,6 +115,7 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
     if (key.slot != slot_ || has_wrong_reply_) continue;
     if (target.roles->clients != sim::kNoActor) {
       const auto& clients = static_cast<const client::Clients&>(world.actor(target.roles->clients));
+      // A register checks the clients' replies for one key for linearizability.
       has_wrong_reply_ = clients.state().registers.at(key.key).is_violated();
     }
     if (has_wrong_reply_ || (!run.damage && key.problem)) key_ = key.key;
@@ -135,7 +136,7 @@ void RunHistory::record(const sim::World& world, Event event) {
         .has_job = !now.jobs.list.empty(),
         .pauses_writes = node::pauses_writes(now.jobs),
         .unclaimed = now.memory.not_claiming};
-    if (now.memory.migration) {
+    if (now.memory.migration) {  // a MIGRATE in progress
       next.blocked_on = now.memory.migration->target;
       next.blocked_slot = now.memory.migration->slot;
     }
@@ -166,7 +167,7 @@ void RunHistory::select_slot_and_key(const sim::World& end) {
   }
   for (const properties::KeyStatus& key : keys) {
     if (key.slot != slot_) continue;
-    if (key_.empty() || key.problem) key_ = key.key;
+    if (key_.empty() || key.problem) key_ = key.key;  // `problem`: it is lost or unreadable
     if (key.problem) break;
   }
 }
@@ -203,7 +204,7 @@ std::string RunHistory::slot_name() const {
 std::optional<std::size_t> RunHistory::find_operator(std::size_t position) const {
   const sim::Action action = events_[position].action;
   if (action.kind() != sim::ActionKind::step && action.kind() != sim::ActionKind::drop_reply) {
-    return std::nullopt;
+    return std::nullopt;  // For these two kinds, a() is the actor; drop_reply loses a step's reply.
   }
   const std::vector<sim::ActorId>& operators = target_.roles->operators;
   const auto found = std::ranges::find(operators, static_cast<sim::ActorId>(action.a()));

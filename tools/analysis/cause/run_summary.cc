@@ -28,12 +28,13 @@ constexpr std::size_t kMaxCauseSize = 275;  // in characters; three lines of a r
 // Sets `mechanism` and `finding` of `summary`, and returns the sentences that describe them.
 std::string find_mechanism(const RunHistory& run, const sim::Property& property,
                            ViolationSummary& summary) {
-  if (!run.has_slots()) return {};
+  if (!run.has_slots()) return {};  // Mechanisms are searched for one slot of the run.
   const cause::ModelHistory history(run, property);
   const cause::Explanation explanation = cause::explain(history, history.violation());
   if (!explanation.mechanism) return {};
   summary.mechanism = explanation.mechanism->name;
-  if (explanation.mechanism->entry > 0) summary.finding = explanation.mechanism->entry;
+  const int entry = explanation.mechanism->entry;  // if positive, a number in docs/findings.md
+  if (entry > 0) summary.finding = entry;
   return explanation.text;
 }
 
@@ -43,14 +44,14 @@ std::string format_run_cause(const RunHistory& history, const Conditions& condit
                              const std::string& mechanism) {
   std::vector<std::string> clauses = conditions.clauses, sentences;
   if (clauses.size() > 1) clauses.back().insert(0, "and ");
-  const std::string setting = describe_setting(history);
+  const std::string setting = describe_setting(history);  // "in a migration from A to B, " or ""
   if (!clauses.empty()) {
     sentences.push_back(make_sentence(fmt::format("{}{}", setting, fmt::join(clauses, ", "))));
   } else if (!setting.empty() && !mechanism.empty()) {
     sentences.push_back(make_sentence(setting + "the following happens"));
   }
   if (!mechanism.empty()) sentences.push_back(mechanism);
-  std::string text = introduce_nodes(history, join_with_spaces(sentences));
+  std::string text = introduce_nodes(history, join_with_spaces(sentences));  // adds their roles
   // A rule is omitted if it makes the cause too long, as the report lists modified rules anyway.
   for (const std::string& rule : conditions.rules) {
     if (!clauses.empty() && text.size() + rule.size() >= kMaxCauseSize) continue;
@@ -124,7 +125,7 @@ class RunDescriber {
 
   // Replays variants of the run to set `decisive_event`, `delays` and `cause` in `summary`.
   void find_cause(const RunHistory& history, RunSummary& summary) {
-    if (!has_same_outcome(stem_)) {
+    if (!has_same_outcome(stem_)) {  // The default schedule leaves the cycle.
       summary.delays = {"the order of events in the cycle must repeat forever"};
       summary.cause = "Messages and timers keep occurring in one unfavourable order.";
       return;
@@ -186,7 +187,7 @@ RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const
   // A witness (a run that reaches a goal) is no violation, so the table must not focus on damage.
   continued.is_violation = false;
   continued.damage.reset();
-  return make_run_table(RunHistory(target, classifier, continued), 0);
+  return make_run_table(RunHistory(target, classifier, continued), /*decisive=*/0);
 }
 
 RunSummary summarize_run(const CheckTarget& target, std::size_t property, const sim::Run& run) {

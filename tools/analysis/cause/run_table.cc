@@ -40,7 +40,7 @@ std::string format_row_replies(const RunHistory& history, std::size_t position) 
     if (reply.text.find('\n') != std::string::npos) continue;  // It does not fit in a row.
     texts.push_back(reply.text);
     for (const char* code : {"TRYAGAIN", "CLUSTERDOWN"}) {
-      if (reply.has_error(code)) texts.back() = code;
+      if (reply.has_error(code)) texts.back() = code;  // without its long message
     }
   }
   return texts.empty() ? "" : fmt::format(" -> {}", fmt::join(texts, ", "));
@@ -194,7 +194,7 @@ class RunTableBuilder {
     update_row(position);
   }
 
-  void update_row(std::size_t position) {
+  void update_row(std::size_t position) {  // Makes the last row show the state at `position`.
     table_.rows.back().cells = format_cells(position);
     // If the decisive event has no row, mark the first row that is added or updated after it.
     if (decisive_ == 0 || position < decisive_) return;
@@ -235,7 +235,7 @@ class RunTableBuilder {
     const sim::ActionKind kind = event.action.kind();
     const bool changes_cells = format_cells(position) != table_.rows.back().cells;
     const auto op = history_.find_operator(position);
-    if (op || history_.is_client(position)) {
+    if (op || history_.is_client(position)) {  // `label.instance` is the name of the client.
       const std::string text = format_row_command(history_, position);
       if (text.empty() && !changes_cells) return;
       return add_row(position, op ? format_kind(position, *op) : event.label.instance,
@@ -256,9 +256,9 @@ class RunTableBuilder {
   }
 
   const RunHistory& history_;
-  const protocol::SlotClass slot_;
-  std::size_t decisive_;          // the position of the event to mark; 0 once a row is marked
-  std::size_t row_position_ = 0;  // of the event that has added the last row
+  const protocol::SlotClass slot_;  // the slot that the violation concerns
+  std::size_t decisive_;            // the position of the event to mark; 0 once a row is marked
+  std::size_t row_position_ = 0;    // of the event that has added the last row
   bool shows_keys_ = false, shows_epochs_ = false;
   std::vector<std::size_t> columns_;              // the nodes that are shown
   std::vector<std::string> senders_, receivers_;  // of the last row, if it has deliveries

@@ -26,12 +26,12 @@ CheckResult check_variant(scenario::Scenario scenario, const CheckTarget& origin
                           std::uint32_t max_delays, SearchOptions options) {
   options.max_delays = max_delays;
   options.max_states = std::min(options.max_states.value_or(UINT64_MAX), kMaxVariantStates);
-  scenario.expects.clear();
+  scenario.expects.clear();  // The expected verdicts are those of the original.
   CheckTarget target = make_target(scenario, original.dialect);
-  return check_pruned_target(target, options);
+  return check_pruned_target(target, options);  // as `slotlab check` does
 }
 
-// The bound under which a variant is compared with the violation of `property`.
+// The delay bound for a variant: the user's, or else enough for the counterexample of `property`.
 std::uint32_t choose_variant_delays(const CheckResult& result, std::size_t property) {
   return result.max_delays.value_or(std::max(kMinDelays, result.origins.at(property).delays));
 }
@@ -56,7 +56,7 @@ scenario::Scenario make_fault_free(scenario::Scenario scenario) {
     if (!scenario.clients.sessions.empty()) break;
     if (node.keys.empty() || node.keys.front().names.empty()) continue;
     const std::string& key = node.keys.front().names.front().value;
-    const std::string missing = fmt::format("new{{{}}}", protocol::hash_tag(key));
+    const std::string missing = fmt::format("new{{{}}}", protocol::hash_tag(key));  // same slot
     add_client(scenario, {{"GET", key}, {"GET", missing}}, /*max_attempts=*/0);
     scenario.clients.max_redirects = 4;  // More than any chain without a loop has.
   }
@@ -82,7 +82,7 @@ std::optional<properties::Violation> find_own_violation(const CheckTarget& targe
                                                         const SearchOptions& options) {
   const CheckResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
   const CheckResult other = check_variant(make_fault_free(documented), target, 0, options);
-  if (other.status != Status::passed) return std::nullopt;
+  if (other.status != Status::passed) return std::nullopt;  // So it has only `tolerated` ones.
   for (const properties::Violation& each : list_found_violations(own)) {
     const auto is_same = [&](const properties::Violation& shared) {
       return shared.property == each.property && shared.severity >= each.severity;
@@ -100,7 +100,7 @@ std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
     const auto corrections = list_corrections(scenario, scenario.operators.front().steps);
     if (corrections.empty()) return differences;
     if (count == kMaxCorrections) return {};
-    scenario = change_plan(scenario, 0, corrections.front());
+    scenario = change_plan(scenario, /*op=*/0, corrections.front());
     const std::string difference = resolve_mentions(corrections.front().difference);
     if (std::ranges::count(differences, difference) == 0) differences.push_back(difference);
   }

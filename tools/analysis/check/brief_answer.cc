@@ -12,10 +12,10 @@ namespace slotlab {
 namespace {
 
 std::string find_inconclusive_reason(const CheckResult& result) {
-  if (!result.unchecked().empty()) return result.unchecked();
+  if (!result.unchecked().empty()) return result.unchecked();  // what the model has ignored
   const std::optional<sim::StopCause> cause = result.search.stopped_by;
   if (cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided) {
-    return format_stop_cause(*cause);
+    return format_stop_cause(*cause);  // a limit or an interrupt; the other two are normal ends
   }
   for (const sim::PropertyResult& property : result.search.properties) {
     const bool is_undecided = property.verdict == sim::Verdict::inconclusive;
@@ -28,7 +28,7 @@ std::string find_inconclusive_reason(const CheckResult& result) {
 
 CheckResult check_pruned_target(CheckTarget& target, SearchOptions options,
                                 const AnalysisContext& context) {
-  options.allow_bounded = true;
+  options.allow_bounded = true;  // adds the delay-bounded search and random walks
   prune_bystanders(target);
   return check_target(target, options, context);
 }
@@ -36,15 +36,15 @@ CheckResult check_pruned_target(CheckTarget& target, SearchOptions options,
 BriefAnswer make_brief_answer(const CheckResult& result) {
   BriefAnswer brief{.answer = result.answer, .status = result.status};
   if (result.status == Status::inconclusive) brief.unchecked = find_inconclusive_reason(result);
-  const auto reported = find_reported_property(result);
+  const auto reported = find_reported_property(result);  // the index of the worst violation
   if (result.answer == Answer::fail) {
-    if (!reported || !result.violations[*reported]) return brief;
+    if (!reported || !result.violations[*reported]) return brief;  // It has no counterexample.
     brief.violation = result.violations[*reported]->violation;
     brief.delays = result.origins.at(*reported).delays;
     brief.may_need_more = !result.origins[*reported].has_exact_delays;
     return brief;
   }
-  for (const properties::Violation& each : result.tolerated) {
+  for (const properties::Violation& each : result.tolerated) {  // too mild to fail the check
     if (!each.is_documented_loss()) continue;
     // Prefer the violation that names the lost key to others in the same run.
     if (!brief.violation || !each.key.empty()) brief.violation = each;

@@ -12,8 +12,8 @@
 namespace slotlab {
 
 struct BriefAnswer {
-  Answer answer = Answer::inconclusive;
-  Status status = Status::inconclusive;
+  Answer answer = Answer::inconclusive;  // What was found, from best to worst.
+  Status status = Status::inconclusive;  // For the exit status: an expected failure has passed.
   std::optional<properties::Violation> violation = {};  // The failure, or the documented damage.
   // For a failure, the delays that it needs. Otherwise the number of delays up to which all runs
   // were searched; nullopt after an exhaustive search, or if no bound was completed.

@@ -1,5 +1,6 @@
 // check_target() chooses a search, runs it through search(), and then derives the verdict, the
-// assumptions, the exit status and the timelines from its result.
+// assumptions, the exit status and the timelines from its result. A target without a `system` is a
+// textbook model. searched() is `reduced` (the cluster without uninvolved nodes), if there is one.
 #include "tools/analysis/check/check.h"
 
 #include <fmt/format.h>
@@ -9,7 +10,6 @@
 #include "models/scenario/budgets.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
-#include "sim/statespace/system_space.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stages.h"
 #include "tools/analysis/check/validation.h"
@@ -67,7 +67,7 @@ bool may_yet_meet_expectation(const CheckTarget& target, const CheckResult& resu
   if (found.verdict == inconclusive || found.verdict == bounded) return true;
   if (result.search.complete) return false;
   if (result.max_delays && result.search.stopped_by == sim::StopCause::delays) return false;
-  return found.severity && found.severity < target.expected_severity[i];
+  return found.severity && found.severity < target.expected_severity[i];  // A worse run may exist.
 }
 
 // An unexpected verdict takes precedence over an inconclusive one.
@@ -87,7 +87,8 @@ std::optional<Timeline> make_property_timeline(const CheckTarget& target,
   if (!property.run) return std::nullopt;
   if (!target.system) return make_timeline(*target.full_space(), *property.run);
   Timeline timeline = make_timeline(target.system, *property.run);
-  mark_routine_events(target, timeline.cycle_start ? 0 : property.depth.value_or(0), timeline);
+  const std::size_t deciding_event = timeline.cycle_start ? 0 : property.depth.value_or(0);
+  mark_routine_events(target, /*keep=*/deciding_event, timeline);
   return timeline;
 }
 
@@ -123,7 +124,7 @@ bool validate_reduced_run(const CheckTarget& target, std::size_t index,
 bool add_timelines(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
-    const CheckTarget& ordered = find_run_target(target, result, i);
+    const CheckTarget& ordered = find_run_target(target, result, i);  // with its epochs and IDs
     if (property.run && ordered.reduced && !validate_reduced_run(ordered, i, property))
       return false;
     result.timelines.push_back(make_property_timeline(ordered, property));
@@ -144,7 +145,7 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
            (check.varies_ids && each.name == "node-ids");
   });
   for (const sim::Bound& bound : result.bounds) {
-    const auto budget = scenario::describe_budget(bound.budget);
+    const auto budget = scenario::describe_budget(bound.budget);  // its assumption, if any
     if (!budget || bound.hit) continue;
     std::erase_if(list, [&](const auto& each) { return each.name == budget->name; });
   }
@@ -156,8 +157,7 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
                                                     const CheckResult& check) {
   const sim::ExploreResult& result = check.search;
   std::vector<scenario::Assumption> list;
-  const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
-  if (!target.system || space == nullptr) return list;
+  if (!target.system) return list;
   // System::bounds() lists the link capacity last.
   if (target.system->link_count() > 0 && !result.bounds.empty() && result.bounds.back().hit) {
     list.push_back({"link-capacity", "at most " + result.bounds.back().name});

@@ -75,7 +75,7 @@ struct CheckResult {
   sim::SearchCoverage coverage;                // The faults and steps that some run has reached.
   bool varies_epochs = false, varies_ids = false;  // Whether all their orders were searched.
   std::vector<std::string> gaps;  // Per property: why a violation may have been missed, or "".
-  std::string unhonoured;         // What the model ignores in the scenario, or "".
+  std::string unhonoured;         // What the model ignores in the scenario, or ""; see unchecked().
   std::string unreached_step;     // "no run completes step 2", or "".
 
   // The conclusions. An expected violation has the answer `fail`, but the status `passed`.

@@ -20,16 +20,11 @@ namespace {
 using properties::Damage;
 using properties::Violation;
 
-properties::Scope find_scope(const sim::Property& property) {
-  const properties::PropertyInfo* const info = properties::find_property(property.name);
-  return info == nullptr ? properties::Scope::cluster : info->scope;
-}
-
 // Updates the positions in `result`, given whether the property holds after its last action.
 void record_truth(bool holds, Classification& result) {
   const std::size_t position = result.actions.size();
-  const bool held = !result.is_violation || result.recovery;
-  if (holds == held) return;
+  const bool held_before = !result.is_violation || result.recovery;
+  if (holds == held_before) return;
   if (holds) {
     result.recovery = position;
     return;
@@ -84,6 +79,11 @@ std::size_t find_last_promotion(const Classification& result, const sim::SystemV
 }
 
 }  // namespace
+
+properties::Scope find_scope(const sim::Property& property) {
+  const properties::PropertyInfo* const info = properties::find_property(property.name);
+  return info == nullptr ? properties::Scope::cluster : info->scope;
+}
 
 std::string format_outcome(const Classification& run) {
   if (run.damage == Damage::Kind::documented_data) return format_excuse(run.outcome.excuse);
@@ -152,7 +152,7 @@ void Classifier::set_outcome(const sim::Property& property,
   const auto damage = select_damage(property, monitor.list_damage(end));
   if (!lasting && !damage) {
     result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
-    result.outcome.rate(properties::classify({.has_recovered = true}));
+    result.outcome.rate(properties::classify({.has_recovered = true}));  // sets the severity
     result.shown_at = result.first_violation;
     return;
   }
@@ -162,7 +162,7 @@ void Classifier::set_outcome(const sim::Property& property,
   } else {
     result.outcome = *lasting;
     // Set its severity. A violation about keys, or one with an excuse, keeps the one that it has.
-    const properties::PropertyInfo* const row = properties::find_row(property);
+    const properties::PropertyInfo* const row = properties::find_row(property);  // null if custom
     if (!is_data_property(property) && lasting->excuse.empty())
       result.outcome.rate(monitor.rate_lasting_violation(row ? row->name : "", end));
   }
@@ -178,7 +178,7 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   const std::size_t related = count_related_events(property, run);
   continuation_->restart();
   Classification result;
-  std::optional<properties::DamageMonitor> monitor;
+  std::optional<properties::DamageMonitor> monitor;  // collects the damage and the milestones
   continuation_->visit([&](const sim::SystemView& view) { monitor.emplace(*target_.roles, view); });
   record_truth(holds(property), result);
   const auto take = [&](sim::Action action) {
@@ -200,8 +200,8 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
     has_ended = !action;
   }
   result.milestones = monitor->milestones();
-  if (is_liveness && result.recovery) result.is_violation = false;
-  if (!has_ended) {
+  if (is_liveness && result.recovery) result.is_violation = false;  // It need only hold in the end.
+  if (!has_ended) {  // The limit of events is reached, so the severity stays `permanent`.
     result.shown_at = result.first_violation;
     result.outcome = {.property = checked.name,
                       .kind = Violation::Kind::not_quiescent,

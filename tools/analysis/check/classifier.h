@@ -37,6 +37,7 @@ struct Classification {
 
 // Returns the reason for the severity, such as "the failover from B to B1 is undone".
 std::string format_outcome(const Classification& run);
+properties::Scope find_scope(const sim::Property& property);  // the kind of state that it reads
 
 class Continuation;
 

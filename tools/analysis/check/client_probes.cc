@@ -14,7 +14,7 @@ namespace slotlab {
 namespace {
 
 client::Args make_new_key_write(protocol::Slot slot) {
-  unsigned tag = 0;
+  unsigned tag = 0;  // the first number that hashes to the slot
   while (protocol::key_slot(std::to_string(tag)) != slot) ++tag;
   return {"SET", "new{" + std::to_string(tag) + "}", "1"};
 }
@@ -25,7 +25,7 @@ bool sends_any(const scenario::Scenario& scenario, const auto& matches) {
                              [&](const auto& op) { return std::ranges::any_of(op.steps, sends); });
 }
 
-// The client history does not know what an operator does to a key, as with EXPIRE.
+// Such a key gets no probe: the check of the replies would not know of, say, an operator's EXPIRE.
 bool is_used_by_operator(const scenario::Scenario& scenario, const std::string& key) {
   return sends_any(scenario, [&](const oper::Command& command) {
     if (equals_ignore_case(command.args[0].text, "MIGRATE")) return false;
@@ -43,7 +43,6 @@ bool can_affect_every_slot(const oper::Command& command) {  // such as FLUSHALL
   return command.slots.empty() && !scenario::is_query(command);
 }
 
-// Returns the node's last slot outside `named`, if there is one.
 std::optional<protocol::Slot> find_unnamed_slot(const scenario::NodeSpec& node,
                                                 const std::vector<protocol::SlotRange>& named) {
   for (const auto& owned : node.slots | std::views::reverse) {
@@ -56,7 +55,7 @@ std::optional<protocol::Slot> find_unnamed_slot(const scenario::NodeSpec& node,
 
 // Returns the slots that the steps or the initial views name.
 std::vector<protocol::SlotRange> list_procedure_slots(scenario::Scenario scenario) {
-  scenario.nodes.clear();
+  scenario.nodes.clear();  // named_slots() would include those of the nodes and the clients.
   scenario.clients = {};
   return named_slots(scenario);
 }
@@ -96,6 +95,7 @@ ClientProbes list_client_probes(const scenario::Scenario& scenario) {
       probes.all.push_back({"SET", key, "new"});
       probes.all.push_back({"DEL", key});
     }
+    // A command such as FLUSHALL can also lose a write to a slot that does not move.
     if (!sends_any(scenario, can_affect_every_slot)) continue;
     if (const auto slot = find_unnamed_slot(node, named))
       probes.all.push_back(make_new_key_write(*slot));

@@ -19,7 +19,7 @@ std::shared_ptr<const sim::System> allow_retries(const sim::System& system) {
   return std::make_shared<const sim::System>(std::move(spec));
 }
 
-// The priority of a choice, highest first.
+// The priority of a choice, highest first. An `external` one is never the scheduler's default.
 enum class Turn : std::uint8_t { scheduler_default, recovery, fair_step, optional_step };
 
 Turn find_turn(const sim::Choice& choice) {
@@ -48,7 +48,7 @@ std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
   scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
   const std::size_t earlier_visits = visits_[state_.fingerprint]++;
   const bool has_default = !choices_.empty() && find_turn(choices_[0]) == Turn::scheduler_default;
-  if (earlier_visits == 0 && has_default) return choices_[0].action;
+  if (earlier_visits == 0 && has_default) return choices_[0].action;  // the usual case
   // Keep the choices that fairness requires. Unless `is_fair_only`, also keep the optional steps of
   // operators and clients.
   std::erase_if(choices_, [&](const sim::Choice& choice) {

@@ -44,7 +44,7 @@ class Continuation {
   std::vector<sim::ActorId> nodes_;
   std::shared_ptr<const sim::System> system_;
   sim::SystemSpace space_;
-  sim::WorkMeter meter_;
+  sim::WorkMeter meter_;  // required by the scheduler; never read
   sim::DelayScheduler scheduler_;
   sim::ScheduledState state_;
   std::vector<sim::Choice> choices_;

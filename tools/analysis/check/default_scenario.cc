@@ -48,7 +48,7 @@ scenario::Scenario make_manual_migration(const Variation& variation) {
       "the documented migration");
 }
 
-// Returns the command that starts an atomic migration of `slots`, and the poll for its end.
+// Returns the command that migrates `slots` (each as a range "N N"), and the poll for its end.
 // SOURCE: the documentation of CLUSTER MIGRATION (Redis) and CLUSTER MIGRATESLOTS (Valkey).
 oper::Plan make_atomic_plan(bool is_redis, const std::string& from, const std::string& to,
                             const std::vector<protocol::Slot>& slots) {
@@ -74,13 +74,13 @@ void use_atomic_migration(scenario::Scenario& scenario) {
   oper::Plan& steps = scenario.operators.front().steps;
   std::map<std::pair<std::string, std::string>, std::vector<protocol::Slot>> moves;  // by from, to
   for (const oper::Step& step : steps) {
-    if (!step.move) continue;
+    if (!step.move) continue;  // Only the MIGRATE steps are needed.
     moves[{step.move->from.value, step.move->to.value}].push_back(step.move->slot.value);
   }
   steps.clear();
   for (const auto& [nodes, slots] : moves) {
     oper::Plan part = make_atomic_plan(is_redis, nodes.first, nodes.second, slots);
-    // Under `handover`, a migration may time out without a fault, so the poll must give up.
+    // In the handover proposal (slot_records) a migration may time out, so the poll must give up.
     if (dialect.has(protocol::Rule::slot_records)) part.back().error_policy.max_retries = 1;
     steps.insert(steps.end(), part.begin(), part.end());
   }
@@ -92,7 +92,7 @@ void use_atomic_migration(scenario::Scenario& scenario) {
 
 scenario::Scenario make_default_scenario(const Variation& variation, const std::string& dialect) {
   scenario::Scenario scenario = make_manual_migration(variation);
-  require_dialect(dialect);
+  require_dialect(dialect);  // throws if it is unknown
   scenario.dialects = {{dialect, {}}};
   if (variation.atomic) use_atomic_migration(scenario);
   return scenario;

@@ -16,15 +16,16 @@ std::string format_operator_step(const sim::EventLabel& label) {
 }
 
 std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind kind) {
-  if (!label.summary.empty()) return label.from + " " + label.summary;
-  if (label.to.empty()) return label.text();
-  if (!label.step.empty()) {
+  if (!label.summary.empty()) return label.from + " " + label.summary;  // "A sends B a heartbeat"
+  if (label.to.empty()) return label.text();                            // no receiver: "B crashes"
+  if (!label.step.empty()) {                                            // an operator's command
     return fmt::format("{} reaches {}{}", format_operator_step(label), label.to,
                        kind == sim::ActionKind::drop_reply ? " and its reply is lost" : "");
   }
   if (kind == sim::ActionKind::deliver) {
     return fmt::format("{} receives \"{}\" from {}", label.to, label.description, label.from);
   }
+  // All clients are one actor, and `instance` names the one that sends.
   const std::string& sender = label.instance.empty() ? label.from : label.instance;
   return fmt::format("{} sends \"{}\" to {}", sender, label.description, label.to);
 }
@@ -62,7 +63,7 @@ std::string abbreviate_command(const std::vector<std::string>& args) {
   const bool is_cluster_command = words.size() > 1 && words[0] == "CLUSTER";
   if (is_cluster_command) words.erase(words.begin());
   if (words.empty()) return {};
-  if (words[0] == "CONFIG") return join_with_spaces(words);
+  if (words[0] == "CONFIG") return join_with_spaces(words);  // The operands say what it does.
   // An operand may be spelled like a subcommand, so only its position identifies one.
   const std::size_t next = words[0] == "SETSLOT" ? 2 : 1;  // SETSLOT has the slot first
   const bool has_subcommand =

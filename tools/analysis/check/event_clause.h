@@ -22,7 +22,7 @@ std::string join_with_and(std::vector<std::string> parts);
 // Adds a full stop, and a capital unless the clause may start with the name of a key or a node.
 std::string make_sentence(std::string clause);
 
-// Returns a command without its operands: "SETSLOT NODE" for "CLUSTER SETSLOT 7 NODE B".
+// Returns a command without operands, unless CONFIG: "SETSLOT NODE" for "CLUSTER SETSLOT 7 NODE B".
 std::string abbreviate_command(const std::vector<std::string>& args);
 
 }  // namespace slotlab

@@ -13,10 +13,9 @@
 namespace slotlab {
 namespace {
 
-// Converts a run from initial state 0 to edge indices of `graph`.
 std::vector<std::uint32_t> run_to_edges(const sim::EventGraph& graph, const sim::Run& run) {
   std::vector<std::uint32_t> edges;
-  std::uint32_t state = 0;
+  std::uint32_t state = 0;  // the initial state
   for (const sim::Action action : run.actions) {
     const std::uint32_t edge = graph.find_edge(state, action);
     SIM_ASSERT(edge != UINT32_MAX, std::string("the run is not a path in the graph"));
@@ -36,7 +35,7 @@ sim::Run edges_to_run(const sim::EventGraph& graph, const std::vector<std::uint3
 std::string find_undecided_reason(const sim::ExploreResult& search,
                                   std::optional<std::size_t> selected) {
   if (search.stopped_by == sim::StopCause::delays || search.stopped_by == sim::StopCause::decided) {
-    return "explanations require a complete exhaustive search";
+    return "explanations require a complete exhaustive search";  // This one has ended early.
   }
   if (!search.complete) {
     return fmt::format("the search is incomplete ({})", format_stop_cause(*search.stopped_by));
@@ -50,8 +49,7 @@ std::string find_undecided_reason(const sim::ExploreResult& search,
   return {};
 }
 
-// Describes the last violating state of the counterexample.
-std::string describe_violating_state(const CheckTarget& target, const ExplanationReport& report) {
+std::string describe_last_violation(const CheckTarget& target, const ExplanationReport& report) {
   const std::size_t property = *report.property;
   const auto states =
       sim::states_along(*target.space, edges_to_run(report.graph, report.explanation->run));
@@ -66,23 +64,23 @@ std::string describe_violating_state(const CheckTarget& target, const Explanatio
   return fmt::format("'{}' does not hold", target.space->property_name(property));
 }
 
-// REQUIRES: report.property is violated. `target.reduced`, if set, omits the uninvolved nodes.
+// Builds the graph of `target`, and fills in `report`. REQUIRES: report.property is violated.
 void explain_graph(const CheckTarget& target, const ExplainOptions& options,
                    ExplanationReport& report) {
-  const CheckTarget& explored = target.searched();
-  const sim::Space& space = *explored.space;
+  const sim::Space& space = *target.space;
   const std::size_t property = *report.property;
-  const bool has_faults = dynamic_cast<const sim::SystemSpace*>(&space) != nullptr;
-  report.inconclusive_reason = sim::build_event_graph(
-      space, {.has_faults = has_faults, .budget = options.budget}, report.graph);
+  const bool is_actor_system = dynamic_cast<const sim::SystemSpace*>(&space) != nullptr;
+  report.inconclusive_reason = sim::build_event_graph(  // Only actor systems mark their faults.
+      space, {.has_faults = is_actor_system, .budget = options.budget}, report.graph);
   if (!report.inconclusive_reason.empty()) return;
   const sim::Modality modality = space.property_modality(property);
   if (modality == sim::Modality::leads_to) {
+    // A state alone does not show whether an earlier P still awaits its Q, so add that as a flag.
     report.graph = sim::track_obligations(report.graph, property);
   }
   sim::ExplainOptions analysis{.property = property, .budget = options.budget};
   analysis.violation_kind = sim::select_violation_kind(report.graph, property, modality);
-  if (options.trace != nullptr) {
+  if (options.trace != nullptr) {  // project_trace() skips the messages that `space` drops.
     analysis.run = run_to_edges(report.graph, project_trace(space, *options.trace));
   }
   report.explanation = sim::explain(report.graph, analysis);
@@ -94,7 +92,7 @@ void explain_graph(const CheckTarget& target, const ExplainOptions& options,
   if (const auto& safe_run = report.explanation->safe_run) {
     report.safe_run = make_timeline(space, edges_to_run(report.graph, *safe_run));
   }
-  report.violation = describe_violating_state(explored, report);
+  report.violation = describe_last_violation(target, report);
 }
 
 }  // namespace
@@ -110,7 +108,8 @@ ExplanationReport explain_result(const CheckTarget& target, const CheckResult& r
   if (!report.inconclusive_reason.empty() || !report.property) return report;
   const sim::PropertyResult& property = search.properties[*report.property];
   if (property.verdict != sim::Verdict::violated || !property.run) return report;
-  if (target.system && target.search == SearchKind::full) {
+  // Both kinds are exhaustive: `exact` drops the messages without effect, and `full` keeps them.
+  if (target.system && target.search == SearchKind::full) {  // Textbook models have no `system`.
     report.inconclusive_reason = "explanations require the exact search";
   } else if (search.states > options.max_states) {
     report.inconclusive_reason =
@@ -118,7 +117,8 @@ ExplanationReport explain_result(const CheckTarget& target, const CheckResult& r
                     format_count(search.states, "state"), format_number(options.max_states));
   } else {
     context.on_progress("analysing the state graph");
-    explain_graph(find_run_target(target, result, *report.property), options, report);
+    // Use the cluster in which the run was found: with its epochs and IDs, without pruned nodes.
+    explain_graph(find_run_target(target, result, *report.property).searched(), options, report);
   }
   return report;
 }

@@ -107,7 +107,7 @@ InitialOrders::InitialOrders(const CheckTarget& target)
 // C1 or D1 moves. So C1 < D1 is fixed in all orders.
 void InitialOrders::add_symmetric_pairs() {
   const std::vector<Involvement> involvement = scenario::find_involvement(scenario_);
-  std::map<std::ptrdiff_t, std::size_t> first_by_size;
+  std::map<std::ptrdiff_t, std::size_t> first_by_replica_count;
   for (std::size_t i = 0; i < scenario_.nodes.size(); ++i) {
     const scenario::NodeSpec& node = scenario_.nodes[i];
     if (!node.replica_of || has_stated_id_[i] || node.no_failover) continue;
@@ -116,7 +116,7 @@ void InitialOrders::add_symmetric_pairs() {
       continue;
     const auto size =
         std::ranges::count(scenario_.nodes, node.replica_of, &scenario::NodeSpec::replica_of);
-    const auto [first, is_new] = first_by_size.try_emplace(size, i);
+    const auto [first, is_new] = first_by_replica_count.try_emplace(size, i);
     if (!is_new) symmetric_.push_back({first->second, i});
   }
 }
@@ -164,7 +164,7 @@ const std::shared_ptr<CheckTarget>& InitialOrders::target(std::size_t index) {
 }
 
 std::shared_ptr<CheckTarget> InitialOrders::compile(const Order& order) const {
-  scenario::Scenario ordered = scenario_;
+  scenario::Scenario ordered = scenario_;  // States only what differs from the order of the file.
   for (std::size_t i = 0; i < ordered.nodes.size(); ++i) {
     scenario::NodeSpec& node = ordered.nodes[i];
     if (order.ids != orders_.front().ids) node.id = {.value = order.ids[i], .at = node.name.at};
@@ -201,7 +201,7 @@ std::vector<InitialOrders::IdPair> InitialOrders::list_compared_ids(
     pairs.push_back(order.ids[a] < order.ids[b] ? IdPair{a, b} : IdPair{b, a});
   }
   std::vector by_rank(ranks == nullptr ? 1 : ranks->size(), pairs);
-  sim::share_results(ranks, by_rank);
+  sim::share_results(ranks, by_rank);  // Element N now has the pairs of rank N.
   std::set<IdPair> all;
   for (const std::vector<IdPair>& each : by_rank) all.insert(each.begin(), each.end());
   return {all.begin(), all.end()};
@@ -251,13 +251,13 @@ void InitialOrders::add_id_orders(std::size_t index, sim::Communicator* ranks) {
 std::string InitialOrders::describe(std::size_t index, const sim::Run& run) const {
   Order order = orders_.at(index);
   std::vector<IdPair> compared;
-  if (!order.chosen.empty()) {
+  if (!order.chosen.empty()) {      // Otherwise no other order of the IDs was tried.
     order.target = compile(order);  // A fresh target records only the comparisons of this run.
     Continuation replay(order.target->searched());
     for (const sim::Action action : run.actions) replay.take(action);
     replay.finish([](const sim::SystemView&) {});
     compared = list_compared_ids(order, nullptr);
-    std::erase_if(compared, [&](IdPair pair) {
+    std::erase_if(compared, [&](IdPair pair) {  // omits interchangeable replicas
       return std::ranges::count(symmetric_, pair.greater, &IdPair::greater) > 0;
     });
   }

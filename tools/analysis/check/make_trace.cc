@@ -26,9 +26,9 @@ std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResul
   if (!reported) return std::nullopt;
   const sim::PropertyResult& property = result.search.properties[*reported];
   const bool is_exhaustive = property.found_by == sim::SearchStage::exhaustive;
-  sim::Trace trace =
-      make_trace(find_run_target(target, result, *reported),
-                 is_exhaustive ? "exhaustive" : "bounded", *result.timelines[*reported]);
+  const char* const driver = is_exhaustive ? "exhaustive" : "bounded";
+  const CheckTarget& ordered = find_run_target(target, result, *reported);  // with its epochs, IDs
+  sim::Trace trace = make_trace(ordered, driver, *result.timelines[*reported]);
   if (property.verdict == sim::Verdict::violated) trace.property = property.name;
   return trace;
 }

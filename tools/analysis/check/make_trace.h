@@ -8,14 +8,15 @@
 
 namespace slotlab {
 
-// Returns a trace with the target's scenario and dialect, but no events.
+// Returns a trace with the target's scenario and dialect, but no events. `driver` records what
+// has chosen the events, such as "exhaustive" or "random".
 sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver);
 
 // Returns a trace with the events of `timeline`, without timestamps.
 sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
                       const Timeline& timeline);
 
-// Returns the trace of find_displayed_property(result), if there is one.
+// Returns the trace of the counterexample or witness that the report shows, if there is one.
 std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result);
 
 }  // namespace slotlab

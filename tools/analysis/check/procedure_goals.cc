@@ -65,15 +65,15 @@ void add_effect_goals(const CheckTarget& target, sim::ActorId id, const oper::Pl
                      sim::Modality::sometimes, test_step(id, step.label.value, effect), nullptr});
   };
   const bool is_reply_used = std::ranges::any_of(plan, [&](const oper::Step& other) {
-    return other.only_if && other.only_if->step == step.label;
+    return other.only_if && other.only_if->step == step.label;  // An `if` may expect the error.
   });
   if (step.error_policy.on_error == oper::OnError::proceed && !is_reply_used)
-    add("fails in every run, and the procedure ignores the error", nullptr);
+    add("fails in every run, and the procedure ignores the error", /*effect=*/nullptr);
   if (!step.send) return;
   if (scenario::find_command_action(*step.send) == "MEET") {
     const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
-    const auto knows =
-        std::bind_front(knows_met_node, binding.nodes, binding.resolve(step.send->args));
+    const auto meet = binding.resolve(step.send->args);  // with addresses in place of node names
+    const auto knows = std::bind_front(knows_met_node, binding.nodes, meet);
     add("joins the nodes in no run", test_shard(target, step.to.value, knows));
   }
   if (const std::string peer = find_conditional_destination(step); !peer.empty()) {

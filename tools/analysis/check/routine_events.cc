@@ -20,6 +20,7 @@ void hide_role_details(TimelineEvent& event) {
   }
 }
 
+// An anchor slot exists only so that its master has a slot, and is of no interest to the user.
 void hide_anchor_slot(const std::string& slot, TimelineEvent& event) {
   const auto is_hidden = [&](const sim::Fact& fact) { return fact.subject == "owner of " + slot; };
   std::erase_if(event.gained, is_hidden);
@@ -30,7 +31,7 @@ void hide_anchor_slot(const std::string& slot, TimelineEvent& event) {
 }
 
 // Returns the activity to which an internal step or a message of a node belongs. Returns "" for
-// other events, including calls, which are steps with a peer. args[0] names the step or message.
+// other events, including commands (steps with a peer). args[0] names the step or message.
 std::string find_routine_activity(const sim::EventId& id) {
   static const std::map<std::string, std::set<std::string>> kActivities = {
       {"gossip", {"heartbeat", "heartbeat-reply", "ping", "HEARTBEAT", "PING", "PONG", "UPDATE"}},
@@ -42,19 +43,19 @@ std::string find_routine_activity(const sim::EventId& id) {
       {"replication",
        {"ack", "full-sync", "sync-request", "sync-data", "load-snapshot", "detach",
         "replica-crashed"}}};
-  const bool is_call = id.kind != sim::EventKind::deliver && !id.peer.empty();
+  const bool is_command = id.kind != sim::EventKind::deliver && !id.peer.empty();
   for (const auto& [activity, names] : kActivities) {
-    if (!is_call && !id.args.empty() && names.contains(id.args.front())) return activity;
+    if (!is_command && !id.args.empty() && names.contains(id.args.front())) return activity;
   }
   return {};
 }
 
 }  // namespace
 
-void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& timeline) {
+void mark_routine_events(const CheckTarget& target, std::size_t kept_event, Timeline& timeline) {
   std::set<std::string> subjects = {"role"};  // A change of one of these is never routine.
   for (std::size_t i = 0; i < target.roles->slots.count(); ++i) {
-    protocol::SlotSet slot;
+    protocol::SlotSet slot;  // One slot, or a range that the model treats as one.
     slot.add(static_cast<protocol::SlotClass>(i));
     const std::string name = protocol::format_slots(target.roles->slots, slot);
     subjects.insert("keys of " + name);
@@ -64,13 +65,13 @@ void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& 
       for (TimelineEvent& event : timeline.events) hide_anchor_slot(name, event);
     }
   }
-  const auto is_significant = [&](const sim::Fact& fact) {
+  const auto is_significant = [&](const sim::Fact& fact) {  // authoritative: a node's own epoch
     return fact.authoritative || fact.significant || subjects.contains(fact.subject);
   };
   for (std::size_t i = 0; i < timeline.events.size(); ++i) {
     TimelineEvent& event = timeline.events[i];
     hide_role_details(event);
-    if (i + 1 == keep || !event.replies.empty() ||
+    if (i + 1 == kept_event || !event.replies.empty() ||
         std::ranges::any_of(event.gained, is_significant) ||
         std::ranges::any_of(event.lost, is_significant)) {
       continue;

@@ -39,7 +39,7 @@ void RunMonitor::observe(const std::vector<sim::Property>& properties, const sim
 
 void RunMonitor::observe(const sim::Space& space, const std::vector<std::uint32_t>& state,
                          std::size_t events) {
-  const sim::PropertyBits bits = space.check(state);
+  const sim::PropertyBits bits = space.check(state);  // Bit i is the value of P for property i.
   for (std::size_t i = 0; i < verdicts_.size(); ++i) {
     record(i, (bits >> i & 1) != 0, events, [&] { return space.explain(i, state); });
   }

@@ -47,7 +47,6 @@ class RunMonitor {
   std::vector<std::optional<std::size_t>> last_false_;  // Per property: when P was last false.
 };
 
-// Returns one verdict per property of `space`.
 // REQUIRES: `run` is a path in `space`.
 std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& run);
 

@@ -1,4 +1,4 @@
-// Each search() runs one engine of sim/, and then applies the rules of search.h in apply_guards().
+// Each search() runs one engine of sim/, and then applies the rules at the top of search.h.
 #include "tools/analysis/check/search.h"
 
 #include <fmt/format.h>
@@ -32,6 +32,7 @@ std::string encode_node_feature(const sim::Actor& actor) {
   return out.str();
 }
 
+// A search may have only some of the properties, so this looks up the index in the target.
 sim::Severity find_run_severity(const CheckTarget& target,
                                 const std::shared_ptr<Classifier>& classifier,
                                 const sim::Property& property, const sim::Run& run) {
@@ -43,7 +44,7 @@ sim::Severity find_run_severity(const CheckTarget& target,
   SIM_ASSERT(false, property.name);
 }
 
-// REQUIRES: `space` was fully explored.
+// An operator's phase is the number of steps that it has completed. REQUIRES: a complete search.
 sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
   sim::SearchCoverage coverage;
   for (std::size_t rule = 0; rule < space.system().spec().faults.size(); ++rule) {
@@ -57,7 +58,7 @@ sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
 
 // TCP does not drop messages, so a counterexample that overflows a link may be spurious.
 void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
-  if (!target.system) return;
+  if (!target.system) return;  // A textbook model, not a scenario.
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (!property.run || property.verdict != sim::Verdict::violated) continue;
@@ -76,7 +77,6 @@ void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
   }
 }
 
-// Returns "no run completes step 2", or an empty string.
 std::string find_unreached_step(const CheckTarget& target, const sim::SearchCoverage& coverage) {
   return describe_unreached_step(*target.scenario, [&](std::size_t i) {
     return coverage.max_phase[sim::index(target.roles->operators[i])];
@@ -97,16 +97,19 @@ std::string find_coverage_gap(const CheckTarget& target, const CheckResult& resu
   if (std::ranges::any_of(result.search.properties, reports_progress)) return {};
   const std::string step = find_unreached_step(target, result.coverage);
   // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish.
-  const bool always_stops = result.stop && result.stop->is_certain;
-  return step.empty() && always_stops ? "no run completes the procedure" : step;
+  const std::optional<ProcedureStop>& stuck_operator = result.stop;
+  const bool is_always_stuck = stuck_operator && stuck_operator->is_certain;
+  return step.empty() && is_always_stuck ? "no run completes the procedure" : step;
 }
 
-CheckResult apply_guards(const CheckTarget& target, const auto& request, CheckResult result) {
+CheckResult reject_unsound_verdicts(const CheckTarget& target, const auto& request,
+                                    CheckResult result) {
   result.unhonoured = describe_unhonoured(target);
+  const std::string& unmodelled = result.unchecked();  // `unhonoured`, or a missing server rule
   for (sim::PropertyResult& property : result.search.properties) {
-    if (result.unchecked().empty() || property.run) continue;
+    if (unmodelled.empty() || property.run) continue;
     property.verdict = sim::Verdict::inconclusive;
-    property.explanation = result.unchecked();
+    property.explanation = unmodelled;
   }
   if (request.requires_coverage) require_coverage(target, result);
   reject_overflowing_runs(target, result);
@@ -118,13 +121,13 @@ CheckResult apply_guards(const CheckTarget& target, const auto& request, CheckRe
 CheckResult search(const CheckTarget& target, const ExhaustiveSearch& request) {
   CheckResult result;
   result.search = sim::explore(*target.space, request.options);
-  sim::concretize(*target.space, *target.full_space(), result.search);
+  sim::concretize(*target.space, *target.full_space(), result.search);  // Undoes the reduction.
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-    result.gaps.push_back(target.space->describe_approximation(i));
+    result.gaps.push_back(target.space->describe_approximation(i));  // why a pass is no proof
   }
   const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
   if (space != nullptr && result.search.complete) result.coverage = compute_coverage(*space);
-  return apply_guards(target, request, std::move(result));
+  return reject_unsound_verdicts(target, request, std::move(result));
 }
 
 CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
@@ -132,7 +135,7 @@ CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
   if (!request.properties.empty()) model.properties.clear();
   for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
   if (std::ranges::count(model.properties, kGoal, &sim::Property::name) > 0) {
-    model.make_classifier = nullptr;  // A goal has no severity.
+    model.make_classifier = nullptr;  // kGoal, the task of a `learn` level, has no severity.
   }
   sim::BoundedResult bounded = sim::search_bounded(model, request.options);
   CheckResult result;
@@ -141,7 +144,7 @@ CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
   result.walks = std::move(bounded.walks);
   result.gaps = std::move(bounded.gaps);
   result.coverage = std::move(bounded.coverage);
-  return apply_guards(target, request, std::move(result));
+  return reject_unsound_verdicts(target, request, std::move(result));
 }
 
 sim::BoundedModel make_bounded_model(const CheckTarget& target) {
@@ -151,7 +154,7 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target) {
   };
   sim::BoundedModel model{target.system, target.properties, target.roles->nodes,
                           encode_node_feature, make_classifier};
-  if (!target.has_bystanders) return model;
+  if (!target.has_bystanders) return model;  // Uninvolved nodes, whose gossip is never delayed.
   const auto involvement = scenario::find_involvement(*target.scenario);
   for (std::size_t i = 0; i < involvement.size(); ++i) {
     if (involvement[i] == scenario::Involvement::bystander) {
@@ -162,7 +165,8 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target) {
 }
 
 void require_coverage(const CheckTarget& target, CheckResult& result) {
-  if (!target.system || (!result.search.complete && !result.completed_delays())) return;
+  const bool is_cut_short = !result.search.complete && !result.completed_delays();
+  if (!target.system || is_cut_short) return;  // A longer search might reach the rest.
   const std::string scope =
       result.search.complete ? "" : " " + sim::format_delay_bound(*result.bounded);
   result.unreached_step = find_unreached_step(target, result.coverage);

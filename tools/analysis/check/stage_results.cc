@@ -36,7 +36,7 @@ void PropertyEvidence::add_run(const sim::PropertyResult& found, std::size_t fou
 }
 
 void add_statistics(sim::ExploreResult& total, const sim::ExploreResult& other) {
-  if (total.states == 0) {
+  if (total.states == 0) {  // The first search also supplies the members that are not counts.
     total = other;
     return;
   }
@@ -72,9 +72,10 @@ ProcedureStop describe_stop(const CheckTarget& target, const sim::Run& run) {
   for (const sim::ActorId id : target.roles->operators) {
     const auto& op = static_cast<const oper::Operator&>(world.actor(id));
     if (op.is_done() || (!op.is_refused() && !stop.step.empty())) continue;
+    // phase() counts the finished steps. Those of a tool, such as redis-cli, are not the user's.
     if (!op.config().tool) stop.step = op.plan().at(op.phase()).label.value;
     stop.reply = printable(op.format_error());
-    if (op.is_refused()) break;
+    if (op.is_refused()) break;  // It has got an error.
   }
   stop.open_slot = properties::find_violation(
       properties::make_property(properties::kNoOpenSlots, sim::Modality::always, target.roles),

@@ -32,7 +32,6 @@ struct PropertyEvidence {
                std::uint32_t found_delays);
 };
 
-// Adds the counts of `other` to `total`.
 void add_statistics(sim::ExploreResult& total, const sim::ExploreResult& other);
 
 // Returns the verdict. `shortfall` says why less than the minimum was searched, or is empty.

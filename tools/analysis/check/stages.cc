@@ -1,6 +1,6 @@
 // StageRunner::run() has the sequence of the stages. The functions after it run one stage each.
-//   level N             all runs with up to N deviations ("delays") from a default schedule
-//   order               one choice of the initial config epochs and node IDs (initial_orders.h)
+//   goal                an added `sometimes` property, such as "the procedure is done"
+//   probe               one added client command, whose write or read may show damage
 //   default properties  those of a scenario without a `check` key; the others are "named"
 //   decided             no further run can change the verdict or the severity of a property
 #include "tools/analysis/check/stages.h"
@@ -59,7 +59,7 @@ bool has_deep_failover(const scenario::Scenario& scenario) {
 bool can_wait_forever(const scenario::Scenario& scenario) {
   return std::ranges::any_of(scenario.operators, [](const scenario::OperatorSpec& op) {
     return op.wait_for || std::ranges::any_of(op.steps, [](const oper::Step& step) {
-             return step.wait_for || step.error_policy.max_retries == 0;
+             return step.wait_for || step.error_policy.max_retries == 0;  // 0 means unlimited
            });
   });
 }
@@ -116,8 +116,8 @@ class StageRunner {
     } else if (target_.search == SearchKind::full) {
       try_exhaustive_search(UINT64_MAX);
       if (!exhaustive_.complete || !has_default_checks_) return finish();
-      search_levels(kMinDelays, UINT64_MAX);  // for the severity
-    } else if (has_default_checks_ && !options_.needs_graph) {
+      search_levels(kMinDelays, UINT64_MAX);  // Looks for a more severe violation.
+    } else if (has_default_checks_ && !options_.needs_graph) {  // --explain needs the state graph
       search_default_properties();
     } else {
       search_named_properties();
@@ -193,7 +193,7 @@ class StageRunner {
     for (std::size_t order = 0; order < orders_.size(); ++order) {
       const sim::ExploreResult found = explore_order(order, max_states);
       add_statistics(exhaustive_, found);
-      exhaustive_.complete = false;
+      exhaustive_.complete = false;  // until the last order is done
       is_converging_ =
           found.stopped_by == sim::StopCause::states && found.frontier_size < found.states / 3;
       if (!found.complete) {
@@ -205,7 +205,7 @@ class StageRunner {
         if (!verdicts[p] || is_inconclusive) verdicts[p] = found.properties[p];
       }
     }
-    if (orders_.is_truncated()) return;
+    if (orders_.is_truncated()) return;  // There were too many orders to search them all.
     exhaustive_.complete = true;
     for (std::size_t p = 0; p < verdicts.size(); ++p) evidence_[p].exhaustive = verdicts[p];
   }
@@ -232,7 +232,7 @@ class StageRunner {
   // The exhaustive search has one run for each violated invariant, and others may be more severe.
   // But none is if every invariant is eventually true forever, and no failover can be undone.
   void prove_recovery() {
-    if (target_.scenario->has_replicas()) return;
+    if (target_.scenario->has_replicas()) return;  // A failover could be undone.
     scenario::Scenario relaxed = *target_.scenario;
     relaxed.checks.clear();
     for (const PropertyEvidence& each : checked()) {
@@ -270,7 +270,7 @@ class StageRunner {
   // Records a search of one order. found.search.properties[i] is the property `indices[i]`.
   void record(std::size_t order, const CheckResult& found, const std::vector<std::size_t>& indices,
               std::uint32_t delays) {
-    orders_.add_id_orders(order, context_.communicator);
+    orders_.add_id_orders(order, context_.communicator);  // Reverses the IDs that were compared.
     for (std::size_t i = 0; i < indices.size(); ++i) {
       PropertyEvidence& evidence = evidence_[indices[i]];
       const sim::PropertyResult& property = found.search.properties[i];
@@ -328,7 +328,7 @@ class StageRunner {
           find_work_left(max_work) / ((orders_.size() - order + 1) / 2);
       const sim::ExploreResult found = search_order(order, request, level).search;
       add_statistics(levels_, found);
-      if (found.stopped_by != sim::StopCause::delays) {
+      if (found.stopped_by != sim::StopCause::delays) {  // `delays` means a complete level.
         limited_by_ = *found.stopped_by;
         return false;
       }
@@ -364,7 +364,7 @@ class StageRunner {
                                                           epoch_orders_, orders_.size());
     for (std::size_t order = 0; order < count && can_continue() && work_ < max_work; ++order) {
       BoundedSearch request = make_request();
-      request.options.max_level_work = 0;
+      request.options.max_level_work = 0;  // no levels, only walks
       request.options.max_total_work =
           std::max(find_work_left(max_work) / (count - order), kMinFollowUpWork);
       request.options.seed = budget_ + order;  // A greater budget does not repeat the same walks.
@@ -525,6 +525,7 @@ class StageRunner {
   }
 
   // Prefers an endless wait, then an error in a run without faults and delays, then any other stop.
+  // A "stop" is a run in which an operator gets no further, not the end of a search.
   std::optional<ProcedureStop> find_stop() {
     if (goals().empty()) return std::nullopt;
     const bool has_verdict = exhaustive_.complete || describe_shortfall().empty();
@@ -532,8 +533,8 @@ class StageRunner {
       if (const auto endless = find_endless_wait()) return endless;
     }
     std::optional<ProcedureStop> stop = describe_stop_of(goals()[kRefusedGoal]);
-    const bool is_routine = stop && !stop->needs_fault && !stop->needs_delay;
-    if (!is_routine && !has_failed() && !cancelled_by_) {
+    const bool is_on_default_schedule = stop && !stop->needs_fault && !stop->needs_delay;
+    if (!is_on_default_schedule && !has_failed() && !cancelled_by_) {
       const auto unfinished = find_unfinished_run();
       if (unfinished && (!stop || !unfinished->needs_fault)) stop = unfinished;
     }
@@ -548,6 +549,7 @@ class StageRunner {
     if (result_.stop && result_.stop->is_endless)
       return "a run that never ends cannot be judged; limit the step's 'retries'";
     for (const PropertyEvidence& effect : goals().subspan(kFirstEffectGoal)) {
+      // The name of such a goal is the report: "step 2 (CLUSTER MEET D) joins the nodes in no run".
       if (!effect.worst.run && goals()[kDoneGoal].worst.run) return effect.worst.name;
     }
     return describe_untracked_write(*target_.scenario);
@@ -560,6 +562,7 @@ class StageRunner {
     return fmt::format("level {} is incomplete", count_complete_levels());
   }
 
+  // Reports the counts of one stage, and why the search ended. A later cause overrides an earlier.
   void set_statistics() {
     const bool shows_levels =
         !exhaustive_.complete && (count_complete_levels() > 0 || exhaustive_limit_ == 0);
@@ -622,8 +625,8 @@ class StageRunner {
   bool is_converging_ = false;              // It would probably have finished with a higher one.
   bool has_bounded_search_ = false;
   sim::BoundedSummary summary_;
-  std::vector<sim::Bound> bounds_;
-  std::string omission_;
+  std::vector<sim::Bound> bounds_;  // Limits such as "1 crash of B", and whether a run hit them.
+  std::string omission_;  // A server rule that a run has needed, but that the model lacks.
   sim::StopCause limited_by_ = sim::StopCause::states;  // Why the last incomplete stage ended.
   std::optional<sim::StopCause> cancelled_by_;          // Ends all stages.
   CheckResult result_;

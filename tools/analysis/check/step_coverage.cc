@@ -19,7 +19,7 @@ namespace {
 bool is_unmodelled_on(const sim::Actor& node, sim::ActorId caller,
                       const protocol::Command& command) {
   sim::Effects effects;
-  node.clone()->receive(caller, 0, command, effects);
+  node.clone()->receive(caller, /*stream=*/0, command, effects);
   return std::ranges::any_of(effects.outputs, [](const sim::Output& output) {
     const auto* message = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
     return message != nullptr && message->reply.is_unmodelled;
@@ -32,17 +32,17 @@ bool is_unmodelled_on(const sim::Actor& node, sim::ActorId caller,
 std::string describe_unmodelled_step(const CheckTarget& target) {
   const sim::World world(target.system);
   const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
+  const auto& any_node = static_cast<const node::Node&>(world.actor(target.roles->nodes.front()));
+  const bool has_migrateslots = any_node.settings().migrations == node::AtomicMigration::by_source;
   for (std::size_t i = 0; i < target.scenario->operators.size(); ++i) {
     const auto& tool = target.scenario->operators[i].tool;
-    const auto& first = static_cast<const node::Node&>(world.actor(target.roles->nodes.front()));
-    if (tool && tool->version == oper::ToolVersion::valkey_cli_9_1_atomic &&
-        first.settings().migrations != node::AtomicMigration::by_source) {
+    if (tool && tool->version == oper::ToolVersion::valkey_cli_9_1_atomic && !has_migrateslots) {
       return "only Valkey 9 accepts the tool's atomic migration; use --dialect valkey-9";
     }
     for (const oper::Step& step : target.scenario->operators[i].steps) {
       if (!step.send) continue;
       protocol::Command command;
-      command.args = binding.resolve(step.send->args);
+      command.args = binding.resolve(step.send->args);  // Node names become IDs and addresses.
       // A command with a key is tried on all nodes, since only the slot's owner executes it.
       const bool is_routed = std::ranges::count(step.send->args, oper::CommandArg::Kind::key,
                                                 &oper::CommandArg::kind) > 0;

@@ -16,7 +16,6 @@ bool is_scenario_file(const std::filesystem::path& path) {
   return path.extension() == ".yaml" || path.extension() == ".yml";
 }
 
-// Whether `file` is one of the built-in scenarios in large/, which are slow.
 bool is_builtin_large(const std::filesystem::path& file) {
   return file.parent_path().filename() == "large" &&
          scenario::find_builtin("large/" + file.stem().string()) != nullptr;
@@ -85,9 +84,9 @@ std::vector<std::string> find_scenario_files(const std::vector<std::string>& pat
       continue;
     }
     const std::vector<std::string> found = list_scenario_directory(path);
-    const bool has_only_large = std::ranges::all_of(found, is_builtin_large);
+    const bool names_large_directory = std::ranges::all_of(found, is_builtin_large);
     for (const std::string& file : found) {
-      if (has_only_large || !is_builtin_large(file)) {
+      if (names_large_directory || !is_builtin_large(file)) {
         files.push_back(file);
       } else if (omitted != nullptr) {
         omitted->push_back(file);

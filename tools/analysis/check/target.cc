@@ -108,7 +108,7 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
                            std::optional<SearchKind> search) {
   CheckTarget target;
   const bool listed = !dialect || is_listed_dialect(scenario, *dialect);
-  if (!listed) require_dialect(*dialect);
+  if (!listed) require_dialect(*dialect);  // The loader has validated the listed ones.
   scenario::CompiledScenario compiled =
       scenario::build(scenario, {.dialect = dialect.value_or("")});
   target.name = scenario.file;
@@ -137,7 +137,7 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   return target;
 }
 
-// Returns a property that `goal` names and whose predicate can be approximate, or null. A node or
+// Returns a property in `goal` that cannot be evaluated exactly in every state, or null. A node or
 // key named like a property also matches. That is safe: at worst, a result becomes inconclusive.
 const properties::PropertyInfo* find_approximate_property(std::string_view goal) {
   for (std::size_t begin = 0; begin < goal.size();) {
@@ -190,8 +190,7 @@ void set_reachability_goal(const std::string& goal, CheckTarget& target) {
       .name = goal,
       .modality = sim::Modality::sometimes,
       .holds = properties::parse_goal(goal, target.roles, target.system->spec().names),
-      .then = nullptr,
-      .explain = nullptr};
+      .then = nullptr};
   if (const auto* property = find_approximate_property(goal)) {
     reached.describe_approximation = property->describe_approximation;
   }

@@ -20,11 +20,11 @@ namespace slotlab {
 struct CheckTarget {
   std::string name;  // The path or textbook:SPEC, as given.
   std::string title;
-  std::string dialect;  // Empty for textbook models.
-  SearchKind search = SearchKind::exact;
+  std::string dialect;                    // Empty for textbook models.
+  SearchKind search = SearchKind::exact;  // `exact` drops inert (no-op) messages; `full` none.
   // The states to explore. It is mutable because it caches transitions, which reset_space() frees.
   mutable std::unique_ptr<sim::Space> space;
-  // Creates the space of SearchKind::full, which also keeps the messages that have no effect.
+  // Creates the space of SearchKind::full, which has more states, but gives the same verdicts.
   std::function<std::unique_ptr<sim::Space>()> full_space;
   std::shared_ptr<const sim::System> system;  // Null for textbook models.
   std::vector<sim::Property> properties;      // In the order of `space`; empty for textbook models.
@@ -98,7 +98,6 @@ CheckTarget make_target(const scenario::Scenario& scenario,
 CheckTarget parse_target(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,
                          std::optional<SearchKind> search);
-// Returns the dialects listed in a scenario file.
 // ERRORS: throws InputError for an unreadable or invalid file.
 std::vector<std::string> read_scenario_dialects(const std::string& file);
 bool is_textbook(const std::string& path);

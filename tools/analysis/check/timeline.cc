@@ -25,7 +25,7 @@ bool is_implied_change(const TimelineEvent& event, const sim::Fact& fact) {
   return fact.routine || (fact.subject != sim::kStatus && gains_subject(event, fact, sim::kStatus));
 }
 
-// Returns "sender -> receiver", or an empty string if the event has no receiver.
+// Returns "sender -> receiver", or "" without a receiver. `instance` tells several clients apart.
 std::string format_endpoints(const sim::EventLabel& label) {
   if (label.to.empty()) return {};
   const std::string instance = label.instance.empty() ? "" : " " + label.instance;
@@ -104,12 +104,8 @@ Timeline make_timeline(const sim::Space& space, const sim::Run& run) {
 }
 
 TimelineEvent make_timeline_event(const sim::System& system, const sim::World::Event& event) {
-  TimelineEvent result{.label = event.label,
-                       .gained = event.gained,
-                       .lost = event.lost,
-                       .notes = event.notes,
-                       .replies = {},
-                       .at = {}};
+  TimelineEvent result{
+      .label = event.label, .gained = event.gained, .lost = event.lost, .notes = event.notes};
   for (const sim::World::Event::Reply& reply : event.replies) {
     result.replies.push_back({.caller = system.name(reply.caller),
                               .text = reply.text,

@@ -18,14 +18,14 @@ struct TimelineEvent {
   struct Reply {
     std::string caller;  // The actor that receives the reply.
     std::string text;
-    bool routine = false;  // See sim::Message::is_routine_reply().
+    bool routine = false;  // Not worth showing, such as +OK.
   };
   sim::EventLabel label;
   std::vector<sim::Fact> gained;  // Facts added to local views: "B: importing 7 from A".
   std::vector<sim::Fact> lost;    // Facts removed from local views.
   std::vector<sim::Note> notes;   // Diagnostic notes recorded by handlers.
-  std::vector<Reply> replies;
-  std::optional<sim::Instant> at;  // Virtual time, if the run is timed.
+  std::vector<Reply> replies = {};
+  std::optional<sim::Instant> at = {};  // Virtual time, if the run is timed.
   // Set for a routine event that a summary may fold: "gossip", "failure detection", "election".
   std::string routine_activity = {};
 };

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t kMaxListedEvents = 10;
 
-// Valid values of the `driver` header; see docs/reference/formats.md.
+// Valid values of the `driver` header, which says what has chosen the events of the trace.
 const std::vector<std::string> kTraceDrivers = {
     "exhaustive", "bounded", "timed", "random", "replay", sim::kSessionDriver, sim::kServerDriver};
 
@@ -89,7 +89,7 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
                                  error.at().line, error.message()));
   }
   if (!trace.property.empty()) {
-    find_property_index(*target.space, trace.property, "property of the trace");
+    find_property_index(*target.space, trace.property, "property of the trace");  // throws if none
   }
   return target;
 }

@@ -39,7 +39,6 @@ sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace);
 std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,
                                    const sim::Trace& trace, const std::string& path);
 
-// Returns the index of the property `name`.
 // ERRORS: throws InputError if there is none. Its message starts with `flag`, the name's origin.
 std::size_t find_property_index(const sim::Space& space, const std::string& name,
                                 const std::string& flag);

@@ -24,7 +24,7 @@ class CounterexampleValidator {
     const std::size_t cycle_start = timeline.cycle_start.value_or(events.size());
     if (!replay(events.first(cycle_start))) return std::nullopt;
     if (property_.modality == always || property_.modality == sometimes) {
-      while (!was_decided_ && !is_decided()) {
+      while (!was_decided_ && !is_decided()) {  // Commands to pruned nodes may be outstanding.
         if (!step_pruned_nodes()) return std::nullopt;
       }
     } else if (!close_cycle(events.subspan(cycle_start)) || !is_permanently_violated()) {
@@ -96,18 +96,18 @@ class CounterexampleValidator {
     return false;
   }
 
+  // Whether the action must eventually happen if it stays enabled. A fault need not.
   bool is_fair(sim::Action action) const {
     if (action.kind() != sim::ActionKind::step) {
       return action.kind() == sim::ActionKind::deliver ||
              action.kind() == sim::ActionKind::recovery;
     }
+    const sim::StepCode code = action.b();
     return std::ranges::any_of(world_.enabled_steps(action.actor()),
-                               [&](const sim::EnabledStep& enabled) {
-                                 return enabled.code == action.b() && enabled.fair;
-                               });
+                               [&](const auto& step) { return step.code == code && step.fair; });
   }
 
-  std::string encode_actors() const {
+  std::string encode_actors() const {  // Omits the links, on which heartbeats never cease.
     sim::Encoder out;
     for (std::size_t i = 0; i < world_.system().actor_count(); ++i) {
       world_.actor(sim::ActorId{static_cast<std::uint8_t>(i)}).encode(out);
@@ -117,7 +117,7 @@ class CounterexampleValidator {
 
   // Executes all fair actions until the actors reach a fixed point, then evaluates the property.
   bool is_permanently_violated() {
-    const bool is_leads_to = property_.modality == sim::Modality::leads_to;
+    const bool is_leads_to = property_.modality == sim::Modality::leads_to;  // P leads to then()
     std::string before = encode_actors();
     for (int round = 0, stable_rounds = 0; round < kMaxFairRounds; ++round) {
       for (const sim::Action action : world_.enabled_actions()) {

@@ -1,4 +1,4 @@
-// Validates traces found under the bystander reduction. Each trace is replayed on the full cluster
+// A search may omit ("prune") uninvolved masters. Each of its runs is replayed on the full cluster
 // before it is reported, with the pruned nodes only executing operator commands.
 #pragma once
 

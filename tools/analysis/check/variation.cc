@@ -15,7 +15,6 @@
 #include "models/scenario/write.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
-#include "tools/analysis/check/violation.h"
 
 namespace slotlab {
 namespace {
@@ -100,7 +99,7 @@ void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
 void add_replicas(std::uint32_t wanted, scenario::Scenario& scenario) {
   const std::vector<scenario::NodeSpec> original_nodes = scenario.nodes;  // The loop appends.
   for (const scenario::NodeSpec& master : original_nodes) {
-    if (master.replica_of || !master.joined) continue;
+    if (master.replica_of || !master.joined) continue;  // not joined: outside the cluster
     auto count = static_cast<std::uint32_t>(std::ranges::count_if(
         scenario.nodes, [&](const auto& node) { return node.replica_of == master.name; }));
     if (wanted < count) {
@@ -129,7 +128,7 @@ void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
   const std::vector<oper::Plan> repetitions = scenario::split_repetitions(steps);
   std::vector<std::string> labels;
   for (const oper::Step& step : steps) {
-    const std::string label = scenario::strip_label(step);
+    const std::string label = scenario::strip_label(step);  // "4" for "4 (slot 99)"
     if (std::ranges::count(labels, label) == 0) labels.push_back(label);
   }
   const std::vector<std::string> order = split_option("--order", list, labels, "step");
@@ -166,7 +165,7 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
     if (actors.size() > 2 || nodes.size() < 2) {
       reject_option("--partition", "expected one node to cut off, or two nodes to separate");
     }
-    if (actors.size() != 1) continue;  // Only a single node is cut off from all others.
+    if (actors.size() != 1) continue;  // The first actor is cut off from those that follow it.
     for (const std::string& node : nodes) {
       if (node != list) actors.push_back({node, {}});
     }
@@ -179,7 +178,7 @@ void replace_faults(const Variation& variation, scenario::Scenario& scenario) {
   }
   if (faults.empty()) return;
   scenario.faults = std::move(faults);
-  for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;
+  for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;  // also a fault
 }
 
 // Returns the positions in `labels` of the two that `list` names, in ascending order.
@@ -213,7 +212,7 @@ void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
   // A file that moves several slots repeats a fault for each, and those copies are now equal.
   scenario.faults.erase(std::unique(scenario.faults.begin(), scenario.faults.end()),
                         scenario.faults.end());
-  scenario::repeat_fault_windows(scenario);
+  scenario::repeat_fault_windows(scenario);  // Makes the copies again, with the new window.
 }
 
 // Rejects an --order that removes or swaps the two steps between which a fault may occur.

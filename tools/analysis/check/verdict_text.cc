@@ -16,7 +16,7 @@ std::string format_event_depth(std::uint64_t events) {
 
 std::string describe_property_result(const sim::PropertyResult& property,
                                      const sim::ExploreResult& result) {
-  const bool sometimes = property.modality == sim::Modality::sometimes;
+  const bool sometimes = property.modality == sim::Modality::sometimes;  // a state to reach
   const bool has_explanation = !property.explanation.empty();
   const std::string prefix = has_explanation ? property.explanation + " " : "";
   switch (property.verdict) {
@@ -31,7 +31,7 @@ std::string describe_property_result(const sim::PropertyResult& property,
         return prefix + format_event_depth(property.depth.value_or(0));
       }
       return (has_explanation ? property.explanation + "; " : "") + "this can persist forever";
-    case sim::Verdict::bounded:
+    case sim::Verdict::bounded:  // No violation within the bound, which the explanation states.
       return property.explanation;
     case sim::Verdict::inconclusive:
       if (has_explanation) return property.explanation;
@@ -88,7 +88,7 @@ std::string describe_expectation(const CheckTarget& target, std::size_t index) {
 }
 
 std::string describe_bounded_search(const sim::BoundedSummary& summary) {
-  std::string text = "no level complete";
+  std::string text = "no level complete";  // Level N has the runs with up to N delays.
   if (!summary.level_states.empty()) {
     text = fmt::format("all runs {} ({})", sim::format_delay_bound(summary),
                        format_count(summary.level_states.back(), "state"));
@@ -113,6 +113,7 @@ bool depends_on_bounded_search(const CheckResult& result) {
   return result.bounded && !result.search.complete;
 }
 
+// The exhaustive search is breadth-first. A run beyond `depth` was extended to show the outcome.
 bool is_shortest_run(const sim::PropertyResult& property) {
   return property.found_by == sim::SearchStage::exhaustive &&
          (property.modality != sim::Modality::always ||

@@ -7,7 +7,6 @@
 #include "models/properties/violation_text.h"
 #include "sim/drive/run.h"
 #include "sim/explain/shrink.h"
-#include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/continuation.h"
 
 namespace slotlab {
@@ -30,7 +29,7 @@ sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
                         const std::function<bool(const sim::Run&)>& keeps_outcome) {
   const auto is_command = [&](sim::Action action) {
     return action.kind() == sim::ActionKind::step &&
-           std::ranges::count(target.roles->operators, static_cast<sim::ActorId>(action.a())) > 0;
+           std::ranges::count(target.roles->operators, action.actor()) > 0;
   };
   while (true) {
     sim::Run next = run;
@@ -87,12 +86,14 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
   const sim::Property& checked = target.properties[property];
   sim::World world(target.system);
   for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
+  // explain() says why P is false, which is not what violates "P leads to Q".
   if (checked.explain && checked.modality != sim::Modality::leads_to && !checked.holds(world)) {
     result.explanation = checked.explain(world);
     // If the property first fails for slot 3, but in the end for slot 7, describe slot 7.
     const auto first = properties::find_violation(checked, world);
     const properties::Violation& last = classification.outcome;
-    if (first && last.slots && first->row() == last.row() && first->slots != last.slots) {
+    const bool is_same_property = first && first->row() == last.row();
+    if (is_same_property && last.slots && first->slots != last.slots) {
       result.explanation = format_violation(last);
     }
   }
@@ -112,7 +113,7 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
                                                        const sim::Property& property,
                                                        const Classification& run,
                                                        std::size_t events) {
-  Continuation& continuation = classifier.continuation();
+  Continuation& continuation = classifier.continuation();  // Executes events, with a cache.
   continuation.restart();
   for (std::size_t i = 0; i < events; ++i) continuation.take(run.actions[i]);
   std::optional<properties::Violation> violation;
@@ -132,9 +133,9 @@ properties::Violation select_outcome(Classifier& classifier, const sim::Property
   properties::Violation outcome = run.outcome;
   if (!has_lasted && property.modality != sim::Modality::leads_to) {
     outcome = find_violation_at(classifier, property, run, run.first_violation).value_or(outcome);
-    outcome.rate({run.severity, run.outcome.excuse});
+    outcome.rate({run.severity, run.outcome.excuse});  // The severity and reason of the whole run.
   }
-  outcome.report_as(property.name);
+  outcome.report_as(property.name);  // Another property may have found the damage.
   return outcome;
 }
 
@@ -171,7 +172,7 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
       result.violations[i] =
           summarize_violation(find_run_target(target, result, i).searched(), i, budget, property);
     } else {
-      property.severity.reset();
+      property.severity.reset();  // Left over if the counterexample was rejected.
     }
   }
 }

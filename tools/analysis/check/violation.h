@@ -39,8 +39,8 @@ sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events
 
 // Sets TimelineEvent::routine_activity for gossip, failure detection and elections, unless the
 // event changes a role, a key, a node's own epoch or the owner of a migrating slot. The event at
-// the 1-based position `keep` is never routine. Also removes all mention of anchor slots, which
+// `kept_event` (1-based) is never routine. Also removes all mention of anchor slots, which
 // exist only so that each master has a slot.
-void mark_routine_events(const CheckTarget& target, std::size_t keep, Timeline& timeline);
+void mark_routine_events(const CheckTarget& target, std::size_t kept_event, Timeline& timeline);
 
 }  // namespace slotlab

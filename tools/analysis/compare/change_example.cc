@@ -27,7 +27,7 @@ void ChangeFinder::describe_changes() {
   });
   for (std::size_t i = 0; i < groups_.size(); ++i) {
     ChangeGroup& group = groups_[i];
-    if (!group.example.run) continue;
+    if (!group.example.run) continue;  // Only the measurement of a rule shows this change.
     // A recording has no results for a shorter run.
     if (i < std::size(kShrinkBudgets) && !group.change.is_accepted && !result_.has_recordings()) {
       context_.on_progress("shrinking " + group.example.run->name);
@@ -42,7 +42,7 @@ void ChangeFinder::describe_changes() {
 // show the change more directly, for instance in the reply to such a command.
 void ChangeFinder::select_example(ChangeGroup& group, ClusterCache& cache) const {
   if (group.example.mismatch.event > 0) return;
-  for (const Occurrence& each : group.primaries()) {
+  for (const Occurrence& each : group.primaries()) {  // A lower rank is closer to the cause.
     if (each.mismatch.rank() >= group.example.mismatch.rank() || !is_repeatable(each, cache))
       continue;
     group.example = each;
@@ -61,10 +61,10 @@ void ChangeFinder::name_change(ChangeGroup& group, ClusterCache& cache) const {
   change.is_accepted = options_.accepted.contains(change.name);
   if (change.is_accepted) return;
   for (const std::string& accepted : options_.accepted) {
-    const bool is_used = std::ranges::any_of(groups_, [&](const ChangeGroup& other) {
+    const bool names_current_change = std::ranges::any_of(groups_, [&](const ChangeGroup& other) {
       return accepted == prefix + other.format_checksum();
     });
-    if (is_used || !accepted.starts_with(prefix)) continue;
+    if (names_current_change || !accepted.starts_with(prefix)) continue;
     change.has_other_checksum = true;
     for (const Occurrence& addition : group.list_additions(accepted.substr(prefix.size()))) {
       if (!is_repeatable(addition, cache)) continue;
@@ -120,10 +120,10 @@ void ChangeFinder::describe_example(ChangeGroup& group, ClusterCache& cache) con
   for (std::size_t i = 0; i < std::min(mismatch.event, events.size()); ++i) {
     change.events[i + 1] = events[i].text;
   }
-  for (const std::size_t idle : run->list_idle_events()) {
+  for (const std::size_t idle : run->list_idle_events()) {  // commands that change no node
     if (idle != mismatch.event) change.events.erase(idle);
   }
-  for (const replay::Intervention& each : new_record.interventions) {
+  for (const replay::Intervention& each : new_record.interventions) {  // added by the replay
     // A CONFIG SET only fires a timer that an event already names, so it matters only at the end.
     const bool is_at_mismatch = each.event == mismatch.event && each.node == mismatch.node;
     if (each.is_setting && !is_at_mismatch) continue;
@@ -139,6 +139,7 @@ void ChangeFinder::describe_example(ChangeGroup& group, ClusterCache& cache) con
   std::ranges::stable_sort(change.effects, {}, [](const auto& effect) {
     return std::pair(effect.second.subject() != "keys", effect.second.rank());  // keys first
   });
+  // An effect that is already listed as the example or a variant is not repeated.
   std::erase_if(change.effects,
                 [&](const auto& effect) { return symptoms.contains(effect.second.symptom()); });
   change.cluster = describe_cluster(*run);
@@ -147,7 +148,7 @@ void ChangeFinder::describe_example(ChangeGroup& group, ClusterCache& cache) con
   change.trace = run->format_trace();
 }
 
-// Executes the example on the new binary, which stops before the event that differs.
+// For a debugger: executes the example on the new binary, and stops before the event that differs.
 void ChangeFinder::debug_example(const Occurrence& example, ClusterCache& cache) const {
   const std::size_t event = std::max<std::size_t>(example.mismatch.event, 1);
   const Execution execution{.seed = options_.seed,

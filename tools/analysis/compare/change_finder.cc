@@ -104,7 +104,7 @@ void ChangeFinder::attribute_runs(std::span<const TestRunPtr> runs,
   std::ranges::stable_sort(order, {}, [&](std::size_t i) {
     return results[i].mismatches.empty() ? 0 : results[i].mismatches.front().event;
   });
-  os::run_pinned_workers(1, [&](unsigned) {
+  os::run_pinned_workers(1, [&](unsigned) {  // SideRunner needs a thread pinned to one CPU.
     ClusterCache cache;
     for (const std::size_t i : order) {
       if (!should_stop()) attribute_run(runs[i], results[i], cache);
@@ -114,8 +114,8 @@ void ChangeFinder::attribute_runs(std::span<const TestRunPtr> runs,
 
 void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& result,
                                  ClusterCache& cache) {
-  const std::string group = run->name.substr(0, run->name.find('/'));
-  ++result_.runs[group];
+  const std::string category = run->name.substr(0, run->name.find('/'));  // "walk" for "walk/17"
+  ++result_.runs[category];
   result_.events += result.events;
   result_.replies_and_views += result.replies_and_views;
   if (!result.lost.empty()) result_.lost[run->name] = result.lost;
@@ -137,7 +137,7 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
       cause.group->add({run, mismatch}, cause.origin);
       continue;
     }
-    is_unstable = true;
+    is_unstable = true;  // The mismatch depends on the seed, so it is not a change.
     if (!mismatch.ends_run()) continue;
     result_.lost[run->name] =
         fmt::format("event {}, only with some seeds: {} {}; old: {}; new: {}", mismatch.event,
@@ -154,7 +154,7 @@ ChangeGroup* ChangeFinder::attribute_primary(const TestRunPtr& run,
   // Repeating a run is costly, so a mismatch that fits a known change is believed without that. But
   // if the run has been repeated for an earlier mismatch, it is cheapest to test this first.
   if (!repetitions.empty() && !is_repeatable(*run, primary, repetitions, cache)) return nullptr;
-  const std::optional<protocol::Rule> rule = find_cause(*run, primary);
+  const std::optional<protocol::Rule> rule = find_rule(*run, primary);
   ChangeGroup* group = rule ? find_group(*rule) : nullptr;
   if (group != nullptr && group->example.run) return group;  // another run has shown the rule
   for (ChangeGroup& each : groups_) {
@@ -162,7 +162,7 @@ ChangeGroup* ChangeFinder::attribute_primary(const TestRunPtr& run,
   }
   if (!is_repeatable(*run, primary, repetitions, cache)) return nullptr;
   for (ChangeGroup& each : groups_) {
-    if (!rule && each.can_precede(*run, primary)) return &each;
+    if (!rule && each.can_precede(*run, primary)) return &each;  // it may have acted unobserved
   }
   if (group == nullptr) group = &add_group(primary.name(), rule);
   group->example = {run, primary};
@@ -183,8 +183,8 @@ std::optional<std::string> ChangeFinder::find_unsupported_event(const Mismatch& 
 
 // Returns the changed rule that explains the mismatch: toggling it in the model causes a difference
 // at the same event. Failing that, returns a rule that causes one at an earlier event.
-std::optional<protocol::Rule> ChangeFinder::find_cause(const TestRun& run,
-                                                       const Mismatch& mismatch) const {
+std::optional<protocol::Rule> ChangeFinder::find_rule(const TestRun& run,
+                                                      const Mismatch& mismatch) const {
   if (changed_rules_.empty() || mismatch.subject() == "crash") return std::nullopt;
   // A probe is a run that is designed to depend on one rule, so that rule explains its mismatch.
   // But a binary also shows derived values, which may have another cause.

@@ -61,7 +61,7 @@ class ChangeFinder {
   ChangeGroup* find_group(protocol::Rule rule);
   ChangeGroup& add_group(const std::string& kind, std::optional<protocol::Rule> rule);
   std::optional<std::string> find_unsupported_event(const Mismatch& mismatch) const;
-  std::optional<protocol::Rule> find_cause(const TestRun& run, const Mismatch& mismatch) const;
+  std::optional<protocol::Rule> find_rule(const TestRun& run, const Mismatch& mismatch) const;
   std::size_t count_seeds(const TestRun& run) const;
   bool is_repeatable(const TestRun& run, const Mismatch& mismatch, Repetitions& repetitions,
                      ClusterCache& cache) const;

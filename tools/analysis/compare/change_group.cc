@@ -94,7 +94,7 @@ std::vector<Occurrence> ChangeGroup::list_additions(std::string_view checksum) c
   checksum.remove_prefix(std::min(kHashDigits, checksum.size()));
   std::uint64_t filter = UINT64_MAX;  // a malformed checksum gives no additions
   std::from_chars(checksum.data(), checksum.data() + checksum.size(), filter, 16);
-  std::vector<Occurrence> additions;
+  std::vector<Occurrence> additions;  // sorted so that the most direct example comes first
   for (const auto& [bit, occurrence] : filter_) {
     if ((filter >> bit & 1) == 0) additions.push_back(occurrence);
   }

@@ -55,7 +55,7 @@ class ChangeGroup {
   std::vector<Occurrence> primaries_;
   std::set<std::string> runs_;
   std::set<std::string> first_symptoms_, all_symptoms_;  // without and with the later events
-  std::uint32_t hash_ = 0;
+  std::uint32_t hash_ = 0;                 // a sum, so the order of the mismatches does not matter
   std::map<unsigned, Occurrence> filter_;  // for each bit that is set, its earliest mismatch
   std::pair<std::string, std::size_t> last_filtered_;  // the run and event of the latest addition
 };

@@ -25,6 +25,7 @@ namespace {
 
 constexpr std::size_t kEarlyStopBatch = 16, kMaxBatch = 256;  // in runs
 
+// Tells whether it is known if the side has `rule`. For a binary, the probe "measures" that.
 replay::RuleEvidence find_evidence(const Side& side, protocol::Rule rule) {
   if (!side.binary) return replay::RuleEvidence::measured;  // the rules of the model are known
   if (!side.measured) return replay::RuleEvidence::no_probe;
@@ -51,8 +52,8 @@ Status decide_status(const Comparison& result, const CompareOptions& options) {
   for (const auto& [run, reason] : result.lost) {
     if (!options.accepted.contains(run)) return Status::inconclusive;
   }
-  if (result.events == 0 && !result.shared_crashes.empty()) return Status::inconclusive;
-  return result.is_interrupted ? Status::inconclusive : Status::passed;
+  const bool both_crash_at_start = result.events == 0 && !result.shared_crashes.empty();
+  return both_crash_at_start || result.is_interrupted ? Status::inconclusive : Status::passed;
 }
 
 // Lists the runs of the group that `suite.only` starts with, or else one run of each group.
@@ -127,7 +128,7 @@ class SideComparer {
     const std::vector<TestRunPtr> directed = make_directed_runs(suite_);
     std::vector<TestRunPtr> replayed = probes;
     replayed.insert(replayed.end(), directed.begin(), directed.end());
-    if (finder_.stops_early()) {
+    if (finder_.stops_early()) {  // A change in the probes saves the directed runs.
       evaluate_probes(probes, runner_.compare_batch(probes));
       compare_runs(directed);
     } else {

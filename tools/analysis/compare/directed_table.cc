@@ -5,7 +5,7 @@
 //   deliver A -> B:   delivers one bus packet; "/1" is the second bus link, and "/2" replication
 //   gossip A B        delivers all bus packets from A to B, and then a new heartbeat
 //   flush, settle     complete replication and key transfers; `settle` also delivers bus packets
-// The hash tag {b} is slot 3300, and {c} is slot 7365.
+// The hash tag {b} is slot 3300, and {c} is 7365. "views" sets what a node believes at the start.
 #include <fmt/format.h>
 
 #include "tools/analysis/compare/suite_tables.h"
@@ -34,12 +34,11 @@ const std::string kKeepRoles = "servers: {allow-replica-migration: false}\n";
 const std::string kPings = "network: {heartbeats: ping-pong}\n";
 const std::string kTwoLinks = "network: {heartbeats: ping-pong, streams: 2}\n";
 
-std::string setslot(const char* node, const char* arguments) {
+std::string setslot(const char* node, const std::string& arguments) {
   return fmt::format("{}: CLUSTER SETSLOT {}; flush; ", node, arguments);
 }
 std::string open_slot(const std::string& slot) {
-  return setslot("B", (slot + " IMPORTING A").c_str()) +
-         setslot("A", (slot + " MIGRATING B").c_str());
+  return setslot("B", slot + " IMPORTING A") + setslot("A", slot + " MIGRATING B");
 }
 std::string migrate(const char* arguments) {
   return fmt::format("A: MIGRATE B '' 0 9000 {}; flush; ", arguments);
@@ -62,7 +61,7 @@ const std::string kAFails = "crash A; step B: suspect A; step C: suspect A; goss
 
 std::vector<SuiteEntry> list_migrations() {
   const std::string finish = setslot("B", "3300 NODE B") + setslot("A", "3300 NODE B");
-  const std::string atomic =
+  const std::string atomic =  // the commands of both Valkey and Redis; a server refuses the other
       "A: CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE B; B: CLUSTER MIGRATION IMPORT 3300 "
       "3300; ";
   const std::string cancel = "A: CLUSTER CANCELSLOTMIGRATIONS; B: CLUSTER MIGRATION CANCEL ALL; ";
@@ -219,9 +218,7 @@ std::vector<SuiteEntry> list_failure_detection() {
       {"reporter-loses-slots", kTrio,
        report + setslot("C", "8 NODE C") + setslot("C", "16383 NODE C") + recount},
       {"reporter-restarts", kTrio, report + restart("B") + recount},
-      {"report-withdrawn", kTrio,
-       "step B: suspect-reachable A; gossip B C; gossip A B; gossip B C; "
-       "step C: suspect-reachable A"},
+      {"report-withdrawn", kTrio, report + recount},
       {"failed-master-returns", kTrio,
        kAFails + "settle; " + restart("B") +
            "restart A; gossip A C; step C: fail-undo-timeout A; gossip A C"},

@@ -22,9 +22,7 @@ Json reply_to_json(const protocol::Reply& reply) {
   }
   Json items = Json::array();
   for (const protocol::Reply& item : reply.items) items.push_back(reply_to_json(item));
-  Json out = {{"type", "array"}};
-  out["value"] = std::move(items);
-  return out;
+  return {{"type", "array"}, {"value", std::move(items)}};
 }
 
 Json tree_to_json(const scenario::Tree& tree) {

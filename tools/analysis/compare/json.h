@@ -13,7 +13,7 @@ using Json = nlohmann::ordered_json;
 
 // Converts a reply, for example to {"type": "status", "value": "OK"}.
 Json reply_to_json(const protocol::Reply& reply);
-// Converts a parsed tree to JSON, dropping source locations.
+// Converts parsed YAML to JSON, dropping source locations.
 Json tree_to_json(const scenario::Tree& tree);
 
 // Formats JSON on one line with a space after each comma and colon, as in transcript files. Invalid

@@ -25,7 +25,7 @@ std::string find_reply_field(const protocol::Reply& map, std::string_view name) 
 Json MigrationSteps::make_jobs_json(const protocol::Reply& reply) {
   // The reply lists the newest job first, but placeholders are numbered from the oldest.
   for (auto job = reply.items.rbegin(); job != reply.items.rend(); ++job) {
-    names_.intern_job(find_reply_field(*job, "name"));
+    names_.intern_job(find_reply_field(*job, "name"));  // assigns "#1", "#2" and so on
   }
   Json jobs = Json::array();
   for (const protocol::Reply& job : reply.items) {
@@ -69,14 +69,15 @@ bool MigrationSteps::is_satisfied(const Condition& condition) const {
   if (cluster_.status(condition.node) != sim::Status::up) return false;  // it could not be queried
   const node::Node& observer = cluster_.node(condition.node);
   const node::NodeState& state = observer.state();
-  const auto slot = observer.settings().slots.find_class(condition.slot);
+  const auto slot = observer.settings().slots.find_class(condition.slot);  // its model index
   for (const node::Job& job : state.jobs.list) {
     const bool matches = condition.kind == Kind::job_is
                              ? slot && job.slots.has(*slot)
                              : protocol::format_job_id(job.id) == names_.expand(condition.task);
     if (!matches) continue;
     if (condition.kind == Kind::task_retried) return job.retried;
-    return node::state_name(observer.settings().migrations, job) == condition.other;
+    const std::string& wanted_state = condition.other;
+    return node::state_name(observer.settings().migrations, job) == wanted_state;
   }
   return false;
 }
@@ -86,7 +87,6 @@ void MigrationSteps::hold(const HoldStep& step) {
       {{"handoff", "PREVENT-PAUSE"},
        {"snapshot", "PREVENT-SNAPSHOT"},
        {"trimming", "PREVENT-TRIM"}}};
-  // Set the DEBUG flag of the phase `step.before`, or clear all flags if that is empty.
   for (const auto& [point, arg] : kPoints) {
     if (!step.before.empty() && step.before != point) continue;
     query(step.node, {"DEBUG", "SLOTMIGRATION", std::string(arg), step.before.empty() ? "0" : "1"});

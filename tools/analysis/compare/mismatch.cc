@@ -107,7 +107,7 @@ class RecordReader {
       const Observation& each = unread_.front();
       const FieldKey key(each.node, each.field);
       changed[key] = &each;
-      if (each.default_output) {
+      if (each.default_output) {  // a reply or packet, which unlike a state lasts for one event
         outputs_[key].push_back(each.value);
       } else {
         states_[key] = each.value;
@@ -119,7 +119,7 @@ class RecordReader {
   std::string find_value(const Observation& observed) const {
     const FieldKey key(observed.node, observed.field);
     if (outputs_.contains(key)) return fmt::format("{}", fmt::join(outputs_.at(key), "; "));
-    if (observed.default_output) return *observed.default_output;
+    if (observed.default_output) return *observed.default_output;  // a usual output is omitted
     return states_.contains(key) ? states_.at(key) : "none";
   }
 
@@ -152,7 +152,7 @@ std::vector<Mismatch> compare_observations(const Record& old_record, const Recor
   return mismatches;
 }
 
-// Whether two records end alike. An error may contain a path, and a crash a line number.
+// Whether two records end alike. A crash may name a line number, and an impossible event a path.
 bool is_same_end(const Observation& a, const Observation& b) {
   if (a.event != b.event || a.node != b.node || a.field != b.field) return false;
   if (is_crash_field(a.field)) return list_plain_words(a.value) == list_plain_words(b.value);
@@ -169,7 +169,7 @@ Mismatch describe_ends(const Record& old_record, const Record& new_record, std::
   const Record& shown = shows_new ? new_record : old_record;
   const Record& other = shows_new ? old_record : new_record;
   const Observation& stop = *shown.end;
-  std::string other_value = stop.default_output.value();
+  std::string other_value = stop.default_output.value();  // the value of a side that continues
   if (ends(other)) {
     const Observation& end = *other.end;
     const bool is_same_field = end.node == stop.node && end.field == stop.field;
@@ -203,7 +203,7 @@ std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Recor
 
 std::string Mismatch::subject() const {
   const bool has_redirection = !find_redirection(old_value + new_value).empty();
-  if (field.starts_with("read ") && !has_redirection) return "keys";
+  if (field.starts_with("read ") && !has_redirection) return "keys";  // "read GET k" was served
   if (field.starts_with("reply") && event_kind == "command" && has_redirection) return "routing";
   const std::string listed(kSubjects[rank()].subject);
   return listed.empty() ? to_lower(field.substr(0, field.find(' '))) : listed;
@@ -234,6 +234,7 @@ std::string Mismatch::symptom() const {
   std::string what = join_with_spaces(list_plain_words(field));
   if (field.starts_with("read ")) what = list_plain_words(field).back();
   const auto old_numbers = list_numbers(old_value), new_numbers = list_numbers(new_value);
+  // Numbers vary between runs, so only the direction of a change in an epoch or a TTL is kept.
   const bool is_quantity = subject() == "keys" || read_number<std::int64_t>(old_value);
   if (is_quantity && old_numbers != new_numbers &&
       list_plain_words(old_value) == list_plain_words(new_value)) {
@@ -245,8 +246,8 @@ std::string Mismatch::symptom() const {
 
 std::string Mismatch::name() const {
   const std::string what = subject();
-  const bool is_requested = what == "routing" || field.starts_with("CLUSTER ");
-  return is_requested ? what : event_kind + "/" + what;
+  const bool is_own_query = what == "routing" || field.starts_with("CLUSTER ");
+  return is_own_query ? what : event_kind + "/" + what;
 }
 
 const std::vector<RecordedEvent>& select_longer_events(const Record& old_record,

@@ -16,8 +16,7 @@ namespace slotlab::compare {
 class NameMap {
  public:
   void add(const std::string& name, const std::string& id, std::uint16_t port);
-  // Records a node's new ID after a hard reset.
-  void change_id(const std::string& name, const std::string& new_id);
+  void change_id(const std::string& name, const std::string& new_id);  // after a hard reset
 
   // Registers `name`, such as "#T1", as the placeholder for the ID of a Redis migration task.
   void add_task(const std::string& name, const std::string& id) { tasks_.emplace_back(name, id); }

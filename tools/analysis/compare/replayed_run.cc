@@ -129,12 +129,13 @@ ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect
 
 Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution& execution,
                             ClusterCache& cache) const {
+  // With `observes`, the replay records the values instead of ending where the model differs.
   replay::ReplayOptions options{.seed = execution.seed,
                                 .interrupt = execution.interrupt,
                                 .observes = execution.pairing == Pairing::two_binaries,
                                 .last_event = execution.last_event,
                                 .cache = &cache.replayed};
-  if (execution.on_stop) {
+  if (execution.on_stop) {  // for a debugger
     options.stop_at = std::max<std::size_t>(execution.last_event, 1);
     options.last_event = *options.stop_at;
     options.on_stop = [&](const sim::EventLabel& label, const auto& targets) {
@@ -145,7 +146,7 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution
   try {
     result = replay::replay_on_servers(scenario_, *system_, actions_, binary, options);
   } catch (const sim::process::SimulationError&) {
-    throw;
+    throw;  // an InputError too, but a failure of the simulator is not a result of the run
   } catch (const InputError& error) {  // the server does not start
     result.reason = error.what();
   }
@@ -154,11 +155,12 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution
                 .logs = std::move(result.logs),
                 .interventions = std::move(result.interventions)};
   for (const sim::EventLabel& label : result.labels) record.events.push_back(record_label(label));
-  const replay::ModelRun model(*system_);
+  const replay::ModelRun model(*system_);  // only to replace node IDs with names
   for (RecordedEvent& event : record.events) {
     event.text = protocol::replace_ids(event.text, model.settings().directory.identities);
   }
   const replay::Difference& found = result.difference;
+  // An end is {event, node, field, value, the value with which the run would have continued}.
   if (result.status == replay::ReplayStatus::diverged) {
     record.end = {result.event, found.node, found.field, found.server, found.model};
   } else if (result.status == replay::ReplayStatus::inconclusive) {
@@ -169,7 +171,7 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution
 
 Record ReplayedRun::execute_model(const std::string& model_dialect,
                                   const Execution& execution) const {
-  sim::World original(system_);
+  sim::World original(system_);  // in the dialect for which the actions were chosen
   replay::ModelRun model(*scenario::build(scenario_, {.dialect = model_dialect}).system);
   replay::ObservationLog log;
   Record record;
@@ -286,7 +288,7 @@ TestRunPtr ReplayedRun::shrink(std::size_t event,
 }
 
 std::vector<std::size_t> ReplayedRun::list_idle_events() const {
-  if (!script_.empty()) return {};
+  if (!script_.empty()) return {};  // shrink() removes such commands from a script
   replay::ModelRun model(*system_);
   std::vector<std::size_t> idle;
   for (std::size_t i = 0; i < actions_.size(); ++i) {

@@ -45,7 +45,7 @@ class TranscriptRunner {
       names_.add(node.name, transcript.cluster.node(node.name)->id->value, node.port);
     }
     if (auto* model = dynamic_cast<cluster::SimulatedCluster*>(&cluster)) {
-      migration_.emplace(*model, names_);
+      model_steps_.emplace(*model, names_);
     }
   }
 
@@ -97,7 +97,7 @@ class TranscriptRunner {
 
   Json execute(const sim::Fault& fault) {
     cluster_.inject(fault);
-    if (fault.kind != sim::FaultKind::crash || !fault.recovery) return nullptr;
+    if (fault.kind != sim::FaultKind::crash || !fault.recovery) return nullptr;  // not a restart
     // Valkey 9.1 needs longer than one delay before it listens.
     for (int polls = 0; polls < kMaxRestartPolls; ++polls) {
       cluster_.advance(kRestartDelay);
@@ -118,7 +118,7 @@ class TranscriptRunner {
   }
 
   cluster::ProcessCluster& require_servers() {
-    if (migration_) throw InputError("this step needs a server binary");
+    if (model_steps_) throw InputError("this step needs a server binary");
     return dynamic_cast<cluster::ProcessCluster&>(cluster_);
   }
 
@@ -141,8 +141,8 @@ class TranscriptRunner {
   Json execute(const PacketStep& step) {
     const auto heartbeats = exchange_packets(step.sender, replay::make_probe_packet());
     if (heartbeats.empty()) throw InputError(step.sender + " does not reply to a PING");
-    std::string packet = heartbeats.back().bytes;
-    replay::set_packet_field(packet, "type", 0);  // PING
+    std::string packet = heartbeats.back().bytes;  // a genuine PONG of the sender, as a template
+    replay::set_packet_field(packet, "type", 0);   // PING
     for (const auto& [name, value] : step.fields) replay::set_packet_field(packet, name, value);
     std::set<std::string> parts;
     for (int i = 0; i < kGossipSamples; ++i) {
@@ -181,7 +181,7 @@ class TranscriptRunner {
   // Waits only if the transcript expects a reply. Returns null if the reply has not arrived.
   Json execute(const DeferredReplyStep& step) {
     const auto call = deferred_.find(step.name);
-    if (call == deferred_.end()) return nullptr;
+    if (call == deferred_.end()) return nullptr;  // shrinking has removed the command
     const auto is_complete = [&] { return cluster_.poll(call->second).complete; };
     if (!step.reply.is_null() && !is_complete())
       cluster_.advance(kDeferredReplyTimeout, is_complete);
@@ -216,8 +216,8 @@ class TranscriptRunner {
       Json& view = views[name] = make_view_json(node, names_);
       if (node.status != sim::Status::up) continue;
       if (transcript_.jobs) view["jobs"] = require_model().query_jobs(name);
-      if (!migration_) continue;
-      if (Json tasks = migration_->query_tasks(name); !tasks.empty()) view["tasks"] = tasks;
+      if (!model_steps_) continue;
+      if (Json tasks = model_steps_->query_tasks(name); !tasks.empty()) view["tasks"] = tasks;
     }
     return views;
   }
@@ -259,7 +259,7 @@ class TranscriptRunner {
   }
 
   MigrationSteps& require_model() {
-    if (migration_) return *migration_;
+    if (model_steps_) return *model_steps_;
     throw InputError("the steps of an atomic slot migration cannot run on a binary");
   }
 
@@ -268,7 +268,7 @@ class TranscriptRunner {
   NameMap names_;
   std::map<std::string, std::uint32_t> connections_;  // by their names in the transcript
   std::map<std::string, cluster::CallId> deferred_;   // by name
-  std::optional<MigrationSteps> migration_;           // set if the cluster consists of model nodes
+  std::optional<MigrationSteps> model_steps_;         // set if the cluster consists of model nodes
   bool has_timed_out_ = false;
 };
 
@@ -324,8 +324,7 @@ Json reduce_reply(Json reply, RecordMode record) {
   }
   if (record == RecordMode::sorted && array) {
     std::vector<Json> items(reply["value"].begin(), reply["value"].end());
-    std::sort(items.begin(), items.end(),
-              [](const Json& a, const Json& b) { return a.dump() < b.dump(); });
+    std::ranges::sort(items, {}, [](const Json& item) { return item.dump(); });
     reply["value"] = items;
   }
   return reply;

@@ -14,7 +14,7 @@ struct SideRunner::TaskOutput {
   std::vector<RunComparison> runs;
   std::string error;  // not thrown in the task, so that all MPI ranks stop together
   bool is_interrupted = false;
-  auto members() { return std::tie(runs, error, is_interrupted); }
+  auto members() { return std::tie(runs, error, is_interrupted); }  // serialized for MPI
 };
 
 void SideRunner::check_interrupt() const {

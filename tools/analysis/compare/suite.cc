@@ -54,6 +54,7 @@ bool has_same_cluster(const TestRun& a, const TestRun& b) {
   return describe(a.scenario()) == describe(b.scenario());
 }
 
+// Inserts `run` after the last one with the same cluster, or else at the end.
 void insert_by_cluster(std::vector<TestRunPtr>& runs, TestRunPtr run) {
   const auto similar = std::find_if(runs.rbegin(), runs.rend(), [&](const TestRunPtr& other) {
     return has_same_cluster(*other, *run);
@@ -115,7 +116,7 @@ scenario::Scenario load_directed_cluster(const std::string& yaml) {
   constexpr std::uint8_t kMaxRepeats = 8;
   scenario::Scenario cluster = replay::load_script_cluster(yaml);
   scenario::FaultSpec& crash = cluster.faults.emplace_back();
-  crash.any = true;
+  crash.any = true;  // on any node
   crash.max_count = kMaxRepeats;
   cluster.servers.max_elections = kMaxRepeats;
   cluster.servers.max_false_suspicions = kMaxRepeats;
@@ -155,6 +156,7 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
       add("timed", std::move(each));
     }
   }
+  // add() would skip the transcripts too, but only after they are parsed.
   if (!options.only.empty() && !options.only.starts_with("transcript")) return runs;
   for (const char* text : list_builtin_transcripts()) {
     add("transcript", parse_transcript(text, "built-in transcript"));
@@ -184,7 +186,7 @@ std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
 std::vector<std::string> describe_cluster(const TestRun& run) {
   const scenario::Scenario& scenario = run.scenario();
   std::vector<std::string> lines;
-  const auto anchors = scenario::anchor_slots(scenario);
+  const auto anchors = scenario::anchor_slots(scenario);  // added so that each master has a slot
   for (const scenario::NodeSpec& node : scenario.nodes) {
     std::vector<std::string> slots, keys;
     for (const auto& range : node.slots) slots.push_back(protocol::format_slot_range(range.value));

@@ -206,7 +206,7 @@ class StepRecorder {
 
   // Records a timeout or an exit. It ends the run, unless two binaries are compared.
   void record_problem(const replay::Observation& problem) {
-    if (compares_two_binaries()) return log_.add(problem);
+    if (compares_two_binaries()) return log_.add(problem);  // both may have it, and go on
     record_.end = problem;
   }
 
@@ -332,9 +332,10 @@ class TimedRun final : public TestRun {
             {.seed = execution.seed, .debuggable = is_debugged, .interrupt = execution.interrupt});
         entry.scenario = transcript_.cluster;
         entry.options = transcript_.options;
-        entry.start = entry.cluster->save();
+        entry.start = entry.cluster->save();  // a snapshot, from which later runs start too
       }
       entry.cluster->restore(*entry.start);
+      // A server under a debugger must not be taken for one that hangs.
       if (is_debugged) entry.cluster->simulation().set_hang_cpu_time(sim::seconds(3600));
       StepRecorder(transcript_, execution, entry.cluster.get(), record).run(entry.cluster.get());
     });
@@ -386,7 +387,7 @@ class TimedRun final : public TestRun {
     try {
       run(record);
     } catch (const sim::process::SimulationError&) {
-      throw;
+      throw;  // an InputError too, but a failure of the simulator is not a result of the run
     } catch (const InputError& error) {  // the servers do not start, or a fault is impossible
       record.end = {record.events.size(), "", kImpossibleField, error.what(), "continues"};
     }

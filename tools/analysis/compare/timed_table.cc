@@ -1,4 +1,4 @@
-// Reads the runs of tests/data/suite/timed.yaml. That file explains the notation.
+// Parses the runs of tests/data/suite/timed.yaml, such as "A: GET k; kill A; wait 3 B is ok; look".
 #include <iomanip>
 #include <span>
 #include <sstream>
@@ -23,7 +23,7 @@ Words split_quoted(std::string_view text) {
 CommandStep make_timed_command(const Words& event) {
   CommandStep command;
   command.node = replay::find_receiver(event);
-  command.connection = replay::find_connection(event);
+  command.connection = replay::find_connection(event);  // "A/2" in "A/2: GET k"
   command.args.assign(event.begin() + 1, event.end());
   const std::size_t mark = command.connection.find('&');  // "A/&1": the reply is read later
   if (mark != std::string::npos) command.deferred_name = command.connection.substr(mark);
@@ -38,20 +38,20 @@ std::vector<Step::Action> parse_timed_fault(const std::string& keyword, const Wo
   const std::string& node = args.at(0);
   if (keyword == "terminate") return {HostStep{HostStep::Kind::terminate, node}};
   if (keyword == "wipe") return {HostStep{HostStep::Kind::wipe, node}};
-  if (keyword == "move")
+  if (keyword == "move")  // to a new address or, in "move A B", to that of B
     return {HostStep{HostStep::Kind::move, node, args.size() > 1 ? args[1] : ""}};
   if (keyword == "edit") return {HostStep{HostStep::Kind::edit, node, args.at(1), args.at(2)}};
   if (keyword == "power-loss") return {sim::Fault{.actor = node, .power_loss = true}};
   sim::Fault fault = parse_recorded_fault(keyword);
   fault.actor = node;
   if (args.size() == 1) return {fault};
-  if (fault.kind == sim::FaultKind::delay) {
+  if (fault.kind == sim::FaultKind::delay) {  // "delay A B 200"
     fault.peer = args[1];
     fault.one_way = true;
     fault.delay = sim::milliseconds(parse_timed_number(args.at(2)));
     return {fault};
   }
-  std::vector<Step::Action> faults;
+  std::vector<Step::Action> faults;  // "partition A B C" cuts A off from B, and from C
   for (const std::string& peer : std::span(args).subspan(1)) {
     fault.peer = peer;
     faults.emplace_back(fault);
@@ -60,7 +60,7 @@ std::vector<Step::Action> parse_timed_fault(const std::string& keyword, const Wo
 }
 
 PacketStep parse_timed_packet(const Words& args) {
-  PacketStep step{args.at(0), args.at(1)};
+  PacketStep step{args.at(0), args.at(1)};  // "ping SENDER RECEIVER [FIELD VALUE]..."
   for (std::size_t i = 2; i < args.size(); i += 2)
     step.fields[args[i]] = parse_timed_number(args.at(i + 1));
   return step;

@@ -67,7 +67,7 @@ void parse_config(const Value& value, Transcript& transcript) {
   std::uint32_t failover_ms = servers.write_pause_timeout_ms / 2, repl_timeout_s = 60;
   number("cluster-manual-failover-timeout", 1, failover_ms);
   number("repl-timeout", 1, repl_timeout_s);
-  std::uint32_t validity_factor = 0;
+  std::uint32_t validity_factor = 0;  // a scenario allows at most 1000
   number("cluster-replica-validity-factor", 0, validity_factor);
   servers.replica_validity_factor = static_cast<std::uint16_t>(std::min(validity_factor, 1000u));
   servers.write_pause_timeout_ms = 2 * failover_ms;
@@ -141,7 +141,7 @@ void parse_nodes(const Value& value, scenario::Scenario& cluster) {
     value.fail(fmt::format("more than {} nodes", scenario::kMaxNodes));
   }
   scenario::check_nodes(cluster.file, cluster.nodes);
-  scenario::separate_unjoined_nodes(cluster);
+  scenario::separate_unjoined_nodes(cluster);  // no node knows those that are "alone"
 }
 
 void check_node(const Transcript& transcript, const Value& value, const std::string& name) {
@@ -259,7 +259,7 @@ ViewStep parse_view_step(const Transcript& transcript, const Value& value) {
 
 Step::Action parse_fault(const Transcript& transcript, const Value& value) {
   const std::vector<std::string> faults = {"kill", "restart", "pause", "resume"};
-  const MapReader keys = value.open_map();
+  const MapReader keys = value.open_map();  // accepts any key
   const bool known =
       std::ranges::any_of(faults, [&](const auto& f) { return keys.find(f).has_value(); });
   if (!known) value.map({"cmd", "wait", "look", "kill", "restart", "pause", "resume"});  // throws

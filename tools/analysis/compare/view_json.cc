@@ -30,7 +30,7 @@ std::string format_ranges(const std::vector<SlotRange>& slots) {
 
 Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& names) {
   if (snapshot.status == sim::Status::paused) return {{"paused", true}};
-  if (snapshot.status >= sim::Status::down) return {{"down", true}};
+  if (snapshot.status >= sim::Status::down) return {{"down", true}};  // or down forever
   if (!snapshot.view) return {{"unreachable", snapshot.error}};
   const properties::LocalView& local = *snapshot.view;
   const protocol::NodeLine& me = local.myself();

@@ -131,13 +131,13 @@ scenario::Scenario make_walk_scenario(std::uint64_t seed, const std::string& dia
 // Whether the action sends a heartbeat to a node that has the same view as the sender.
 bool is_idle_heartbeat(const sim::World& world, sim::Action action) {
   if (action.kind() != sim::ActionKind::step) return false;
-  const auto* sender =
-      dynamic_cast<const node::Node*>(&world.actor(static_cast<sim::ActorId>(action.a())));
-  const node::StepKind step = node::step_kind(action.b());
+  const auto* sender = dynamic_cast<const node::Node*>(&world.actor(action.actor()));
+  const sim::StepCode code = action.b();  // packs the kind of step and the peer
+  const node::StepKind step = node::step_kind(code);
   if (sender == nullptr || (step != node::StepKind::heartbeat && step != node::StepKind::ping)) {
     return false;
   }
-  const sim::ActorId peer = sender->settings().directory[node::step_node(action.b())].actor;
+  const sim::ActorId peer = sender->settings().directory[node::step_node(code)].actor;
   const node::DurableState& from = sender->state().config;
   const node::DurableState& to = dynamic_cast<const node::Node&>(world.actor(peer)).state().config;
   return from.owner == to.owner && from.nodes == to.nodes;
@@ -149,7 +149,7 @@ std::string classify_event(const sim::EventId& id) {
   if (id.kind == sim::EventKind::deliver) return "deliver " + id.args.front();
   if (id.kind != sim::EventKind::step) return sim::format_event_id({.kind = id.kind});
   if (id.args.empty()) return "step";
-  std::string keywords;
+  std::string keywords;  // only a command has words in capitals; a single letter is a node
   for (const std::string& arg : id.args) {
     const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
     if (arg.size() > 1 && std::ranges::all_of(arg, is_capital)) keywords += " " + arg;

@@ -22,7 +22,7 @@ constexpr std::size_t kSelectedWalks = 2;
 // Returns one character per member of State: 'x' if the member has changed, and '.' if not.
 template <class State>
 std::string mark_changes(const State& before, const State& after) {
-  const auto left = before.members(), right = after.members();
+  const auto left = before.members(), right = after.members();  // tuples of references
   return [&]<std::size_t... Index>(std::index_sequence<Index...>) {
     return std::string{(std::get<Index>(left) == std::get<Index>(right) ? '.' : 'x')...};
   }(std::make_index_sequence<std::tuple_size_v<decltype(left)>>());

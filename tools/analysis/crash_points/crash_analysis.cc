@@ -44,10 +44,11 @@ std::vector<CrashSpec> list_crashes(const scenario::Scenario& scenario,
 std::vector<std::string> list_ignored_faults(const scenario::Scenario& scenario) {
   using enum scenario::Feature;
   std::vector<std::string> unchecked;
-  // These features stay in the scenario, so each cell reports those that the model lacks.
+  // Lists all that is not in these arrays. `kept` stays in the scenario, so the cells report on it.
   const scenario::Feature kept[] = {server_options, client_access, full_sync, clients};
-  const sim::FaultKind faults[] = {sim::FaultKind::crash, sim::FaultKind::abort};
-  if (const auto ignored = scenario::list_unhonoured(scenario, kept, faults); !ignored.empty()) {
+  const sim::FaultKind row_faults[] = {sim::FaultKind::crash, sim::FaultKind::abort};
+  if (const auto ignored = scenario::list_unhonoured(scenario, kept, row_faults);
+      !ignored.empty()) {
     unchecked.push_back(
         fmt::format("crash-points ignores the scenario's {}; use check for those, or remove them",
                     fmt::join(ignored, ", ")));
@@ -61,7 +62,7 @@ std::vector<std::string> list_ignored_faults(const scenario::Scenario& scenario)
 }
 
 CellLabel label_failure(const properties::Violation& violation) {
-  const std::string& name = violation.row();
+  const std::string& name = violation.row();  // The property that has found the damage.
   if (name == properties::kNoOpenSlots) return {"OPEN", "a slot stays open"};
   if (violation.severity != sim::Severity::permanent) {
     return {"FAIL", "a checked property is violated, but only for a while or in a documented way"};

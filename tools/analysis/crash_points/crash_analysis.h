@@ -39,7 +39,7 @@ struct CrashPoint {
 };
 
 struct CrashGrid {
-  scenario::Scenario scenario;  // See make_procedure_scenario().
+  scenario::Scenario scenario;  // A tool such as redis-cli is expanded into its steps.
   std::vector<CrashSpec> rows;
   std::vector<CrashPoint> points;      // Row by row. The operator cannot stop after its last step.
   std::vector<BriefAnswer> cells;      // Indexed like `points`.
@@ -50,7 +50,7 @@ struct CrashGrid {
   const CrashSpec& row_of(std::size_t cell) const { return rows[points[cell].row]; }
 };
 
-// Returns the unchecked grid of the first operator's procedure. Its rows are the operator's abort,
+// Returns the empty grid of the first operator's procedure. Its rows are the operator's abort,
 // and a permanent crash and a restart of each node, or only those of `process`.
 // REQUIRES: `target` is a scenario, not a textbook model.
 // ERRORS: throws InputError if there is no operator, its tool has no fixed plan, or `process` is

@@ -74,7 +74,7 @@ void check_order(const scenario::Scenario& scenario, const StepOrder& order,
     result.steps.push_back(op.steps[i].label.value);
   }
   const auto has_empty_window = [&](const scenario::FaultSpec& fault) {
-    const auto& window = fault.window;
+    const auto& window = fault.window;  // It may occur `after` one step and `before` another.
     return window && window->operator_name == op.name.value && window->after && window->before &&
            precedes(result.steps, window->before->value, window->after->value);
   };
@@ -117,7 +117,7 @@ OrderAnalysis analyze_orders(const CheckTarget& target,
                              const std::vector<OrderConstraint>& constraints,
                              const SearchOptions& options, const AnalysisContext& context) {
   SIM_ASSERT(target.scenario);
-  const scenario::Scenario scenario = make_procedure_scenario(target);
+  const scenario::Scenario scenario = make_procedure_scenario(target);  // Expands a tool to steps.
   const std::vector<StepOrder> orders = enumerate_orders(scenario, constraints);
   OrderAnalysis analysis;
   for (const StepOrder& order : orders) {

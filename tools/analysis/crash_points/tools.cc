@@ -20,7 +20,7 @@ namespace {
 
 constexpr int kMaxPlanningQueries = 10'000;
 
-// The cluster on which each tool runs by default. The slot "anchor" is one that never moves.
+// The default cluster of each tool. The slot "anchor" never moves, and {41432} hashes to slot 7.
 const std::map<std::string, std::string> kToolScenarios = {
     // With three keys, either node can hold the majority, which determines what a later fix does.
     {"reshard", R"(cluster:
@@ -48,7 +48,7 @@ std::optional<sim::Action> find_next_step(const sim::World& world, sim::ActorId 
   return std::nullopt;
 }
 
-void expand_tool(scenario::Scenario& scenario, const std::string& dialect) {
+void replace_tool_with_its_steps(scenario::Scenario& scenario, const std::string& dialect) {
   scenario::OperatorSpec& spec = scenario.operators.front();
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
   const sim::ActorId operator_id = compiled.roles->operators.front();
@@ -84,7 +84,7 @@ void expand_tool(scenario::Scenario& scenario, const std::string& dialect) {
 oper::ToolVersion select_tool_version(const std::string& dialect) {
   if (dialect.starts_with("redis-3.0")) return oper::ToolVersion::redis_trib_3_0;
   if (dialect.starts_with("valkey") || dialect.starts_with(protocol::kHandoverDialect))
-    return oper::ToolVersion::valkey_cli_8_0;
+    return oper::ToolVersion::valkey_cli_8_0;  // the handover proposal extends Valkey 9
   return oper::ToolVersion::redis_cli_7_0;
 }
 
@@ -112,7 +112,7 @@ scenario::Scenario make_procedure_scenario(const CheckTarget& target) {
   }
   drop_expectations(scenario);
   scenario.dialects = {{target.dialect, {}}};
-  if (scenario.operators.front().tool) expand_tool(scenario, target.dialect);
+  if (scenario.operators.front().tool) replace_tool_with_its_steps(scenario, target.dialect);
   return scenario;
 }
 
@@ -121,7 +121,7 @@ void add_repair(RepairKind kind, scenario::Scenario& scenario) {
   for (oper::Step& step : scenario.operators.front().steps) {
     oper::OnNoReply& on_no_reply = step.error_policy.on_no_reply;
     if (on_no_reply == oper::OnNoReply::wait) on_no_reply = oper::OnNoReply::stop;
-    if (step.move) slots.insert(step.move->slot.value);
+    if (step.move) slots.insert(step.move->slot.value);  // a MIGRATE loop; `send` is a command
     if (!step.send) continue;
     for (const protocol::SlotRange& range : step.send->slots) slots.insert(range.first);
   }
@@ -129,7 +129,7 @@ void add_repair(RepairKind kind, scenario::Scenario& scenario) {
   for (const protocol::Slot slot : slots) {
     scenario::OperatorSpec& repair = scenario.operators.emplace_back();
     repair.name.value = fmt::format("fix-{}", slot);
-    repair.fair = true;
+    repair.fair = true;  // it does not idle forever between two commands
     repair.wait_for = std::exchange(previous, repair.name);
     scenario::ToolSpec& tool = repair.tool.emplace();
     tool.kind = oper::ToolKind::fix;

@@ -24,7 +24,7 @@ namespace {
 constexpr std::size_t kMaxFailuresPerScenario = 4;
 constexpr std::uint64_t kScenariosPerWorker = 32;  // in one batch
 
-// The members() functions list the data that is sent between ranks; see sim/parallel/wire.h.
+// The members() functions list the data that is sent between MPI ranks.
 
 struct ViolatingRun {
   std::string property = {};
@@ -40,14 +40,14 @@ struct ViolatingRun {
   }
 };
 
-struct Sample {  // the combined results of one or more searches
+struct WalkSummary {  // the combined results of one or more searches
   RunStatistics statistics;
   std::vector<ViolatingRun> failures;
   std::vector<properties::Violation> tolerated;
   std::optional<sim::StopCause> stopped_by;  // set if the budget cancelled any work
   std::string unchecked;                     // why the runs may have missed a violation
 
-  void add(const Sample& other) {
+  void add(const WalkSummary& other) {
     statistics.scenarios += other.statistics.scenarios;
     statistics.runs += other.statistics.runs;
     statistics.unsettled_runs += other.statistics.unsettled_runs;
@@ -66,7 +66,7 @@ struct Sample {  // the combined results of one or more searches
   auto members() { return std::tie(statistics, failures, tolerated, stopped_by, unchecked); }
 };
 
-// Executes runs, up to and including the first with a violation of at least options.fail_on.
+// Executes random runs (walks), until one has a violation of at least options.fail_on.
 CheckResult search_walks(const CheckTarget& target, const RunOptions& options,
                          const AnalysisContext& context) {
   BoundedSearch request{.options = {.max_level_work = 0,  // only random walks
@@ -85,30 +85,30 @@ CheckResult search_walks(const CheckTarget& target, const RunOptions& options,
   return search(target, request);
 }
 
-Sample summarize_walks(const CheckTarget& target, const CheckResult& walked,
-                       const RunOptions& options) {
-  Sample sample;
-  sample.statistics = {.runs = walked.bounded->walks,
-                       .unsettled_runs = walked.walks.unsettled,
-                       .events = walked.walks.events};
+WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked,
+                            const RunOptions& options) {
+  WalkSummary summary;
+  summary.statistics = {.runs = walked.bounded->walks,
+                        .unsettled_runs = walked.walks.unsettled,
+                        .events = walked.walks.events};
   const std::optional<sim::StopCause> cause = walked.search.stopped_by;
-  // `states` only reflects max_level_work = 0 in search_walks(). It does not stop the walks.
-  if (cause != sim::StopCause::states) sample.stopped_by = cause;
+  // `states` only says that search_walks() has skipped the systematic search. The walks have run.
+  if (cause != sim::StopCause::states) summary.stopped_by = cause;
   for (std::size_t i = 0; i < walked.search.properties.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];
-    if (property.modality == sim::Modality::sometimes) continue;
-    if (!walked.gaps[i].empty()) sample.unchecked = walked.gaps[i];
-    if (!property.severity || !property.run) continue;
-    const std::size_t index = options.property.value_or(i);
+    if (property.modality == sim::Modality::sometimes) continue;      // a goal; no run violates it
+    if (!walked.gaps[i].empty()) summary.unchecked = walked.gaps[i];  // this verdict is unsure
+    if (!property.severity || !property.run) continue;                // no counterexample
+    const std::size_t index = options.property.value_or(i);  // a selected one is the only result
     if (property.severity < options.fail_on) {
-      sample.tolerated.push_back(summarize_outcome(target, index, property));
+      summary.tolerated.push_back(summarize_outcome(target, index, property));
     } else {
-      sample.failures.push_back(
+      summary.failures.push_back(
           {property.name, index, *property.severity, *property.run, options.seed});
     }
   }
-  if (!walked.unchecked().empty()) sample.unchecked = walked.unchecked();
-  return sample;
+  if (!walked.unchecked().empty()) summary.unchecked = walked.unchecked();  // affects all verdicts
+  return summary;
 }
 
 // Describes a step, fault or goal of the scenario that the runs do not confirm, or returns "".
@@ -118,14 +118,14 @@ std::string describe_untested_part(const CheckTarget& target, const CheckResult&
   if (!walked.unchecked().empty()) return walked.unchecked();
   const sim::SearchCoverage& coverage = walked.walks.coverage;
   const std::string step = describe_unreached_step(*target.scenario, [&](std::size_t i) {
-    return coverage.max_phase[sim::index(target.roles->operators[i])];
+    return coverage.max_phase[sim::index(target.roles->operators[i])];  // its furthest step
   });
   if (!step.empty()) return step;
   for (std::size_t rule = 0; rule < coverage.injected.size(); ++rule) {
     if (coverage.injected[rule] > 0) continue;
     return fmt::format("no run injects the fault '{}'", target.system->spec().faults[rule].name);
   }
-  if (options.property) return {};
+  if (options.property) return {};  // the goals were not searched
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     const sim::PropertyResult& goal = walked.search.properties[i];
     if (goal.modality != sim::Modality::sometimes) continue;
@@ -137,7 +137,7 @@ std::string describe_untested_part(const CheckTarget& target, const CheckResult&
   return {};
 }
 
-// Shrinks and explains the run. That takes little time, so only an interrupt stops it.
+// Presents the run as a result of `check`, so that its functions can shrink and explain the run.
 Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const RunOptions& options) {
   Finding finding;
   finding.seed = failure.seed;
@@ -161,60 +161,60 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
   violated.verdict = sim::Verdict::violated;
   violated.run = failure.run;
   violated.found_by = sim::SearchStage::walk;
-  const sim::Budget budget{.interrupt = options.budget.interrupt};
+  const sim::Budget budget{.interrupt = options.budget.interrupt};  // it is quick: no time limit
   summarize_violations(target, budget, result);
   explain_violations(target, budget, result);
   result.timelines[index] = make_timeline(target.system, *result.search.properties[index].run);
   return finding;
 }
 
-// Copies all of `sample` except its failures to `result`, and sets the status.
+// Copies all of `summary` except its failures to `result`, and sets the status.
 // REQUIRES: result.findings is final.
-void finish_result(const Sample& sample, const RunOptions& options, FuzzResult& result) {
-  result.statistics = sample.statistics;
-  result.stopped_by = sample.stopped_by;
-  result.tolerated = sample.tolerated;
+void finish_result(const WalkSummary& summary, const RunOptions& options, FuzzResult& result) {
+  result.statistics = summary.statistics;
+  result.stopped_by = summary.stopped_by;
+  result.tolerated = summary.tolerated;
   result.assumptions.push_back({"sampled", "sampled runs (not exhaustive) of at most " +
                                                format_count(options.max_events, "random event")});
   if (!result.findings.empty()) {
     result.status = Status::failed;
     return;
   }
-  if (result.coverage_gap.empty()) result.coverage_gap = sample.unchecked;
-  const bool has_ended_normally = !sample.stopped_by || sample.stopped_by == sim::StopCause::time;
-  if (has_ended_normally && sample.statistics.runs > 0 && result.coverage_gap.empty()) {
+  if (result.coverage_gap.empty()) result.coverage_gap = summary.unchecked;
+  const bool has_ended_normally = !summary.stopped_by || summary.stopped_by == sim::StopCause::time;
+  if (has_ended_normally && summary.statistics.runs > 0 && result.coverage_gap.empty()) {
     result.status = Status::passed;
   }
 }
 
 // Fuzzes one scenario on the calling thread. Adds a fault only if the fault-free runs pass, since
 // their violations would hide those that need the fault.
-Sample fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
-                               const RunOptions& options) {
-  Sample sample;
-  sample.stopped_by = options.budget.exhausted();
+WalkSummary fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
+                                    const RunOptions& options) {
+  WalkSummary summary;
+  summary.stopped_by = options.budget.exhausted();
   for (const bool has_fault : {false, true}) {
-    if (sample.stopped_by || !sample.failures.empty()) break;
+    if (summary.stopped_by || !summary.failures.empty()) break;
     const CheckTarget target =
         make_target(make_scenario(generate_scenario(seed, dialect, has_fault)));
     RunOptions rest = options;  // search_walks() ends at a violation, so resume it after each
-    rest.seed = 1;
+    rest.seed = 1;              // a finding then depends only on the scenario's seed
     rest.threads = 1;
-    while (rest.runs > 0 && !sample.stopped_by) {
-      if (sample.failures.size() >= kMaxFailuresPerScenario) break;
-      const Sample found = summarize_walks(target, search_walks(target, rest, {}), rest);
+    while (rest.runs > 0 && !summary.stopped_by) {
+      if (summary.failures.size() >= kMaxFailuresPerScenario) break;
+      const WalkSummary found = summarize_walks(target, search_walks(target, rest, {}), rest);
       rest.seed += found.statistics.runs;
       rest.runs -= found.statistics.runs;
-      sample.add(found);
+      summary.add(found);
     }
-    for (ViolatingRun& failure : sample.failures) {
+    for (ViolatingRun& failure : summary.failures) {
       failure.seed = seed;
       failure.has_fault = has_fault;
       failure.mechanism = name_mechanism(target, failure.property_index, failure.run);
     }
   }
-  sample.statistics.scenarios = sample.statistics.runs > 0 ? 1 : 0;
-  return sample;
+  summary.statistics.scenarios = summary.statistics.runs > 0 ? 1 : 0;
+  return summary;
 }
 
 // Groups the failures by whether they need a fault, and by mechanism. One mechanism can violate
@@ -256,13 +256,13 @@ Finding make_group_finding(const std::vector<ViolatingRun>& group, const std::st
 
 // Starts a result with the assumptions of a typical scenario with keys, a replica and a crash.
 FuzzResult make_generator_result(const std::string& dialect) {
-  const GeneratedScenario sample{
+  const GeneratedScenario typical{
       .dialect = dialect,
       .procedures = {{.kind = ProcedureKind::fix, .from = "A", .to = "B"},
                      {.kind = ProcedureKind::failover, .from = "A", .to = "A1"}},
       .has_client = true,
       .fault = sim::FaultKind::crash};
-  const CheckTarget target = make_target(make_scenario(sample));
+  const CheckTarget target = make_target(make_scenario(typical));
   FuzzResult result{.title = "Random combinations of cluster operations",
                     .dialect = target.dialect,
                     .assumptions = target.assumptions};
@@ -297,13 +297,13 @@ FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
     result.assumptions.push_back({"one-property", fmt::format("only {} is checked", name)});
   }
   const CheckResult walked = search_walks(target, options, context);
-  const Sample sample = summarize_walks(target, walked, options);
-  if (!sample.failures.empty()) {
-    result.findings.push_back(make_finding(std::move(target), sample.failures.front(), options));
-  } else if (sample.statistics.runs > 0) {
+  const WalkSummary summary = summarize_walks(target, walked, options);
+  if (!summary.failures.empty()) {
+    result.findings.push_back(make_finding(std::move(target), summary.failures.front(), options));
+  } else if (summary.statistics.runs > 0) {
     result.coverage_gap = describe_untested_part(target, walked, options);
   }
-  finish_result(sample, options, result);
+  finish_result(summary, options, result);
   return result;
 }
 
@@ -312,14 +312,14 @@ FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t co
   SIM_ASSERT(!options.property);
   // Ranks exchange all results of a batch, including its cancellation, so they stop together.
   const sim::Workers workers{.threads = options.threads, .ranks = context.communicator};
-  Sample total;
+  WalkSummary total;
   for (std::uint64_t done = 0; done < count && !total.stopped_by;) {
     const std::size_t size =
         std::min<std::uint64_t>(workers.count() * kScenariosPerWorker, count - done);
-    const std::vector<Sample> batch = sim::run_batch(workers, size, [&](std::size_t i) {
+    const std::vector<WalkSummary> batch = sim::run_batch(workers, size, [&](std::size_t i) {
       return fuzz_generated_scenario(options.seed + done + i, dialect, options);
     });
-    for (const Sample& sample : batch) total.add(sample);
+    for (const WalkSummary& summary : batch) total.add(summary);
     done += size;
     context.on_progress(fmt::format("{} of {}, {}", format_number(done),
                                     format_count(count, "scenario"),

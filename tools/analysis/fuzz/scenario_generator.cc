@@ -59,6 +59,7 @@ class ScenarioGenerator {
       return procedure;
     }
     // Reuse slots often: real tools pick the lowest slots of the source, so they tend to collide.
+    // `fix` needs a slot of its own, which starts half migrated.
     const bool reuse_slot =
         used_slots > 0 && procedure.kind != ProcedureKind::fix && random_.bernoulli(1, 3);
     if (reuse_slot) {
@@ -93,7 +94,7 @@ oper::Plan make_atomic_plan(const GeneratedProcedure& procedure, const std::stri
     start = oper::make_command_step(procedure.from, {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot,
                                                      slot, "NODE", oper::id_arg(procedure.to)});
     cancel = oper::make_command_step(procedure.from, {"CLUSTER", "CANCELSLOTMIGRATIONS"});
-    cancel.error_policy.on_error = oper::OnError::proceed;
+    cancel.error_policy.on_error = oper::OnError::proceed;  // it fails if the migration has ended
   } else {
     start = oper::make_command_step(procedure.to, {"CLUSTER", "MIGRATION", "IMPORT", slot, slot});
     cancel = oper::make_command_step(procedure.to, {"CLUSTER", "MIGRATION", "CANCEL", "ALL"});
@@ -134,7 +135,7 @@ scenario::OperatorSpec make_operator(const GeneratedScenario& generated, std::si
   const GeneratedProcedure& procedure = generated.procedures[index];
   scenario::OperatorSpec op;
   op.name.value = kOperators[index];
-  op.fair = true;
+  op.fair = true;  // it does not idle forever between two commands
   if (procedure.waits_for_previous) op.wait_for.emplace().value = kOperators[index - 1];
   op.steps = make_plan(procedure, generated.dialect);
   for (std::size_t i = 0; i < op.steps.size(); ++i) {
@@ -217,16 +218,15 @@ void add_client(const GeneratedScenario& generated, scenario::Scenario& scenario
   scenario::SessionSpec& session = scenario.clients.sessions.emplace_back();
   session.name.value = "client";
   session.program = {read, write, read};
-  session.map.emplace_back(kTaggedSlots[first->slot_index].number, first->from);
+  session.map.emplace_back(kTaggedSlots[first->slot_index].number, first->from);  // its slot cache
 }
 
-// The names are in the order of ProcedureKind.
 const char* format_procedure_kind(ProcedureKind kind) {
-  constexpr const char* kNames[] = {
+  constexpr const char* kByKind[] = {
       "migration", "aborted migration", "reshard",          "fix",
       "failover",  "takeover",          "atomic migration", "cancelled atomic migration"};
-  static_assert(std::size(kNames) == std::size_t(ProcedureKind::cancelled_atomic_migration) + 1);
-  return kNames[static_cast<std::size_t>(kind)];
+  static_assert(std::size(kByKind) == std::size_t(ProcedureKind::cancelled_atomic_migration) + 1);
+  return kByKind[static_cast<std::size_t>(kind)];
 }
 
 // Example: "migration of slot 3300 from A to B, concurrently with failover from B to B1".
@@ -282,7 +282,7 @@ scenario::Scenario make_scenario(const GeneratedScenario& generated) {
   if (generated.fault) {
     scenario::FaultSpec& fault = scenario.faults.emplace_back();
     fault.kind = *generated.fault;
-    fault.any = true;
+    fault.any = true;  // at any target
   }
   add_check(scenario, sim::Modality::always, "no-key-loss");
   add_check(scenario, sim::Modality::always, "slot-has-owner");

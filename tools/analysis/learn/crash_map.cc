@@ -17,6 +17,7 @@ CrashMapCell check_crash_cell(const Level& level, const std::string& procedure,
   const crash_points::CrashKind kind = grid.row_of(cell).kind;
   SearchOptions options;
   options.max_delays = kind == crash_points::CrashKind::restart ? 0 : 1;
+  // Add the cell's crash to the scenario, and check that as `slotlab check` does.
   CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, cell));
   const CheckResult result = check_pruned_target(target, options);
   return {.kind = kind,

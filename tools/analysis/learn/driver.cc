@@ -29,7 +29,8 @@ std::size_t count_steps_through(const oper::Operator& runner, const std::string&
   const oper::Plan plan = runner.plan();
   const auto last = std::ranges::find(plan, Sourced<std::string>{label}, &oper::Step::label);
   const auto position = static_cast<std::size_t>(last - plan.begin());
-  return last == plan.end() || position < runner.phase() ? 0 : position - runner.phase() + 1;
+  const std::size_t finished = runner.phase();
+  return last == plan.end() || position < finished ? 0 : position - finished + 1;
 }
 
 }  // namespace
@@ -67,7 +68,7 @@ std::string Driver::encode_state() const {
 }
 
 std::vector<Answer> Driver::execute(const Line& line, const Observer& observer) {
-  const bool had_overflow = world_.capacity_hit();
+  const bool had_overflow = world_.capacity_hit();  // a full link has dropped a message
   observer_ = &observer;
   answers_.clear();
   std::visit([&](const auto& request) { run(line, request); }, line.request);
@@ -96,7 +97,7 @@ void Driver::run(const Line& line, const RedisCommand& command) {
   auto message = std::make_shared<protocol::Command>();
   message->args = oper::Binding{model_->roles->directory, {}}.resolve(command.command.args);
 
-  std::vector<sim::Fact> before;
+  std::vector<sim::Fact> before;  // unlike World::take(), call() does not report changed views
   const bool wants_views = observer_->level == sim::TraceLevel::local_views;
   if (wants_views) before = sim::collect_local_views(world_);
   sim::World::Event event = world_.call(console, target, std::move(message));
@@ -153,15 +154,16 @@ void Driver::run(const Line&, const TakeEvent& request) {
   std::optional<sim::Action> action = id ? sim::find_action(world_, *id) : std::nullopt;
   if (!action) action = find_event_by_keywords(world_, request.query);
   if (action->kind() == sim::ActionKind::step) {
+    const sim::StepCode code = action->b();
     for (const sim::EnabledStep& step : world_.enabled_steps(action->actor())) {
       // Advance the clock to the deadline of the step's timer. A heartbeat, recognized by a guard
       // that needs link capacity, may be sent at any time and does not advance the clock.
-      if (step.code != action->b() || sim::needs_capacity(step.guard)) continue;
+      if (step.code != code || sim::needs_capacity(step.guard)) continue;
       now_ = std::max(now_, find_deadline(action->actor(), step));
     }
   }
   take(*action);
-  if (action->kind() == sim::ActionKind::fault) update_timers();
+  if (action->kind() == sim::ActionKind::fault) update_timers();  // a fault starts and stops some
 }
 
 void Driver::run(const Line& line, const sim::Fault& fault) {
@@ -173,12 +175,12 @@ void Driver::run(const Line& line, const sim::Fault& fault) {
   } else if (fault.recovery && status == sim::Status::permanently_down) {
     throw InputError(fault.actor + " is permanently down");
   } else {
-    cluster::check_process_fault(fault, status);
+    cluster::check_process_fault(fault, status);  // throws if the status rules the fault out
   }
   const std::optional<sim::Action> action = sim::find_action(world_, fault);
   if (!action) throw FaultNotAllowed(fmt::format("'{}' is not allowed here", line.text));
   take(*action);
-  update_timers();
+  update_timers();  // a fault starts and stops some
 }
 
 bool Driver::step_operator(sim::ActorId id) {
@@ -201,7 +203,7 @@ void Driver::run(const Line&, const serve::StepOperator& request) {
     throw InputError("the scenario has no operator " + quote_input(request.name));
   }
   const std::string& name = world_.system().name(id);
-  const auto* runner = dynamic_cast<const oper::Operator*>(&world_.actor(id));
+  const auto* runner = dynamic_cast<const oper::Operator*>(&world_.actor(id));  // null for clients
   std::size_t steps = request.count;
   if (!request.until.empty()) {
     steps = runner != nullptr ? count_steps_through(*runner, request.until) : 0;
@@ -213,9 +215,9 @@ void Driver::run(const Line&, const serve::StepOperator& request) {
     // A step that migrates keys repeats its commands until none is left.
     const bool repeats = runner != nullptr && runner->is_running() &&
                          runner->plan()[runner->phase()].move.has_value();
-    const std::uint32_t phase = world_.actor(id).phase();
+    const std::uint32_t phase = world_.actor(id).phase();  // the number of finished steps
     if (!step_operator(id)) {
-      if (sent > 0) return;
+      if (sent > 0) return;  // it is an error only if nothing at all could be sent
       const bool has_ended = runner != nullptr && !runner->is_running();
       throw InputError(name + (has_ended ? " has ended" : " waits for a node or has ended"));
     }

@@ -50,7 +50,7 @@ bool Driver::take(sim::Action action) {
   sim::ActorId actor = sim::kNoActor;
   if (action.kind() == sim::ActionKind::step) actor = action.actor();
   if (action.kind() == sim::ActionKind::deliver) {
-    actor = world_.system().spec().links[action.a()].to;
+    actor = world_.system().spec().links[action.a()].to;  // a() is the link of a delivery
     now_ = now_ + kLatency;
   }
   std::optional<node::NodeState> before;
@@ -64,7 +64,7 @@ bool Driver::take(sim::Action action) {
 bool Driver::record(EventRecord result) {
   ++event_count_;
   for (const sim::ActorId actor : result.event.touched) ++versions_[sim::index(actor)];
-  for (const auto& [actor, code] : result.event.rearmed) {
+  for (const auto& [actor, code] : result.event.rearmed) {  // timers that start again
     deadlines_.erase(sim::make_step_action(actor, code));
   }
   for (std::size_t i = 0; i < calls_.size(); ++i) {
@@ -93,7 +93,7 @@ const Driver::Heartbeat& Driver::predict_heartbeat(sim::ActorId sender,
   const std::size_t from = versions_[sim::index(sender)], to = versions_[sim::index(step.peer)];
   if (result.sender_version == from && result.receiver_version == to) return result;
   result = {.sender_version = from, .receiver_version = to};
-  if (get_node(step.peer).is_blocked()) return result;
+  if (get_node(step.peer).is_blocked()) return result;  // in MIGRATE, it reads no packets
   node::Node source = get_node(sender), target = get_node(step.peer);
   sim::Effects sent(/*record_notes=*/false), replies(false), ignored(false);
   source.take(step.code, sent);
@@ -134,7 +134,7 @@ std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) cons
   for (std::size_t i = 0; i < queue.size(); ++i) {
     sim::Effects effects(/*record_notes=*/false);
     copy.receive(spec.from, spec.stream, *queue[i], effects);
-    const bool replies =
+    const bool replies =  // to a waiting client, as for WAIT
         std::ranges::count(effects.outputs, sim::Output::Kind::reply, &sim::Output::kind) > 0;
     if (replies || differs_visibly(receiver.state(), copy.state())) {
       return PendingMessage{.link = link, .message = queue[i], .position = i};
@@ -148,7 +148,7 @@ std::vector<PendingMessage> Driver::list_messages() {
   for (sim::LinkId link = 0; link < world_.system().link_count(); ++link) {
     if (auto queued = find_queued_message(link)) messages.push_back(std::move(*queued));
   }
-  for (const sim::ActorId id : model_->roles->nodes) {
+  for (const sim::ActorId id : model_->roles->nodes) {  // add the heartbeats not yet sent
     for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
       const sim::Action action = sim::make_step_action(id, step.code);
       if (!is_heartbeat(step) || step.stream != protocol::kOutbound) continue;

@@ -85,8 +85,8 @@ Request parse_control(const protocol::Args& args, const std::vector<std::string>
   if (const auto* step = std::get_if<serve::StepOperator>(&action)) return *step;
   if (const auto* advance = std::get_if<serve::Advance>(&action)) return *advance;
   const auto* inject = std::get_if<serve::InjectFault>(&action);
-  if (inject == nullptr) return serve::Settle{};
-  if (inject->port_state != serve::PortState::refusing) {
+  if (inject == nullptr) return serve::Settle{};  // the only one of list_controls() that is left
+  if (inject->port_state != serve::PortState::refusing) {  // `serve` also offers hang and close
     throw InputError("the nodes of a session have no ports; expected 'crash NODE'");
   }
   return inject->fault;
@@ -128,7 +128,7 @@ Line parse_line(std::string_view text, const std::vector<std::string>& nodes,
 
 std::string_view connection_name(std::uint8_t stream) {
   if (stream == protocol::kReplication) return "replication";
-  return stream < protocol::kReplication ? "bus" : "migration";
+  return stream < protocol::kReplication ? "bus" : "migration";  // MIGRATE or atomic migration
 }
 
 const std::vector<ControlHelp>& list_controls() {
@@ -153,9 +153,9 @@ const std::vector<ControlHelp>& list_controls() {
 std::vector<std::string> list_redis_commands() {
   std::vector<std::string> names;
   for (const node::CommandSpec& spec : node::command_specs()) {
-    if (spec.has('?')) continue;
+    if (spec.has('?')) continue;  // the model only knows its name
     names.push_back(to_upper(spec.name));
-    replace_all(names.back(), "|", " ");
+    replace_all(names.back(), "|", " ");  // the table has "cluster|nodes"
   }
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());

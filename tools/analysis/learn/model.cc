@@ -77,7 +77,7 @@ std::shared_ptr<const Model> build_model(scenario::Scenario scenario, const std:
   for (const sim::FaultKind kind : added_faults) {
     scenario::FaultSpec& fault = scenario.faults.emplace_back();
     fault.kind = kind;
-    fault.any = true;
+    fault.any = true;  // on any node
     fault.max_count = kPracticallyUnlimited;
   }
   // scenario::build() derives what the nodes track from the operators' steps. So the typed commands

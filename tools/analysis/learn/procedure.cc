@@ -28,6 +28,7 @@ struct ProcedureStage {
 };
 constexpr ProcedureStage kProcedureStages[] = {{}, {.has_faults = true}, {.extra_delays = 1}};
 
+// Turns each SET of the level's setup into an initial key, since a search does not run the setup.
 void add_setup_keys(const Level& level, const Session& base, scenario::Scenario& scenario) {
   for (const std::string& text : level.setup) {
     const Line line = base.parse(text);
@@ -88,7 +89,7 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
     return std::string();
   };
   const auto holds = [explain](const sim::SystemView& view) { return explain(view).empty(); };
-  return {kGoal, sim::Modality::always, holds, nullptr, explain};
+  return {/*name=*/kGoal, sim::Modality::always, holds, nullptr, explain};
 }
 
 ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scenario,
@@ -96,7 +97,7 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
   if (!stage.has_faults) scenario.faults.clear();
   CheckTarget target = make_target(scenario);
   std::vector<sim::Property> checked = {make_level_invariant(level, target, stage.has_faults)};
-  if (!stage.has_faults && stage.extra_delays == 0) {
+  if (!stage.has_faults && stage.extra_delays == 0) {  // the first stage also checks termination
     checked.push_back(properties::make_property(properties::kProcedureDone,
                                                 sim::Modality::eventually_always, target.roles));
   }
@@ -115,10 +116,10 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
     result.trace = make_trace(target, "bounded", make_timeline(target.system, *property.run));
     return result;
   }
-  if (found.stopped_by != sim::StopCause::delays)
-    return {Status::inconclusive, "the search ran out of its budget"};
+  const bool has_searched_all = found.stopped_by == sim::StopCause::delays;  // within the bound
+  if (!has_searched_all) return {Status::inconclusive, "the search ran out of its budget"};
   for (const sim::PropertyResult& property : found.properties) {
-    if (property.verdict != sim::Verdict::bounded)
+    if (property.verdict != sim::Verdict::bounded)  // `bounded` is the pass of such a search
       result = {Status::inconclusive, property.explanation};
   }
   return result;
@@ -132,7 +133,7 @@ bool is_comment_or_blank(std::string_view row) {
 }
 
 scenario::Scenario compile_procedure(const Level& level, const std::string& text) {
-  const Session base({"level", level.scenario});
+  const Session base({"level", level.scenario});  // only to parse lines
   std::string yaml = level.scenario + "operator:\n  fair: true\n  retries: unlimited\n  steps:\n";
   std::map<std::ptrdiff_t, std::size_t> numbers;  // a step's line in `yaml` -> its line in `text`
   std::size_t number = 0;

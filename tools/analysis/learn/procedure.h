@@ -26,7 +26,7 @@ struct ProcedureResult {
 
 enum class Effort : std::uint8_t { full, quick };  // `quick` omits the runs with one more delay
 
-// Searches the runs with up to the scenario's `max-delays` delays (see sim/bounded), or one more
+// Searches the runs with up to `max-delays` delays (deviations from the usual order), or one more
 // if a run has none of the level's faults. No run may meet a condition of Level::mistakes. A run
 // without faults must also satisfy the scenario's properties, never redirect clients in a loop,
 // and finish with the level's goals met.

@@ -14,7 +14,6 @@ namespace {
 constexpr std::size_t kMaxProcedureRows = 100;  // lines, including comments
 constexpr std::size_t kMaxCheckedEdits = 5;     // per hint
 
-// Like check_procedure(), but an invalid procedure fails instead of throwing.
 ProcedureResult try_procedure(const Level& level, const std::string& text, Effort effort) try {
   return check_procedure(level, text, effort);
 } catch (const InputError& error) {

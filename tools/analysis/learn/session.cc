@@ -62,7 +62,7 @@ void replace_single_dialect(scenario::Scenario& scenario, const std::string& dia
 Session::Session(Setup setup)
     : setup_(std::move(setup)),
       scenario_(std::make_shared<const scenario::Scenario>(
-          scenario::load_for_serving(setup_.text, setup_.name))),
+          scenario::load_for_serving(setup_.text, setup_.name))),  // needs no `check` or `expect`
       driver_(build_model(*scenario_, setup_.dialect, extensions_)) {}
 
 Line Session::parse(std::string_view text, const std::string& default_node) const {
@@ -102,7 +102,7 @@ void Session::prepare(const std::vector<std::string>& lines) {
 }
 
 std::vector<Answer> Session::execute(const Line& line, const Driver::Observer& observer) {
-  Extensions extended = extensions_;
+  Extensions extended = extensions_;  // work on copies, so that an error changes nothing
   const auto* command = std::get_if<RedisCommand>(&line.request);
   const bool needs_new_model = command != nullptr && extended.add(*command);
   Driver next = needs_new_model ? replay(extended) : driver_;

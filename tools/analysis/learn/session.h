@@ -48,7 +48,7 @@ class Session {
   sim::Trace export_trace() const;
 
  private:
-  Driver replay(const Extensions& extensions) const;
+  Driver replay(const Extensions& extensions) const;  // runs `lines_` on a new model
 
   Setup setup_;
   std::shared_ptr<const scenario::Scenario> scenario_;

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "sim/base/assert.h"
@@ -52,7 +53,7 @@ class PlanSet {
   static Actions list_actions(const Repair& repair) {
     Actions actions;
     for (const oper::Step& step : substitute_slot(repair.chosen.plan, 0)) {
-      if (is_check(step)) continue;
+      if (is_check(step)) continue;  // a query that only tests the cluster's state
       actions.emplace_back(step.to.value,
                            step.move ? step.move->to.value : step.send->command_text.value);
     }
@@ -63,11 +64,11 @@ class PlanSet {
 };
 
 void require_same_cluster(const Topology& before, const Topology& now) {
-  const auto is_listed = [&](const auto& each) { return now.names.contains(each.first); };
-  if (std::ranges::none_of(before.names, is_listed))
+  const auto is_listed = [&](const std::string& id) { return now.names.contains(id); };
+  if (std::ranges::none_of(std::views::keys(before.names), is_listed))
     throw RepairStop{RepairOutcome::drift, "another cluster replies at the given address"};
   for (const auto& [name, member] : before.members) {
-    if (!member.replied || !member.is_owner() || now.names.contains(member.line.id)) continue;
+    if (!member.replied || !member.is_owner() || is_listed(member.line.id)) continue;
     throw RepairStop{RepairOutcome::drift, "the cluster has forgotten the running master " + name};
   }
 }
@@ -171,13 +172,13 @@ class Executor {
   // Executes one plan or waits. Returns false if there is nothing more to do.
   bool run_round() {
     Sessions sessions(environment_.transport, topology());
-    if (!last_.diagnosis.findings.empty()) sessions.require_no_other_tool();
+    if (!last_.diagnosis.findings.empty()) sessions.require_no_other_tool();  // sets its baseline
     PlanOptions plan_options = options_.plan;
     plan_options.next_only = !confirmed_.empty();  // the first confirmation shows all plans
     if (plan_options.cache == nullptr) plan_options.cache = &cache_;
     last_.plans = plan_repairs(last_.evidence, last_.diagnosis, plan_options, environment_.context);
     environment_.check_interrupt();
-    if (!last_.plans.next) return may_change_by_itself() && wait_for_gossip();
+    if (!last_.plans.next) return may_change_by_itself() && wait_for_gossip();  // none can run
     const Finding& finding = last_.diagnosis.findings[*last_.plans.next];
     const Repair& repair = last_.plans.repairs[*last_.plans.next];
     const SlotSet slots = make_slot_set(finding.slots);
@@ -195,8 +196,8 @@ class Executor {
   // Whether all slots are healthy. Nodes may have failed, if the repair's precondition allows it.
   bool are_slots_healthy() const {
     const Diagnosis& diagnosis = last_.diagnosis;
-    return diagnosis.findings.empty() && diagnosis.impact.refusing.empty() &&
-           last_.plans.unmet.empty();
+    const bool is_state_ok = diagnosis.impact.refusing.empty();  // cluster_state, on all nodes
+    return diagnosis.findings.empty() && is_state_ok && last_.plans.unmet.empty();
   }
 
   bool may_change_by_itself() const {
@@ -231,7 +232,7 @@ class Executor {
     std::vector<Slot> slots = finding.slots;
     if (repair.is_per_slot()) {
       record_baseline(finding, plan);
-    } else {
+    } else {  // the plan makes hidden keys visible, and their slots are not yet known
       slots = locate_hidden_keys(environment_, topology(), sessions, plan);
     }
     const SlotSet done = run_for_slots(runner, plan, slots);
@@ -249,7 +250,7 @@ class Executor {
       if (!member.facts.run_id.empty()) run_ids_.emplace(member.line.id, member.facts.run_id);
     }
     for (const oper::Step& step : plan) {
-      if (step.move && finding.status.holders.contains(step.to.value))
+      if (step.move && finding.status.holders.contains(step.to.value))  // the source has keys
         receivers_.insert(topology().at(step.move->to.value).line.id);
     }
   }
@@ -276,13 +277,13 @@ class Executor {
   void conclude() {
     result_.keys_after = count_keys(topology(), result_.slots);
     if (result_.slots.any() && result_.keys_after)
-      verify_key_total(environment_, start_, topology(), receivers_);
+      verify_key_total(environment_, start_, topology(), receivers_);  // throws for a loss
     result_.outcome = classify_final_state();
     // The rounds end with a plan left only if that plan has been completed before.
     const bool was_executed = result_.outcome == RepairOutcome::unrepaired && last_.plans.next;
     result_.reason = was_executed ? "a problem remains although its plan was executed" : "";
     if (result_.outcome == RepairOutcome::verified)
-      verify_replicas(environment_, start_, topology(), receivers_);
+      verify_replicas(environment_, start_, topology(), receivers_);  // throws if they lack keys
   }
 
   // A failed node that the precondition tolerates does not prevent `verified` after a repair. If no
@@ -300,7 +301,7 @@ class Executor {
   const RepairEnvironment& environment_;
   const RepairOptions& options_;
   RepairResult& result_;
-  Assessment& last_;
+  Assessment& last_;              // the latest diagnosis, with its evidence and plans
   Backoff backoff_{kFirstPause};  // is reset after each completed plan
   VerificationCache cache_;
   PlanSet confirmed_, completed_;

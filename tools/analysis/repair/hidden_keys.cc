@@ -39,7 +39,7 @@ std::vector<std::int64_t> count_hidden_keys(const RepairEnvironment& environment
   for (std::size_t i = 0; i < commands.size(); ++i) {
     if (queued[i] != Reply::status("QUEUED")) throw make_reply_stop(node, commands[i], queued[i]);
   }
-  ++environment.result.commands;
+  ++environment.result.commands;  // the journal shows the whole transaction as one command
   environment.observer.on_command(
       {oper::Request::Purpose::command,
        node,
@@ -73,7 +73,7 @@ std::vector<std::vector<Slot>> list_foreign_slots(const Member& node) {
 std::vector<Slot> locate_hidden_keys(const RepairEnvironment& environment, const Topology& topology,
                                      Sessions& sessions, const oper::Plan& plan) {
   const Member& node = topology.at(plan.front().to.value);
-  std::vector<Args> body;
+  std::vector<Args> body;  // the plan's commands between MULTI and EXEC, with IDs for node names
   for (const oper::Step& step : plan) {
     if (is_queued(step)) body.push_back(bind_plan(topology, plan).resolve(step.send->args));
   }

@@ -81,7 +81,7 @@ std::optional<LosingCopy> read_copy(Transport& transport, const Topology& topolo
   copy.payload = std::move(replies.back().text);
   return copy;
 } catch (const RepairStop&) {
-  return std::nullopt;
+  return std::nullopt;  // the key then moves without a backup
 }
 
 }  // namespace
@@ -110,7 +110,7 @@ PlanRunner::PlanRunner(const RepairEnvironment& environment, const Topology& top
   if (list_plan_nodes(plan).size() > kMaxBoundNodes) {
     throw RepairStop{.reason = fmt::format("the plan involves more than {} nodes", kMaxBoundNodes)};
   }
-  config_.binding = bind_plan(topology, plan);
+  config_.binding = bind_plan(topology, plan);  // the ID and address of each node name
   config_.migrate_options = environment.transport.migrate_auth();
 }
 
@@ -141,7 +141,7 @@ void PlanRunner::drive(oper::Plan plan) {
   Reply reply;
   const auto before_step = [&] {
     before_command(op, polls);
-    return true;
+    return true;  // continue
   };
   cluster::run_actor(op, before_step, [&](sim::ActorId to, const protocol::Command& command) {
     node = config_.binding.nodes.identities[sim::index(to)].name;
@@ -306,7 +306,7 @@ void PlanRunner::inspect_reply(const oper::Operator& op, const oper::Request& re
     ttl_ms_ = static_cast<std::uint64_t>(std::max<std::int64_t>(reply.number, 0));
   } else if (request.purpose == Purpose::read_value) {
     dumped_key_ = request.args[1].text;
-    if (reply.type != Reply::Type::bulk) return;
+    if (reply.type != Reply::Type::bulk) return;  // no value to save
     environment_.observer.save(
         {request.node, op.state().cursor.database(), request.args[1].text, ttl_ms_, reply.text});
     ++environment_.result.duplicates;

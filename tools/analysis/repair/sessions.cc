@@ -38,17 +38,16 @@ std::uint64_t count_calls(const Topology& topology, const Member& member, const 
 }
 
 bool is_queried_master(const Member& member) {
-  return member.replied && !member.line.replica && member.facts.failure.empty();
+  return member.replied && !member.line.replica && member.facts.failure.empty();  // no query failed
 }
 
-// Returns the name of the first field that differs, or null.
 const char* find_change(const protocol::NodeLine& before, const protocol::NodeLine& now) {
   if (now.id != before.id) return "node id";
   if (now.replica != before.replica) return "role";
   if (make_slot_set(now) != make_slot_set(before)) return "set of slots";
   if (now.migrating != before.migrating || now.importing != before.importing)
     return "set of open slots";
-  return now.epoch != before.epoch ? "config epoch" : nullptr;
+  return now.epoch != before.epoch ? "config epoch" : nullptr;  // null: nothing has changed
 }
 
 }  // namespace
@@ -68,7 +67,7 @@ RepairStop make_reply_stop(const std::string& node, const Args& args, const Repl
 }
 
 void require_no_flush(const Member& member, const Statistics& now) {
-  const Statistics& before = member.facts.statistics;
+  const Statistics& before = member.facts.statistics;  // INFO commandstats; empty if unknown
   if (before.calls.empty() || now.count_flushes() <= before.count_flushes()) return;
   throw RepairStop{RepairOutcome::keys_lost,
                    "a client has flushed " + member.name + " during the repair"};

@@ -33,7 +33,6 @@ class Sessions {
 
   void disconnect();
 
-  // Returns the facts in these sections of INFO.
   NodeFacts read_info(const std::string& node, const std::vector<std::string>& sections);
 
   // Throws RepairStop unless the node's own line of CLUSTER NODES is as diagnosed.

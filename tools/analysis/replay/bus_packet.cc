@@ -121,6 +121,7 @@ BusPacket read_packet(PacketType type, const std::string& bytes) {
   return packet;
 }
 
+// The model's sets hold classes: ranges of slots that a scenario treats alike.
 std::string format_slot_set(const protocol::SlotSet& set, const protocol::SlotClasses& classes) {
   std::vector<protocol::SlotRange> ranges;
   for (std::size_t c = set.next(0); c != protocol::SlotSet::kNone; c = set.next(c + 1)) {
@@ -139,8 +140,7 @@ std::string make_packet(std::uint64_t type_code, const std::string& sender, std:
   return bytes.replace(kSender.offset, kSender.size, sender);
 }
 
-// Returns the offset of each extension, in bytes.
-std::vector<std::size_t> list_extensions(std::string_view heartbeat) {
+std::vector<std::size_t> list_extension_offsets(std::string_view heartbeat) {
   std::vector<std::size_t> offsets;
   std::size_t at = kHeaderSize + read_integer(heartbeat, kGossipCount) * kGossipSize;
   while (offsets.size() < read_integer(heartbeat, kExtensionCount) &&
@@ -204,8 +204,7 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
 }
 
 std::string make_probe_packet() {
-  // An arbitrary ID that no node has.
-  return make_packet(kPingCode, "5107ab5107ab5107ab5107ab5107ab5107ab5107", 0);
+  return make_packet(kPingCode, "5107ab5107ab5107ab5107ab5107ab5107ab5107", 0);  // no node's ID
 }
 
 std::string convert_to_pong(std::string ping) {
@@ -229,7 +228,7 @@ void clear_no_failover(std::string& packet) {
 }
 
 void reset_blacklist_ttls(std::string& heartbeat) {
-  for (const std::size_t at : list_extensions(heartbeat)) {
+  for (const std::size_t at : list_extension_offsets(heartbeat)) {
     const WireField ttl = kForgottenTtl.within(at);
     if (ttl.offset + ttl.size > heartbeat.size()) return;  // too short to hold a TTL
     if (read_integer(heartbeat, kExtensionType.within(at)) == kForgottenNodeExtension) {
@@ -260,7 +259,7 @@ std::string format_wire_details(const std::string& heartbeat) {
   std::string text = fmt::format("ver {}, port {}, cport {}, flags {:#x}, state {}, mflags {:#x}",
                                  read(kVersion), read(kPort), read(kBusPort), read(kNodeFlags),
                                  read(kClusterState), read(kMessageFlags));
-  for (const std::size_t at : list_extensions(heartbeat)) {
+  for (const std::size_t at : list_extension_offsets(heartbeat)) {
     text += fmt::format(", extension {}", read(kExtensionType.within(at)));
   }
   return text;

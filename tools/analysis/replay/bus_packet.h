@@ -45,8 +45,7 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
 // Returns a PING from an unknown node. A server replies with a PONG and otherwise ignores it.
 std::string make_probe_packet();
 
-// Returns the bytes of `ping` with the type changed to PONG.
-std::string convert_to_pong(std::string ping);
+std::string convert_to_pong(std::string ping);  // changes only the type
 // Sets a field that has its name from clusterMsg, such as "ver" or "gossip.flags". A field of the
 // gossip section is set in every entry, and of a node ID only the first byte is set.
 // ERRORS: throws std::out_of_range for an unknown field.

@@ -37,7 +37,7 @@ bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun
   });
   if (is_new || activation.kind == Activation::Kind::restart) return true;
   if (activation.is_step(StepKind::election_scheduled))
-    return !activation.after.memory.election.sent;
+    return !activation.after.memory.election.sent;  // unless it requests the votes at once
   return activation.is_step(StepKind::heartbeat) || activation.is_step(StepKind::ping) ||
          activation.is_step(StepKind::manual_failover_timeout) ||
          activation.is_step(StepKind::membership_timeout);
@@ -52,7 +52,7 @@ std::size_t BusProxy::collect(const Activation& activation) {
     const sim::Output& output = activation.outputs[i];
     const auto* packet = message_as<protocol::Packet>(output.message);
     if (packet == nullptr || output.to == activation.node) continue;
-    servers_.attempt([&] {
+    servers_.attempt([&] {  // a replay that only observes goes on after a Divergence
       const BusPacket wanted = to_bus_packet(*packet, model_.settings());
       const BusPacket sent = pair_packet(activation, i, wanted);
       in_flight_[{output.message, output.to}] = sent;
@@ -205,7 +205,6 @@ Divergence BusProxy::make_divergence(ActorId from, ActorId to, const BusPacket* 
 void BusProxy::deliver(const Activation& activation, const protocol::Packet& packet) {
   // collect() has reported it if the server did not send the packet.
   if (!in_flight_.contains({activation.message, activation.node})) return;
-  const node::NodeSettings& settings = model_.settings();
   const protocol::NodeId sender = packet.header.sender;
   // The reply to a PING can gossip about a node that the same PING makes the server forget. Gossip
   // about that node cannot be requested afterwards, so pair_packet() needs samples from before.
@@ -232,8 +231,9 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   if (!packet.header.no_failover) clear_no_failover(bytes);
   if (is_heartbeat(sent.type)) reset_blacklist_ttls(bytes);  // to the full 60 s, as in the model
   // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
-  const bool is_reply = (sent.type == PacketType::pong || is_merged_ping) &&
-                        (settings.streams == 1 || activation.stream == protocol::kReplies);
+  const bool has_one_link = model_.settings().streams == 1;  // the model merges a pair's two links
+  const bool is_on_own_link = has_one_link || activation.stream == protocol::kReplies;
+  const bool is_reply = (sent.type == PacketType::pong || is_merged_ping) && is_on_own_link;
   const Socket& outbound = links_[{activation.node, activation.from}].outbound;
   if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, bytes);
   send_inbound(activation.node, sender, bytes);
@@ -267,7 +267,7 @@ void BusProxy::poll(ActorId node) {
   };
   for (InterceptedConnection& connection : servers_.accept(Port::bus)) {
     Link& link = links_[{connection.socket.node, connection.destination}];
-    read(link, link.outbound);
+    read(link, link.outbound);  // the last packets of the previous connection
     // A second link to one address belongs to a redundant handshake, which the model omits.
     if (servers_.is_open(link.outbound)) continue;
     servers_.close(link.outbound);

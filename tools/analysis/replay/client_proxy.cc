@@ -28,7 +28,7 @@ bool ClientProxy::withdraw_migrate(const Activation& activation) {
                          &node::WaitingCommand::caller) > 0;
   if (!was_postponed) return false;
   NodeClients& clients = clients_[activation.node];
-  std::vector<node::Caller> callers = {after.migration->caller};
+  std::vector<node::Caller> callers = {after.migration->caller};  // MIGRATE must be sent first
   for (const node::WaitingCommand& waiting : after.waiting) {
     const bool is_new = std::ranges::count(callers, waiting.caller) == 0;
     if (is_new && !waiting.caller.is_node) callers.push_back(waiting.caller);
@@ -44,12 +44,13 @@ bool ClientProxy::withdraw_migrate(const Activation& activation) {
 
 void ClientProxy::flush(const Activation& activation) {
   auto& queue = clients_[activation.node].queue;
-  const std::size_t postponed =
+  const std::size_t postponed =  // the newest commands, which wait in the model too
       is_blocked(activation.after) ? activation.after.memory.waiting.size() : 0;
   for (; queue.size() > postponed; queue.pop_front()) {
+    const auto& [session, args] = queue.front();
     std::string request;
-    protocol::append_request(request, queue.front().second);
-    servers_.send(queue.front().first->socket, servers_.to_server_ids(request));
+    protocol::append_request(request, args);
+    servers_.send(session->socket, servers_.to_server_ids(request));
   }
 }
 
@@ -88,7 +89,7 @@ std::size_t ClientProxy::collect(const Activation& activation) {
     compare_next_reply(sessions.at({output.to, reply->connection}), reply);
     ++count;
   }
-  for (auto& [caller, session] : sessions) compare_next_reply(session, nullptr);
+  for (auto& [caller, session] : sessions) compare_next_reply(session, nullptr);  // no extra reply
   return count;
 }
 

@@ -18,8 +18,7 @@ class ClientProxy {
   ClientProxy(const ModelRun& model, ServerGroup& servers, Comparator& comparator)
       : model_(model), servers_(servers), comparator_(comparator) {}
 
-  // Queues the command that the model node receives.
-  void enqueue(const Activation& activation, const protocol::Command& command);
+  void enqueue(const Activation& activation, const protocol::Command& command);  // for flush()
   // Handles an activation that ends a pause of writes and so starts a postponed MIGRATE. The server
   // would block in MIGRATE before writing the output of earlier commands. To prevent that, this
   // withdraws the MIGRATE and the other postponed commands by reopening their connections, and

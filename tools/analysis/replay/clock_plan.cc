@@ -22,7 +22,7 @@ void ClockPlan::append(const Activation& activation) {
   Clock& clock = clocks_[activation.node];
   Entry& entry = entries_.emplace_back();
   entry.timing.before = clock.now;
-  clock.now += find_fixed_delay(activation);
+  clock.now += find_fixed_delay(activation);  // if it fires a timer that cannot be backdated
   if (activation.kind == Activation::Kind::step) expire(clock, activation.step, activation.number);
   if (ends_manual_failover(activation)) expire(clock, kManualFailoverTimer, activation.number);
   entry.timing.now = entry.timing.timer_start = clock.now;
@@ -40,7 +40,7 @@ void ClockPlan::append(const Activation& activation) {
 void ClockPlan::expire(Clock& clock, sim::StepCode code, Number current) {
   if (!clock.timers.contains(code)) return;
   const auto [started_in, duration] = Timer(clock.timers.extract(code).mapped());
-  check_duration(static_cast<std::uint64_t>(duration));
+  check_duration(static_cast<std::uint64_t>(duration));  // throws if it is too long
   Entry& starter = entries_[started_in];
   if (!starter.is_start_final && !is_report(code)) {
     starter.timing.timer_start = std::max(starter.earliest_start, clock.now + kMargin - duration);
@@ -88,7 +88,6 @@ void ClockPlan::keep_timers_running(const Clock& clock, const Activation& activa
   }
 }
 
-// Adds the timers that the activation starts, and removes those that it cancels.
 void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
   std::map<sim::StepCode, Timer> earlier = std::exchange(clock.timers, {});
   for (const sim::StepCode code : list_restarted_timers(activation)) earlier.erase(code);
@@ -96,7 +95,7 @@ void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
   if (entries_.back().timing.retries_election && activation.before.memory.manual.can_start) {
     earlier.erase(kManualFailoverTimer);
   }
-  for (const auto& [code, duration] : list_movable_timers(activation)) {
+  for (const auto& [code, duration] : list_movable_timers(activation)) {  // that can be backdated
     const bool is_new = !earlier.contains(code);
     clock.timers[code] = is_new ? Timer{activation.number, duration} : earlier.at(code);
     const bool starts_wait = is_new && node::step_kind(code) == StepKind::setslot_timeout;

@@ -34,8 +34,7 @@ class ClockPlan {
   // Adds the next activation of the run. This may change the `timer_start` of earlier ones.
   // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than kLongTimeout.
   void append(const Activation& activation);
-  // Call these once after the last append(), in this order. They correct two side effects of a
-  // `timer_start` in the future.
+  // Call both in this order after the last append(), to allow for `timer_start`s in the future.
   void extend_rejoin_delays();
   void extend_setslot_timeouts();
   std::size_t size() const { return entries_.size(); }
@@ -60,8 +59,8 @@ class ClockPlan {
     std::vector<Number> pending_in;         // the activations during which it must not expire
     std::optional<Number> expires_in = {};  // the activation in which the model times out
   };
-  struct Clock {  // of one node, after the activations that have been appended
-    WallTime now = kWritableDelay;
+  struct Clock {                    // of one node, after the activations that have been appended
+    WallTime now = kWritableDelay;  // a master that has just started is in state FAIL this long
     std::map<sim::StepCode, Timer> timers;
     bool has_expired_election = false;  // the next election that it schedules is a retry
     std::vector<Number> outage;         // the activations since the cluster state became FAIL
@@ -71,7 +70,7 @@ class ClockPlan {
   void track_outage(Clock& clock, const Activation& activation);
   void track_election(Clock& clock, const Activation& activation);
   void keep_timers_running(const Clock& clock, const Activation& activation);
-  void update_timers(Clock& clock, const Activation& activation);
+  void update_timers(Clock& clock, const Activation& activation);  // starts and cancels them
   WallTime find_latest_time(const std::vector<Number>& activations) const;
 
   std::vector<Entry> entries_;

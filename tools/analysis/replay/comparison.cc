@@ -76,8 +76,8 @@ std::optional<Divergence> compare_fields(ActorId node, Fields model, Fields serv
 
 // Keeps the range and master of a CLUSTER SLOTS entry. Its replica list depends on their offsets.
 void trim_slots_entry(Reply& entry) {
-  entry.items.resize(3);
-  entry.items.back().items.resize(3);
+  entry.items.resize(3);               // first slot, last slot, master
+  entry.items.back().items.resize(3);  // IP, port, ID
 }
 
 }  // namespace
@@ -143,7 +143,7 @@ Fields Comparator::read_view(ActorId node) {
 }
 
 Fields Comparator::read_state(ActorId node, const node::NodeState& state) {
-  register_keys(state);
+  register_keys(state);  // so that read_keys() can show values for digests
   Fields fields = read_view(node);
   fields.merge(read_keys(node));
   return fields;
@@ -179,7 +179,7 @@ Fields Comparator::register_keys(const node::NodeState& state) {
 }
 
 std::optional<Divergence> Comparator::compare_keys(ActorId node, const node::NodeState& state) {
-  Fields model = register_keys(state);
+  Fields model = register_keys(state);  // before read_keys(), which needs the digests
   return compare_fields(node, std::move(model), read_keys(node));
 }
 
@@ -232,6 +232,7 @@ std::optional<Divergence> Comparator::compare_replies(ActorId node, const Args& 
                                                       const Reply& model, const Reply& server) {
   const std::string name = format_command_name(command);
   if (model.type == Reply::Type::bulk && server.type == Reply::Type::bulk) {
+    // The reply is the job's ID, which a server chooses at random. From now on the two are equal.
     if (name == "CLUSTER MIGRATION IMPORT") servers_.bind_id(model.text, server.text);
     if (name == "CLUSTER NODES") {
       return compare_fields(node, read_node_table(node, model.text),

@@ -58,7 +58,7 @@ std::vector<Confirmation> confirm_counterexamples(const CheckTarget& target,
                                                   const cluster::ServerBinary& binary,
                                                   const ReplayOptions& options) {
   require_replayable(target);
-  const std::optional<std::size_t> reported = find_reported_property(result);
+  const std::optional<std::size_t> reported = find_reported_property(result);  // its run is shown
   if (options.stop_at && !reported) {
     throw InputError(
         fmt::format("cannot stop at event {}: there is no counterexample", *options.stop_at));
@@ -82,10 +82,10 @@ TraceConfirmation confirm_trace(const CheckTarget& target, const sim::Trace& tra
                                 const std::string& path, const cluster::ServerBinary& binary,
                                 const ReplayOptions& options) {
   require_replayable(target);
-  const std::unique_ptr<sim::Space> space = target.full_space();
+  const std::unique_ptr<sim::Space> space = target.full_space();  // without reductions
   const sim::Run run = resolve_trace_actions(*space, trace, path);
   const std::optional<std::size_t> property = find_trace_property(*space, run, trace, path);
-  const bool is_counterexample =
+  const bool is_counterexample =  // the run of a `sometimes` property is a witness
       property && target.properties[*property].modality != sim::Modality::sometimes;
   // Called only for its check: it throws if the run does not violate the property.
   if (is_counterexample) find_violated_property(*space, run, trace, path);

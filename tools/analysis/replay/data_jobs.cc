@@ -24,6 +24,7 @@ JobKind find_opening_kind(const ModelRun& model) {
 }
 
 bool ends_job(JobKind kind) { return kind == JobKind::close || kind == JobKind::reject; }
+// A restarted node announces that all its jobs have ended, with a message that names no job.
 bool is_restart_notice(const JobMessage& sent) { return sent.job.initiator == protocol::kNoNode; }
 
 // Returns the text that completes a message on the wire, or nothing if it has no fixed text.
@@ -167,13 +168,12 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
     Socket& socket = connection->end_at(node);
     if (ends_job(message.kind)) servers_.close(socket);
     if (opens_job && !socket.stream) socket = servers_.connect(node, Port::client);
-    if (&socket == &connection->initiator) {
+    if (&socket == &connection->initiator) {  // only the acceptor gets a handshake, handled below
       servers_.send(socket, bytes);
       continue;
     }
     for (const Frame& frame : split_frames(bytes)) {
-      // The initiator would have stopped at an error.
-      if (socket.input.starts_with('-')) break;
+      if (socket.input.starts_with('-')) break;  // the initiator would have stopped at an error
       if (is_rejected && find_handshake_reply(frame.args).empty()) break;
       // AUTH uses a secret that Redis nodes share through heartbeats, which the run need not
       // contain. The DEBUG command has the same effect without the secret.
@@ -191,8 +191,6 @@ void DataProxy::disconnect_job(ActorId node, protocol::JobId job) {
   }
 }
 
-// A restarted node announces that all its jobs have ended. That message names no job, and matches
-// all job connections between the two nodes.
 std::vector<DataProxy::Connection*> DataProxy::find_job_connections(const JobMessage& message,
                                                                     ActorId sender,
                                                                     ActorId receiver) {

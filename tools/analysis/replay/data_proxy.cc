@@ -42,7 +42,8 @@ std::vector<std::string> split_effects(std::string_view bytes, bool is_replicate
 void order_deletions(std::vector<std::string>& parts, const std::vector<MessageKey>& messages) {
   using Command = protocol::ReplicatedCommand;
   for (std::size_t i = 0; i < messages.size(); ++i) {
-    const auto* command = message_as<Command>(messages[i].first);
+    const auto& [message, receiver] = messages[i];
+    const auto* command = message_as<Command>(message);
     if (command == nullptr || command->kind != Command::Kind::remove) continue;
     const auto deletes_key = [&](const Frame& frame) {
       return frame.args == Args{"DEL", to_upper(command->key)} ||
@@ -78,6 +79,7 @@ void DataProxy::collect(const Activation& activation) {
   collect_jobs(activation);
   for (const ActorId peer : model_.nodes()) {
     collect_replication(activation, peer);
+    // Only MIGRATE's check throws at a difference, which must not end a replay that just records.
     servers_.attempt([&] {
       collect_restore_commands(activation, peer);
       collect_restore_replies(activation, peer);
@@ -89,16 +91,16 @@ void DataProxy::collect(const Activation& activation) {
 // Assigns the node's output to `peer`: ACKs if `peer` is its master, commands if it is its replica.
 void DataProxy::collect_replication(const Activation& activation, ActorId peer) {
   Messages commands;
-  for (const MessageKey& key : select_messages(activation, peer, protocol::kReplication)) {
-    if (message_as<protocol::ReplicationAck>(key.first) != nullptr) {
+  for (const auto& [message, to] : select_messages(activation, peer, protocol::kReplication)) {
+    if (message_as<protocol::ReplicationAck>(message) != nullptr) {
       Connection* upstream = find_replication(activation.node, peer);
       if (upstream == nullptr) continue;
       // Unless its master requests an ACK, a replica sends one each second.
       servers_.tick_until(activation.node,
                           [&] { return !servers_.receive(upstream->initiator).empty(); });
-      assign(*upstream, activation.node, {key});
-    } else if (message_as<protocol::ReplicaDetach>(key.first) == nullptr) {
-      commands.push_back(key);
+      assign(*upstream, activation.node, {{message, to}});
+    } else if (message_as<protocol::ReplicaDetach>(message) == nullptr) {  // a detach has no bytes
+      commands.emplace_back(message, to);
     }
   }
   Connection* downstream = commands.empty() ? nullptr : find_replication(peer, activation.node);
@@ -117,7 +119,7 @@ void DataProxy::collect_restore_commands(const Activation& activation, ActorId p
   const Messages commands = select_messages(activation, peer, protocol::kData);
   const bool connects = activation.is_step(node::StepKind::migrate_connect) &&
                         activation.before.memory.migration->target == peer;
-  if (commands.empty() && !connects) return;
+  if (commands.empty() && !connects) return;  // if it only connects, the server must send nothing
   Connection* connection = find(Purpose::migrate, node, peer, has_output);
   const std::string expected = commands.empty() ? "none" : "RESTORE-ASKING";
   const std::string sent = connection == nullptr ? "none" : "RESTORE-ASKING";
@@ -132,7 +134,8 @@ void DataProxy::collect_restore_replies(const Activation& activation, ActorId pe
   const Messages replies = select_messages(activation, peer, protocol::kDataReplies);
   if (replies.empty()) return;
   Connection* connection = find(Purpose::migrate, peer, node, has_output);
-  const Reply& last = message_as<protocol::ReplyMessage>(replies.back().first)->reply;
+  const auto& [last_message, receiver] = replies.back();
+  const Reply& last = message_as<protocol::ReplyMessage>(last_message)->reply;
   std::string expected;
   protocol::append_reply(expected, last, 2);  // RESP2
   const std::string sent =
@@ -177,6 +180,7 @@ void DataProxy::deliver(const Activation& activation) {
   }
   for (const auto& [connection, bytes] : transfer.chunks) {
     Socket& socket = connection->end_at(activation.node);
+    // The source of a MIGRATE has connected only to the proxy, which reaches the target on demand.
     if (activation.stream == protocol::kData && !servers_.is_open(socket)) {
       socket = servers_.connect(activation.node, Port::client);
     }
@@ -208,8 +212,8 @@ DataProxy::Connection* DataProxy::find(Purpose purpose, ActorId initiator, Actor
   return nullptr;
 }
 
-// Reads all connections. The first command on a new one reveals its purpose: a replica starts with
-// PING, and a job with CLUSTER SYNCSLOTS or, on Redis, with AUTH "internal connection".
+// The first command on a connection reveals its purpose: a replica starts with PING, and a job with
+// CLUSTER SYNCSLOTS or, on Redis, with AUTH "internal connection".
 void DataProxy::poll() {
   for (InterceptedConnection& accepted : servers_.accept(Port::client)) {
     connections_.push_back({std::move(accepted.socket), {.node = accepted.destination}});
@@ -232,7 +236,7 @@ std::vector<Frame> split_frames(std::string_view bytes) {
     // Outside an array, a "$" line precedes an RDB file, which is not a string.
     const protocol::RespToken header =
         protocol::scan_token(bytes).value_or(protocol::RespToken{.line = bytes});
-    std::size_t size = header.line.size() + 2;
+    std::size_t size = header.line.size() + 2;  // with CRLF
     Args args;
     while (header.line.starts_with('*') && args.size() < header.items && size < bytes.size()) {
       const auto arg = protocol::scan_token(bytes.substr(size));

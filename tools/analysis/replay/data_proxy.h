@@ -37,7 +37,8 @@ class DataProxy {
 
   void attach_replicas(ActorId master);  // performs the full syncs of the initial state
   void synchronize(const Activation& activation, const protocol::SyncData& message);  // a full sync
-  void outdate_saved_offset(const node::NodeState& replica);  // call after a restart
+  // Advances the master's offset, so that its restarted replica is behind, as the model assumes.
+  void outdate_saved_offset(const node::NodeState& replica);
   // A partial resync. The servers may choose a full sync instead, since their offsets also count
   // commands that the model lacks, such as SELECT. The proxy then carries that out.
   void resume_replication(ActorId replica, ActorId master);
@@ -79,28 +80,30 @@ class DataProxy {
     std::uint8_t stream;
     auto operator<=>(const Channel&) const = default;
   };
-  using Messages = std::vector<MessageKey>;
+  using Messages = std::vector<MessageKey>;  // each is a pair: a model's message and its receiver
 
   void poll();  // accepts new connections, and reads from every connection
   // Returns the newest connection that satisfies `accept`, or null.
   Connection* find(Purpose purpose, ActorId initiator, ActorId acceptor,
                    const std::function<bool(Connection&)>& accept);
+  // Stores what `sender` has written in `in_flight_`. The collect functions choose the messages.
   void assign(Connection& connection, ActorId sender, const Messages& messages);
   void collect_replication(const Activation& activation, ActorId peer);
   void collect_restore_commands(const Activation& activation, ActorId peer);
   void collect_restore_replies(const Activation& activation, ActorId peer);
 
   // data_sync.cc
-  std::string request_snapshot(ActorId replica, ActorId master);
-  Connection* reconnect_replica(ActorId replica, ActorId master);
+  std::string request_snapshot(ActorId replica, ActorId master);   // returns the reply to PSYNC
+  Connection* reconnect_replica(ActorId replica, ActorId master);  // stops before PSYNC
   void load_snapshot(ActorId replica, ActorId master, const std::string& snapshot);
   void reject_snapshot(ActorId replica, ActorId master, const std::string& snapshot);
   void acknowledge_snapshot(ActorId replica, ActorId master);
-  void forget_remainder(ActorId replica);
-  void track_replicas(const Activation& activation);
+  void forget_remainder(ActorId replica);             // after a sync; see awaits_remainder()
+  void track_replicas(const Activation& activation);  // mirrors a master's syncs and detaches
+  // Sets whether SETSLOT on a Valkey master waits for this replica.
   void set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited);
-  bool advance_zero_offset(ActorId master);
-  Connection* find_replication(ActorId replica, ActorId master);
+  bool advance_zero_offset(ActorId master);  // replicates a no-op if its offset is 0; true if so
+  Connection* find_replication(ActorId replica, ActorId master);  // null before the first sync
   bool forward(Socket& from, const Socket& to);  // returns true if there were any bytes
 
   // data_jobs.cc

@@ -57,7 +57,7 @@ void DataProxy::resume_replication(ActorId replica, ActorId master) {
 std::string DataProxy::request_snapshot(ActorId replica, ActorId master) {
   Connection* link = reconnect_replica(replica, master);
   if (needs_full_sync_[replica] || !model_.settings().partial_resync) {
-    link->initiator.input.clear();
+    link->initiator.input.clear();  // replace the replica's PSYNC with one that forces a full sync
     protocol::append_request(link->initiator.input, {"PSYNC", "?", "-1"});
   }
   forward(link->initiator, link->acceptor);
@@ -77,7 +77,6 @@ std::string DataProxy::request_snapshot(ActorId replica, ActorId master) {
   return reply;
 }
 
-// Replaces the replica's connection, and relays its handshake up to, but not including, PSYNC.
 DataProxy::Connection* DataProxy::reconnect_replica(ActorId replica, ActorId master) {
   if (Connection* previous = find_replication(replica, master)) {
     servers_.close(previous->initiator);
@@ -140,14 +139,12 @@ void DataProxy::acknowledge_snapshot(ActorId replica, ActorId master) {
     forward(link->initiator, link->acceptor);
 }
 
-// A replica that has synchronized awaits nothing more from any of its masters.
 void DataProxy::forget_remainder(ActorId replica) {
   std::erase_if(awaiting_remainder_, [&](const Channel& each) {
     return each.receiver == replica && each.stream == protocol::kReplication;
   });
 }
 
-// Follows the model's master as its replicas request a sync, complete it, or are detached.
 void DataProxy::track_replicas(const Activation& activation) {
   const node::VolatileState& after = activation.after.memory;
   if (const auto* request = message_as<protocol::SyncRequest>(activation.message)) {
@@ -156,8 +153,9 @@ void DataProxy::track_replicas(const Activation& activation) {
           return message_as<protocol::SyncData>(output.message) != nullptr;
         });
   }
-  for (const protocol::NodeId replica : activation.before.memory.syncing) {
-    if (after.syncing.contains(replica) || after.without_setslot.contains(replica)) continue;
+  for (const protocol::NodeId replica : activation.before.memory.syncing) {  // loading a snapshot
+    const bool is_too_old = after.without_setslot.contains(replica);  // for a replicated SETSLOT
+    if (after.syncing.contains(replica) || is_too_old) continue;
     set_awaited_by_setslot(model_.actor_of(replica), activation.node, /*is_awaited=*/true);
   }
   for (const protocol::NodeId replica : activation.before.memory.attached) {
@@ -167,9 +165,8 @@ void DataProxy::track_replicas(const Activation& activation) {
   }
 }
 
-// Sets whether SETSLOT on the master waits for this replica. A server does so from the tick after
-// it has sent the snapshot, but the model only once the replica acknowledges the snapshot. A server
-// never waits for a replica older than 8.0, so the proxy reports a version on the replica's behalf.
+// A server waits for a replica from the tick after the snapshot, but the model only from its ACK.
+// No server waits for a replica older than 8.0, so the proxy reports a version on its behalf.
 void DataProxy::set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited) {
   Connection* link = find_replication(replica, master);
   if (link == nullptr) return;
@@ -185,13 +182,13 @@ bool DataProxy::flush_replication(ActorId replica) {
   const node::NodeState& upstream = model_.state(master);
   const bool has_caught_up = upstream.memory.attached.contains(state.config.me) &&
                              upstream.memory.offset == state.memory.offset &&
-                             upstream.jobs.pending_trims.empty();
+                             upstream.jobs.pending_trims.empty();  // no migrated keys to delete
   Connection* link = has_caught_up ? find_replication(replica, master) : nullptr;
   return link != nullptr && forward(link->acceptor, link->initiator);
 }
 
 // Valkey 9.1 does not let a replica at offset 0 skip the election delay. A master's periodic PING
-// soon advances its offset, but the replay disables that. Returns true if the offset was 0.
+// soon advances its offset, but the replay disables that.
 bool DataProxy::advance_zero_offset(ActorId master) {
   if (!model_.settings(master).dialect.has(protocol::Rule::best_replica_skips_delay) ||
       node::writes_are_paused(model_.state(master))) {
@@ -203,15 +200,14 @@ bool DataProxy::advance_zero_offset(ActorId master) {
   return true;
 }
 
-// The model assumes that a restarted replica is behind its master, if only by the periodic PING,
-// which the replay disables. Redis 8.8 restores the replica's offset from its AOF and would be up
-// to date, so this advances the master's offset with a command that changes nothing.
+// A real replica misses at least the periodic PING, which the replay disables. Redis 8.8 restores
+// its offset from the AOF and would be up to date, so the master replicates a no-op.
 void DataProxy::outdate_saved_offset(const node::NodeState& replica) {
   const protocol::NodeId id = find_own_record(replica).master;
   if (id == protocol::kNoNode || !model_.is_alive(model_.actor_of(id))) return;
   const node::NodeState& master = model_.state(model_.actor_of(id));
   if (is_blocked(master) || node::writes_are_paused(master) || node::has_zero_offset(master)) {
-    return;
+    return;  // it cannot execute a write now, or its offset must stay 0 as in the model
   }
   servers_.intervene(model_.actor_of(id), {"FUNCTION", "FLUSH"});
 }

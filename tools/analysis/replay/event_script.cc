@@ -46,14 +46,14 @@ void add_command(scenario::Scenario& scenario, const ScriptEvent& event) {
 // Whether a server takes the action without a timer. Bus packets count only with `includes_bus`.
 bool is_immediate(const sim::World& world, sim::Action action, bool includes_bus) {
   if (action.kind() == sim::ActionKind::deliver) {
-    const sim::Message* head = world.link(static_cast<sim::LinkId>(action.a())).front().get();
+    const auto link = static_cast<sim::LinkId>(action.a());
+    const sim::Message* head = world.link(link).front().get();
     return includes_bus || dynamic_cast<const protocol::Packet*>(head) == nullptr;
   }
   if (action.kind() != sim::ActionKind::step) return false;
-  const sim::Actor& actor = world.actor(static_cast<sim::ActorId>(action.a()));
-  if (dynamic_cast<const node::Node*>(&actor) == nullptr) return false;
+  if (dynamic_cast<const node::Node*>(&world.actor(action.actor())) == nullptr) return false;
   using enum node::StepKind;
-  const node::StepKind step = node::step_kind(action.b());
+  const node::StepKind step = node::step_kind(/*code=*/action.b());
   return step == full_sync || step == load_snapshot || step == migrate_connect ||
          step == migrate_refused || step == job_resume;
 }
@@ -111,8 +111,7 @@ bool ScriptPlayer::take(const std::string& prefix) {
 void ScriptPlayer::play(const ScriptEvent& event) {
   if (event[0] == "gossip") {
     const std::string delivery = fmt::format("deliver {} -> {}:", event[1], event[2]);
-    // Deliver the packets in flight, then send and deliver a new heartbeat.
-    while (take(delivery)) {
+    while (take(delivery)) {  // the packets in flight
     }
     take(fmt::format("step {}: heartbeat {}", event[1], event[2]));
     take(delivery);

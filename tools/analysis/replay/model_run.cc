@@ -90,8 +90,9 @@ ModelRun::ModelRun(const sim::System& system) {
   std::vector<std::unique_ptr<sim::Process>> processes;
   for (auto& actor : spec.actors) {
     const auto* initial = dynamic_cast<const node::Node*>(actor.get());
-    if (initial == nullptr) break;
+    if (initial == nullptr) break;  // the nodes come first
     const auto settings = allow_timeouts(initial->settings());
+    // `upgrade` replaces the settings when the node restarts with a newer version.
     if (settings->upgrade) settings->upgrade = allow_timeouts(*settings->upgrade);
     ids_.push_back(static_cast<ActorId>(ids_.size()));
     auto process =

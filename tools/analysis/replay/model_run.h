@@ -14,7 +14,6 @@ namespace slotlab::replay {
 
 using sim::ActorId;
 
-// Returns the message as a `Type`, or null.
 template <class Type>
 const Type* message_as(const sim::MessagePtr& message) {
   return dynamic_cast<const Type*>(message.get());

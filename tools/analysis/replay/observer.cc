@@ -48,7 +48,7 @@ void describe_slots_reply(const Reply& reply, const Inspection& inspection, Fiel
       nodes.push_back(fmt::format("{} at {}:{}", name, node[0].text, node[1].number));
       if (node.size() > 3 && !node[3].items.empty()) nodes.back() += " " + format_map(node[3]);
     }
-    if (!nodes.empty()) std::sort(nodes.begin() + 1, nodes.end());
+    if (!nodes.empty()) std::sort(nodes.begin() + 1, nodes.end());  // the master stays first
     fields[fmt::format("CLUSTER SLOTS: nodes of {}-{}", entry.items[0].number,
                        entry.items[1].number)] = fmt::format("{}", fmt::join(nodes, ", "));
   }
@@ -124,7 +124,6 @@ void describe_links(const Reply& reply, const Inspection& inspection, Fields& fi
   }
 }
 
-// Returns the non-empty fields of an INFO reply that have one of the names.
 Fields select_info_fields(const Reply& info, const std::vector<std::string_view>& names) {
   Fields fields;
   for (const std::string_view name : names) {
@@ -273,8 +272,8 @@ Fields inspect_server(const Inspection& inspection) {
   }
   add({"CLUSTER", "INFO"}, describe_cluster_info);
   add({"INFO", "replication"}, describe_replication);
-  add({"CLUSTER", "GETSLOTMIGRATIONS"}, describe_jobs);
-  add({"CLUSTER", "MIGRATION", "STATUS", "ALL"}, describe_jobs);
+  add({"CLUSTER", "GETSLOTMIGRATIONS"}, describe_jobs);  // Valkey; an error reply adds no field
+  add({"CLUSTER", "MIGRATION", "STATUS", "ALL"}, describe_jobs);  // Redis
   for (const std::string& id : inspection.peer_ids) {
     pipeline.add({"CLUSTER", "COUNT-FAILURE-REPORTS", id}, [&](const Reply& reply) {
       if (reply.is_error()) return;

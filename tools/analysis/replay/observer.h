@@ -57,7 +57,7 @@ class ReplayObserver {
   void update_state(std::size_t event, ActorId node, Fields state) {
     log_.update(event, model_.name(node), "state", std::move(state));
   }
-  void read_logs(std::size_t event);
+  void read_logs(std::size_t event);  // keeps the servers' new log lines for take_logs()
   void add(Observation observation) { log_.add(std::move(observation)); }
   std::vector<Observation> take_observations() { return log_.take(); }
   std::vector<Observation> take_logs() { return std::move(output_); }

@@ -35,6 +35,7 @@ class DialectProber {
       const RuleMeasurement& known = other.rules[i];
       if (known.evidence != RuleEvidence::measured) continue;
       rules_[i] = known.enabled;
+      // If both runs of a probe agreed, behaving like `other` in one does not decide the rule.
       if (known.is_decided_by_count || suspects.contains(known.rule)) continue;
       result_.rules[i].evidence = RuleEvidence::measured;
     }
@@ -92,22 +93,21 @@ class DialectProber {
     RuleSet on = rules_, off = rules_;
     on[position] = true;
     off[position] = false;
-    if (probe.implies) on[static_cast<std::size_t>(*probe.implies)] = true;
+    if (probe.implies) on[static_cast<std::size_t>(*probe.implies)] = true;  // a prerequisite
     const scenario::Scenario scenario =
         add_script_commands(load_script_cluster(probe.scenario), split_script(probe.events));
     const ReplayResult with = replay(probe, scenario, on);
     const ReplayResult without = replay(probe, scenario, off);
-    // An inconclusive replay scores 0 but refutes nothing, so it leaves the rule undecided.
-    const auto is_inconclusive = [](const ReplayResult& each) {
-      return each.status == ReplayStatus::inconclusive;
-    };
+    using enum ReplayStatus;
     const std::size_t score_on = score_replay(with), score_off = score_replay(without);
     measurement.problem.clear();
-    if (is_inconclusive(with) || is_inconclusive(without) || score_on + score_off == 0) {
-      const Difference& found = (rules_[position] ? with : without).difference;
+    // An inconclusive replay scores 0 but refutes nothing, so it leaves the rule undecided.
+    if (with.status == inconclusive || without.status == inconclusive ||
+        score_on + score_off == 0) {
       measurement.evidence = RuleEvidence::undecided;
-      measurement.problem = is_inconclusive(with) ? with.reason : without.reason;
-      if (!measurement.problem.empty()) return;
+      measurement.problem = with.status == inconclusive ? with.reason : without.reason;
+      if (!measurement.problem.empty()) return;  // otherwise both runs have diverged
+      const Difference& found = (rules_[position] ? with : without).difference;  // the assumed one
       measurement.problem = fmt::format("node {}, {}: {} in the model, {} on the server",
                                         found.node, found.field, found.model, found.server);
     } else if (score_on == score_off) {
@@ -142,7 +142,7 @@ MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const Mea
                                   const std::set<protocol::Rule>& suspects,
                                   const std::atomic<bool>* interrupt) {
   MeasuredDialect result;
-  os::run_pinned_workers(1, [&](unsigned) {
+  os::run_pinned_workers(1, [&](unsigned) {  // replays are faster if the servers share our core
     DialectProber prober(binary, interrupt);
     prober.inherit(other, suspects);
     result = prober.run();

@@ -1,5 +1,7 @@
 // The main loop of a replay. For the event "deliver A -> B: PING", for example, it lets the model's
 // B handle that packet, gives the server B the PING that the server A has sent, and compares both.
+// An activation is one call of a model node's handler. A node "is blocked" while it is in MIGRATE.
+// A difference throws Divergence; with `observes`, servers_.attempt() records it and continues.
 #include "tools/analysis/replay/replay.h"
 
 #include <fmt/format.h>
@@ -69,7 +71,7 @@ class Replayer {
     for (const sim::Action action : actions) {
       for (const Activation& activation : model.take(action)) {
         clock_plan_.append(activation);
-        bus_.anticipate(activation);
+        bus_.anticipate(activation);  // notes which nodes each packet must gossip about
       }
     }
     clock_plan_.extend_rejoin_delays();
@@ -80,16 +82,16 @@ class Replayer {
     servers_.start_all();
     for (const ActorId node : model_.nodes()) {
       create_timer_driver(node).warm_up(model_.state(node), kWritableDelay);
-      bus_.set_initial_epochs(node);
+      bus_.set_initial_epochs(node);  // those of replicas, which nodes.conf does not store
     }
     for (const ActorId node : model_.nodes())
-      servers_.attempt([&] { data_.attach_replicas(node); });
+      servers_.attempt([&] { data_.attach_replicas(node); });  // the initial full syncs
     for (const ActorId node : model_.nodes()) compare(node, model_.state(node));
     observe({model_.nodes().begin(), model_.nodes().end()});
   }
 
   TimerDriver& create_timer_driver(ActorId node) {
-    drivers_.erase(node);
+    drivers_.erase(node);  // a restarted server needs a new one
     drivers_.try_emplace(node, node, model_, clock_plan_, servers_, bus_, data_, comparator_);
     return drivers_.at(node);
   }
@@ -109,7 +111,7 @@ class Replayer {
     for (const Divergence& each : servers_.take_divergences()) {
       observer_.add({result_.event, model_.name(each.node), each.field, each.server, each.model});
     }
-    for (const auto& [link, packets] : bus_.take_dropped()) {
+    for (const auto& [link, packets] : bus_.take_dropped()) {  // those that the model does not send
       observer_.add({.event = result_.event,
                      .node = model_.name(link.first),
                      .field = "packets sent to " + model_.name(link.second),
@@ -142,7 +144,7 @@ class Replayer {
       for (const ActorId node : model_.nodes()) {
         if (!can_idle(node)) continue;
         drivers_.at(node).run_freely(time);
-        bus_.drop_packets(node);
+        bus_.drop_packets(node);  // record_outputs() lists them
         observer_.read_files(result_.event, node);
       }
       servers_.take_interventions();  // discarded, as they only restore the default settings
@@ -159,7 +161,7 @@ class Replayer {
     }
   }
 
-  // Executes one event in the model, and repeats each of its activations (model_run.h) on a server.
+  // Executes one event in the model, and repeats each of its activations on a server.
   void take(sim::Action action) {
     start_event(model_.world().describe(action));
     std::set<ActorId> affected;
@@ -169,7 +171,7 @@ class Replayer {
       if (has_packet || activation.before != activation.after) affected.insert(activation.node);
     }
     for (const ActorId node : model_.nodes()) {
-      if (!data_.flush_replication(node)) continue;
+      if (!data_.flush_replication(node)) continue;  // what the model lacks, such as SELECT
       compare(node, model_.state(node));
       affected.insert(node);
     }
@@ -191,7 +193,7 @@ class Replayer {
     if (activation.kind == Activation::Kind::restart) {
       servers_.start(node);
       create_timer_driver(node).warm_up(activation.after, clock_plan_[activation].now);
-      data_.outdate_saved_offset(activation.after);
+      data_.outdate_saved_offset(activation.after);  // the model assumes that a replica lags now
     }
     apply_input(activation, drivers_.at(node));
     if (activation.before.config.me != activation.after.config.me) {  // CLUSTER RESET HARD
@@ -228,12 +230,13 @@ class Replayer {
     const node::VolatileState& after = activation.after.memory;
     if (const auto* packet = message_as<protocol::Packet>(message)) {
       bus_.deliver(activation, *packet);
-      bus_.end_redundant_handshakes(activation);
+      bus_.end_redundant_handshakes(activation);  // with nodes that the gossip has just added
     } else if (activation.stream >= protocol::kReplication) {  // or MIGRATE, or atomic migration
       data_.deliver(activation);
     } else if (const auto* command = message_as<protocol::Command>(message)) {
       protocol::Command sent = *command;
       if (const std::optional<WallTime> timeout = clock_plan_[activation].setslot_timeout) {
+        // Valkey's default timeout for SETSLOT would expire while the model still waits.
         sent.args.insert(sent.args.end(), {"TIMEOUT", std::to_string(*timeout)});
       }
       clients_.enqueue(activation, sent);
@@ -273,18 +276,17 @@ class Replayer {
   // resumes the node, advances its MIGRATE, or completes an incoming transaction or snapshot.
   bool enables_comparison(sim::Action action) const {
     if (action.kind() == sim::ActionKind::recovery) {
-      return sim::find_fault_handler(action.fault_kind()).changes_status();
+      return sim::find_fault_handler(action.fault_kind()).changes_status();  // crash or pause
     }
     if (action.kind() == sim::ActionKind::deliver) {
       const sim::LinkSpec& link = model_.world().system().spec().links[action.a()];
-      if (link.stream == protocol::kData) return is_blocked(model_.state(link.from));
+      if (link.stream == protocol::kData) return is_blocked(model_.state(link.from));  // MIGRATE
       return is_blocked(model_.state(link.to)) ||
              (link.stream >= protocol::kReplication && data_.awaits_remainder(link.to));
     }
-    const auto actor = static_cast<ActorId>(action.a());
-    if (action.kind() != sim::ActionKind::step || !model_.is_node(actor)) return false;
+    if (action.kind() != sim::ActionKind::step || !model_.is_node(action.actor())) return false;
     const node::StepKind step = node::step_kind(action.b());
-    return is_blocked(model_.state(actor)) || step == node::StepKind::load_snapshot;
+    return is_blocked(model_.state(action.actor())) || step == node::StepKind::load_snapshot;
   }
 
   // Continues the run until every node that can run again has been compared in full. This ends,
@@ -305,11 +307,11 @@ class Replayer {
   const ReplayOptions& options_;
   const sim::System& system_;
   ModelRun model_;
-  ClockPlan clock_plan_;
+  ClockPlan clock_plan_;  // what each server's clock shows in each activation
   ServerGroup servers_;
   Comparator comparator_{model_, servers_};
-  BusProxy bus_{model_, servers_};
-  DataProxy data_{model_, servers_};
+  BusProxy bus_{model_, servers_};    // carries cluster bus packets
+  DataProxy data_{model_, servers_};  // carries replication, MIGRATE and atomic migration
   ClientProxy clients_{model_, servers_, comparator_};
   std::map<ActorId, TimerDriver> drivers_;
   ReplayObserver observer_{model_, servers_};

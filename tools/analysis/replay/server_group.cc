@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <utility>
-
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/analysis/replay/comparison.h"
@@ -47,7 +45,7 @@ std::string describe_termination(const sim::process::Termination& end) {
 
 cluster::ServerBinaries add_default_binary(const cluster::ServerBinary& binary,
                                            cluster::ServerBinaries named) {
-  named[""] = binary;
+  named[""] = binary;  // the default binary has the empty name
   return named;
 }
 
@@ -102,7 +100,7 @@ ServerGroup::ServerGroup(const scenario::Scenario& scenario, const ModelRun& mod
 }
 
 void ServerGroup::start_all() {
-  for (const ActorId node : model_.nodes()) {
+  for (const ActorId node : model_.nodes()) {  // not in start(), which a snapshot skips
     for (const Args& command : at(node).setup.commands) {
       interventions_.push_back({.node = model_.name(node), .command = join_with_spaces(command)});
     }
@@ -112,8 +110,8 @@ void ServerGroup::start_all() {
     servers_ = started_->servers;
     return;
   }
-  simulation_.set_directed(true);
-  simulation_.set_intercepting(true);
+  simulation_.set_directed(true);      // the replay's connections have no latency
+  simulation_.set_intercepting(true);  // connections that servers open go to the replay
   for (const ActorId node : model_.nodes()) {
     ReplayedServer& server = at(node);
     server.host =
@@ -123,8 +121,8 @@ void ServerGroup::start_all() {
     }
   }
   for (const ActorId node : model_.nodes()) start(node);
-  divergences_.clear();  // a start from the snapshot would not have them
-  if (started_->key.empty()) return;
+  divergences_.clear();               // a start from the snapshot would not have them
+  if (started_->key.empty()) return;  // no cache
   started_->snapshot = simulation_.save();
   started_->servers = servers_;
 }
@@ -201,7 +199,7 @@ void ServerGroup::settle() {
 
 void ServerGroup::advance(ActorId node, sim::Duration time) {
   simulation_.advance_clock(at(node).host, time);
-  simulation_.step_wall_clock(at(node).host, -static_cast<std::int64_t>(time.us));
+  simulation_.step_wall_clock(at(node).host, -static_cast<std::int64_t>(time.us));  // moves it back
   settle();
 }
 

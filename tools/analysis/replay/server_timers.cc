@@ -68,7 +68,7 @@ std::map<sim::StepCode, WallTime> list_movable_timers(const Activation& activati
 }
 
 std::vector<sim::StepCode> list_restarted_timers(const Activation& activation) {
-  std::vector<sim::StepCode> timers = activation.rearmed;
+  std::vector<sim::StepCode> timers = activation.rearmed;  // those that the model restarts
   for (const auto& [id, record] : activation.before.config.nodes) {
     const bool is_forgotten = !record.handshake && !activation.after.config.nodes.contains(id);
     if (is_forgotten)
@@ -98,7 +98,7 @@ WallTime find_fixed_delay(const Activation& activation) {
       return kElectionRetryTime + kMargin;
     case StepKind::job_pause_timeout:
       return kPauseAfterGrant;
-    case StepKind::key_expiry: {
+    case StepKind::key_expiry: {  // the TTL elapses (kKeyExpires), or the key is deleted
       if (node::step_b(activation.step) != node::kKeyExpires) return 0;
       // For this kind of step, step_node() is the key's position in `expires`.
       const auto position = static_cast<std::ptrdiff_t>(node::step_node(activation.step));
@@ -156,7 +156,7 @@ std::optional<bool> has_cooldown_elapsed(const Activation& activation) {
 }
 
 bool counts_reports(const Activation& activation, node::NodeId subject, bool retries_election) {
-  if (activation.before.config.nodes.at(subject).fail) return false;
+  if (activation.before.config.nodes.at(subject).fail) return false;  // it is FAIL already
   const bool is_about_subject = node::step_node(activation.step) == subject;
   if (activation.is_step(StepKind::report_timeout)) return is_about_subject;
   if (activation.is_step(StepKind::suspect)) {
@@ -164,6 +164,7 @@ bool counts_reports(const Activation& activation, node::NodeId subject, bool ret
                                 activation.after.config.nodes.at(subject).fail);
   }
   const auto* packet = activation.packet();
+  // Gossip of a failure also makes it count, but only a short node timeout expires a report.
   const bool has_short_timeout =
       retries_election || has_cooldown_elapsed(activation).value_or(false);
   if (packet == nullptr || !has_short_timeout) return false;

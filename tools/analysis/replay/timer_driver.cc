@@ -30,9 +30,9 @@ void TimerDriver::warm_up(const node::NodeState& state, WallTime end) {
   apply_coverage(state);
   set_elections(state, choose_elections(state));
   servers_.configure(node_, kMigrationBarrier, kNoReplicaMigration);
-  tick();
+  tick();  // begins the start-up delay
   set_clock(end);
-  tick();
+  tick();  // ends it
   bus_.open_links(node_, state);
   bus_.send_keepalives(node_, state);
 }
@@ -41,8 +41,8 @@ void TimerDriver::prepare(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.before));
   const Timing& timing = plan_[activation];
   if (timing.retries_election) awaits_retry_ = true;
-  prepare_manual_failover(activation);  // also sets the clock for the input
-  if (timing.now - last_keepalives_ > kUsualTimeout / 4) {
+  prepare_manual_failover(activation);                      // also sets the clock for the input
+  if (timing.now - last_keepalives_ > kUsualTimeout / 4) {  // well before a peer times out
     last_keepalives_ = timing.now;
     bus_.send_keepalives(node_, activation.before);
   }
@@ -63,7 +63,7 @@ void TimerDriver::prepare(const Activation& activation) {
 void TimerDriver::prepare_cooldown(const Activation& activation) {
   WallTime arrival = plan_[activation].timer_start;
   if (const std::optional<bool> has_elapsed = has_cooldown_elapsed(activation)) {
-    set_packet_timeout(*has_elapsed ? kShortTimeout : kLongTimeout);
+    set_timeout_until_finish(*has_elapsed ? kShortTimeout : kLongTimeout);
     // The clock can move back, so the FAIL flag may be dated later than this packet.
     const WallTime cooldown_end = last_failure_ + 2 * kShortTimeout + kMargin;
     const bool can_postpone = arrival >= plan_[activation].now;  // no timer needs it backdated
@@ -85,10 +85,10 @@ void TimerDriver::finish(const Activation& activation) {
   const Timing& timing = plan_[activation];
   // Work that a server defers to its next event loop iterations belongs to this event.
   for (int i = 0; i < 2; ++i) servers_.query(node_, {"PING"});
-  if (std::exchange(has_packet_timeout_, false)) {
+  if (std::exchange(must_restore_node_timeout_, false)) {
     set_node_timeout(kUsualTimeout);
   }
-  if (has_manual_failover_timeout_) {
+  if (must_restore_failover_timeout_) {
     set_manual_failover_timeout(kManualFailoverTime);
   }
   set_clock(timing.now);
@@ -122,8 +122,8 @@ void TimerDriver::run_deferred_ticks(const Activation& activation) {
 void TimerDriver::run_freely(WallTime time) {
   SIM_ASSERT(model_.is_alive(node_) && !is_blocked(model_.state(node_)));
   set_elections(model_.state(node_), Elections::allowed);
-  servers_.configure(node_, kMigrationBarrier, "1");
-  tick();  // starts the timers
+  servers_.configure(node_, kMigrationBarrier, "1");  // the default
+  tick();                                             // starts the timers
   set_clock(servers_.wall_clock(node_) + time);
   tick();
 }
@@ -145,9 +145,9 @@ void TimerDriver::set_node_timeout(WallTime timeout) {
 }
 
 // No tick may run between this and finish(), or peers would time out.
-void TimerDriver::set_packet_timeout(WallTime timeout) {
+void TimerDriver::set_timeout_until_finish(WallTime timeout) {
   set_node_timeout(timeout);
-  has_packet_timeout_ = true;
+  must_restore_node_timeout_ = true;
 }
 
 // Only the slots that a scenario names exist in the model. A server would find all others

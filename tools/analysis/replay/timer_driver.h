@@ -3,8 +3,10 @@
 //   - set the server's wall clock, which is otherwise stopped, to the times in the ClockPlan;
 //   - run a tick, which is one call of serverCron;
 //   - change options. For example, one tick with a node timeout of 2 ms makes a silent peer PFAIL.
-// An activation is one event at the model node, with its state before and after (model_run.h). For
-// each, call prepare(), then fire() or deliver the message, then finish().
+// An activation is one event at the model node, with its state before and after. For each, call
+// prepare(), then fire() or deliver the message, then finish(). Its planned clock readings are
+// `before`, `now` (past the deadline that it fires) and `end`. While the input arrives, the clock
+// shows `timer_start` instead, so that the timers which it starts expire when the model's do.
 // SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState.
 #pragma once
 
@@ -56,7 +58,7 @@ class TimerDriver {
   void tick_with_timeout(const node::NodeState& state, WallTime timeout,
                          protocol::NodeId silent = protocol::kNoNode);
   void set_node_timeout(WallTime timeout);
-  void set_packet_timeout(WallTime timeout);  // sets the node timeout until finish()
+  void set_timeout_until_finish(WallTime timeout);  // the node timeout
   void apply_coverage(const node::NodeState& state);
   void prepare_cooldown(const Activation& activation);
   void run_deferred_ticks(const Activation& activation);
@@ -78,7 +80,7 @@ class TimerDriver {
   void start_election_delay(const Activation& activation);
   void end_election_delay(const Activation& activation);
   void schedule_election(const Activation& activation);
-  bool has_model_view(const Activation& activation);  // the view after the activation
+  bool has_model_view(const Activation& activation);  // the server's view equals that of `after`
   void prepare_manual_failover(const Activation& activation);
   void suspend_manual_failover(const Activation& activation);
   void force_failover(const Activation& activation, WallTime start);
@@ -94,9 +96,9 @@ class TimerDriver {
   DataProxy& data_;
   Comparator& comparator_;
   Elections elections_ = Elections::allowed;
-  std::optional<bool> requires_coverage_;  // the last value set for cluster-require-full-coverage
-  bool has_packet_timeout_ = false;        // finish() must restore the node timeout
-  bool has_manual_failover_timeout_ = false;  // and cluster-manual-failover-timeout
+  std::optional<bool> requires_coverage_;   // the last value set for cluster-require-full-coverage
+  bool must_restore_node_timeout_ = false;  // in finish()
+  bool must_restore_failover_timeout_ = false;  // cluster-manual-failover-timeout, in finish()
   bool awaits_retry_ = false;           // the model has retried its election, the server not yet
   bool is_failover_suspended_ = false;  // the model has a manual failover, the server does not
   WallTime manual_failover_start_{};

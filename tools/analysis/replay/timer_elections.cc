@@ -62,7 +62,7 @@ void TimerDriver::prepare_vote_request(const Activation& activation) {
   if (activation.kind == Activation::Kind::receive && awaits_retry_) {
     // The packet must make the server retry its election, unless it has already done so.
     awaits_retry_ = false;
-    if (!has_model_view(activation)) set_packet_timeout(kRetryTimeout);
+    if (!has_model_view(activation)) set_timeout_until_finish(kRetryTimeout);
   }
   const bool requests_now = !has_requested_votes(activation.before);
   set_elections(after, requests_now ? Elections::allowed : choose_elections(after));
@@ -115,7 +115,7 @@ void TimerDriver::prepare_manual_failover(const Activation& activation) {
     if (must_restart) force_failover(activation, manual_failover_start_);
     is_failover_suspended_ = false;
   } else if (is_enabled(StepKind::election_scheduled, before, *activation.settings)) {
-    suspend_manual_failover(activation);
+    suspend_manual_failover(activation);  // the model could continue, but takes another event
   }
   // In a retry, `timer_start` is the time of the FORCE command above, and not that of the input.
   const bool is_retry = timing.retries_election && before.memory.manual.can_start;
@@ -163,7 +163,7 @@ void TimerDriver::set_failover_deadline(const Activation& activation, WallTime s
 
 // Returns false if the server lacks the option, as when a probe tries Valkey's rule on Redis.
 bool TimerDriver::set_manual_failover_timeout(WallTime timeout) {
-  has_manual_failover_timeout_ = timeout != kManualFailoverTime;
+  must_restore_failover_timeout_ = timeout != kManualFailoverTime;
   const std::string value = std::to_string(timeout);
   return !servers_.query(node_, {"CONFIG", "SET", "cluster-manual-failover-timeout", value})
               .is_error();

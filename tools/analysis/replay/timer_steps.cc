@@ -1,5 +1,4 @@
-// Makes a server take a step that its model node takes on a timer, such as "A suspects B". The
-// planned clock reading `before` precedes the timer's deadline, and `now` is past it. A step's
+// Makes a server take a step that its model node takes on a timer, such as "A suspects B". A step's
 // code holds its kind, the peer that it is about (step_node), and a variant (step_b).
 #include "tools/analysis/replay/timer_driver.h"
 
@@ -22,7 +21,7 @@ void TimerDriver::fire(const Activation& activation) {
       return;
     // These need only a tick at the planned time.
     case StepKind::update_cluster_state:
-    case StepKind::job_resume:
+    case StepKind::job_resume:  // a job is an atomic slot migration
     case StepKind::manual_failover_timeout:
     case StepKind::setslot_timeout:
     case StepKind::wait_timeout:
@@ -56,8 +55,8 @@ void TimerDriver::fire(const Activation& activation) {
       return fail_migrate(activation);
     case StepKind::job_disconnect:
     case StepKind::job_timeout:
-      return data_.disconnect_job(
-          node_, {node::step_node(activation.step), node::step_b(activation.step)});
+      return data_.disconnect_job(node_, {.initiator = node::step_node(activation.step),
+                                          .number = node::step_b(activation.step)});
   }
 }
 
@@ -78,16 +77,16 @@ void TimerDriver::suspect(const Activation& activation) {
 // A server removes the expired reports about a node when it counts them.
 void TimerDriver::expire_report(const Activation& activation) {
   const protocol::NodeId subject = node::step_node(activation.step);
-  set_packet_timeout(kShortTimeout);
+  set_timeout_until_finish(kShortTimeout);
   servers_.intervene(node_, {"CLUSTER", "COUNT-FAILURE-REPORTS", servers_.id_of(subject)});
 }
 
 void TimerDriver::migrate_replica(const Activation& activation) {
-  servers_.configure(node_, kMigrationBarrier, "1");
+  servers_.configure(node_, kMigrationBarrier, "1");  // allows the migration
   set_clock(plan_[activation].now - kLongAgo);
   tick();  // notices the orphaned master
   set_clock(plan_[activation].now);
-  tick();
+  tick();  // migrates, as the delay has passed
   servers_.configure(node_, kMigrationBarrier, kNoReplicaMigration);
 }
 
@@ -121,18 +120,19 @@ void TimerDriver::repeat_meet(const Activation& activation) {
 void TimerDriver::expire_key(const Activation& activation) {
   if (node::step_b(activation.step) == node::kKeyExpires) return tick();
   servers_.execute(node_, {"DEBUG", "SET-ACTIVE-EXPIRE", "1"});
-  servers_.tick_until(node_, [&] { return !comparator_.compare_keys(node_, activation.after); });
+  const auto has_model_keys = [&] { return !comparator_.compare_keys(node_, activation.after); };
+  servers_.tick_until(node_, has_model_keys);
   servers_.execute(node_, {"DEBUG", "SET-ACTIVE-EXPIRE", "0"});
 }
 
 void TimerDriver::fail_migrate(const Activation& activation) {
   const node::Migration& migration = *activation.before.memory.migration;
   const bool is_refused = activation.is_step(StepKind::migrate_refused);
-  if (!is_refused && !activation.is_step(StepKind::migrate_reset)) {
+  if (!is_refused && !activation.is_step(StepKind::migrate_reset)) {  // the others are timeouts
     set_clock(plan_[activation].now);
     servers_.advance(node_, sim::milliseconds(migration.timeout_ms));
   }
-  data_.reset_migrate(node_, migration.target);
+  data_.reset_migrate(node_, migration.target);  // resets its connection
   // The server retries a refused connection once.
   if (is_refused) data_.reset_migrate(node_, migration.target);
 }

@@ -31,7 +31,7 @@ std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagno
   std::vector<std::string> reasons = diagnosis.list_unknown();
   // An unhealthy node matters if it claims slots, or if it is listed with some.
   for (const UnmetCondition& unmet : diagnosis.unhealthy) {
-    if (get_spec(unmet.condition).status != Status::failed) continue;
+    if (get_spec(unmet.condition).status != Status::failed) continue;  // inconclusive: listed above
     const Member& member = diagnosis.topology.at(unmet.node);
     if (member.is_owner() || !member.line.slots.empty()) reasons.push_back(unmet.fact);
   }
@@ -42,7 +42,7 @@ std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagno
   if (!evidence.live && std::ranges::any_of(diagnosis.topology.members, lists_unserved_slots))
     reasons.emplace_back("some slots are not served, which by default takes the cluster down");
   for (const Finding& finding : diagnosis.findings) {
-    if (finding.status.is_reachable()) continue;
+    if (finding.status.is_reachable()) continue;  // clients can reach all keys of its slots
     for (const protocol::SlotRange& range : slots) {
       if (std::ranges::binary_search(finding.slots, range.first))
         reasons.push_back(fmt::format("slot {}: {}", range.first, finding.problem));
@@ -107,10 +107,10 @@ std::vector<QueryReply> simulate_queries(scenario::Scenario setup, const std::st
   const sim::ActorId client = compiled.roles->operators.front();
   sim::World world(compiled.system);
   std::vector<QueryReply> out;
-  while (out.size() < setup.operators.front().steps.size()) {
+  while (out.size() < setup.operators.front().steps.size()) {  // a step gets its reply at once
     const std::vector<sim::Action> enabled = world.enabled_actions();
     const auto next = std::ranges::find_if(enabled, [&](sim::Action action) {
-      return action.kind() == sim::ActionKind::step && action.a() == index(client);
+      return action.kind() == sim::ActionKind::step && action.actor() == client;
     });
     out.push_back(read_query_reply(compiled.roles->directory, world.take(*next)));
   }

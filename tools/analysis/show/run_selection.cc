@@ -1,3 +1,5 @@
+// A witness is a run that reaches the condition of a `sometimes` property. Traces are replayed in
+// full_space(), which keeps the messages without effect that the search drops.
 #include "tools/analysis/show/run_selection.h"
 
 #include <fmt/format.h>
@@ -10,11 +12,9 @@
 #include "sim/drive/replay.h"
 #include "sim/drive/timed.h"
 #include "sim/explain/shrink.h"
-#include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/brief_answer.h"
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/check/run_verdicts.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/check/verdict_text.h"
 
@@ -58,8 +58,8 @@ std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
   return std::nullopt;
 }
 
-// Returns the first inconclusive property, or else the first bounded one, or null. If a property is
-// selected, considers only that one.
+// Returns the first inconclusive property, or else the first that holds only within a bound, or
+// null. If a property is selected, considers only that one.
 const sim::PropertyResult* find_undecided_property(const CheckResult& result) {
   const sim::PropertyResult* bounded = nullptr;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
@@ -86,6 +86,7 @@ SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult 
     const std::string label = to_lower(verdict_label(property.modality, property.verdict));
     outcome = fmt::format("'{}' is {}", property.name, is_goal ? label : "not violated");
   }
+  // Choose the witness for make_trace(): the one that `check` would show, or else the last.
   result.selected_property = find_displayed_property(result);
   if (!result.selected_property) result.selected_property = find_last_witness(result.search);
   SelectedRun selected;
@@ -111,7 +112,7 @@ SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::str
   result.selected_property = selected;
   const auto reported = find_reported_property(result);
   SelectedRun run;
-  if (reported && result.violations[*reported]) {
+  if (reported && result.violations[*reported]) {  // and not a witness
     const sim::PropertyResult& violated = result.search.properties[*reported];
     run = {.trace = *make_trace(target, result),
            .origin = fmt::format("a counterexample for '{}'", violated.name),

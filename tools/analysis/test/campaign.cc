@@ -25,9 +25,9 @@ using OptionalRun = std::vector<TestRun>;
 
 std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {
   std::vector<scenario::Assumption> list;
-  if (options.binaries.empty()) {
+  if (options.binaries.empty()) {  // model nodes
     scenario::Scenario served = serve::prepare_for_serving(options.scenario);
-    served.operators.clear();
+    served.operators.clear();  // the program is the operator
     list = cluster::list_served_assumptions(std::move(served), options.dialect.value_or(""));
   }
   for (const auto& [name, binary] : options.binaries) {
@@ -45,10 +45,10 @@ std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& option
 std::vector<std::string> list_untested(const ToolTestOptions& options) {
   using enum scenario::Feature;
   using enum sim::FaultKind;
-  const sim::FaultKind faults[] = {crash, pause, drop_reply, abort};
+  const sim::FaultKind faults[] = {crash, pause, drop_reply, abort};  // those that it injects
   std::vector honoured = {client_access, clients};
   if (!options.binaries.empty()) honoured.insert(honoured.end(), {server_options, binaries});
-  if (options.binaries.empty()) honoured.push_back(full_sync);
+  if (options.binaries.empty()) honoured.push_back(full_sync);  // 'partial-resync: false'
   std::vector<std::string> untested = scenario::list_unhonoured(options.scenario, honoured, faults);
   for (const scenario::CheckSpec& check : list_named_checks(options.scenario)) {
     if (!is_testable(check)) untested.push_back("property " + check.name());
@@ -142,7 +142,7 @@ bool Campaign::run_baselines() {
 std::vector<OptionalRun> Campaign::run_batch(std::span<const PlannedRun> batch) {
   const sim::Workers workers{.threads = workers_,
                              .ranks = context_.communicator,
-                             .is_pinned = true,
+                             .is_pinned = true,  // to one core, as simulated binaries require
                              .threads_per_rank = true};
   // Each thread gets a copy of the lambda, and so its own runner, which serves all its runs.
   std::shared_ptr<TestRunner> runner;
@@ -170,7 +170,7 @@ void Campaign::run_plan(const FaultPlan& plan) {
         continue;
       }
       result_.runs.push_back(std::move(results[i].front()));
-      result_.runs.back().request = batch[i].request;
+      result_.runs.back().request = batch[i].request;  // ranks do not exchange the request
       groups.insert(batch[i].group);
     }
   }
@@ -178,17 +178,18 @@ void Campaign::run_plan(const FaultPlan& plan) {
   result_.coverage.groups += plan.group_count;
   result_.coverage.points_run = result_.runs.size();
   result_.coverage.groups_run += groups.size();
+  // Groups without a run make the test inconclusive, unless the user has chosen the budget.
   if (!options_.budget && count < plan.group_count) result_.exceeds_budget = true;
 }
 
 void Campaign::run_faults() {
-  if (!options_.requested.empty()) {
+  if (!options_.requested.empty()) {  // the user has named the faults
     const RunRequest request{.seed = options_.seed, .faults = options_.requested};
     return run_plan({.runs = {{request}}, .point_count = 1, .group_count = 1});
   }
   if (options_.max_faults >= 1) run_plan(plan_faults(options_, result_.baselines, budget()));
   if (options_.max_faults >= 2 && result_.missing == 0) {
-    run_plan(plan_faults(options_, result_.runs, budget()));
+    run_plan(plan_faults(options_, result_.runs, budget()));  // adds a second fault to each run
   }
 }
 

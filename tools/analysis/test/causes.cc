@@ -1,10 +1,11 @@
+// A violation lasts from command `since` to command `until`. A command is `executed` if it got any
+// reply. first_commands() omits those of a second invocation, and those after a controller's goal.
 #include "tools/analysis/test/causes.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <set>
 
 #include "models/properties/violation_kinds.h"
@@ -14,7 +15,7 @@ namespace slotlab::test {
 namespace {
 
 // Whether the same node executed the same command, without error, after command number `after`.
-bool is_executed(std::span<const ToolCommand> commands, const ToolCommand& command,
+bool is_accepted(std::span<const ToolCommand> commands, const ToolCommand& command,
                  std::uint64_t after) {
   return std::ranges::any_of(commands.subspan(after), [&](const ToolCommand& each) {
     return each.executed && each.error.empty() && each.is_same_request(command);
@@ -68,7 +69,7 @@ std::string describe_cause(const TestViolation& violation, const TestRun& run,
   }
   if (number == 0 || resolver == trigger)
     return violation.property + " is violated after " + trigger;
-  const bool is_late = is_executed(run.commands, baseline.commands[number - 1], violation.since);
+  const bool is_late = is_accepted(run.commands, baseline.commands[number - 1], violation.since);
   if (is_late) return fmt::format("{} was executed before {}", trigger, resolver);
   return fmt::format("{} was executed, but {} did not follow", trigger, resolver);
 }
@@ -78,7 +79,7 @@ std::optional<std::string> find_ignored_failure(const TestRun& run) {
   const std::span<const ToolCommand> commands = run.first_commands();
   for (std::size_t i = 0; i + 1 < commands.size(); ++i) {
     const ToolCommand& command = commands[i];
-    if (command.is_mutating && !command.executed && !is_executed(commands, command, i + 1)) {
+    if (command.is_mutating && !command.executed && !is_accepted(commands, command, i + 1)) {
       return command.describe() + " was never executed, but the program continued";
     }
   }
@@ -145,7 +146,7 @@ std::optional<std::string> find_extra_opening(std::span<const ToolCommand> comma
   for (const ToolCommand& command : commands) {
     const protocol::Args& args = command.args;
     if (args.size() < 4 || to_upper(args[0] + " " + args[1]) != "CLUSTER SETSLOT") continue;
-    const std::string action = to_upper(args[3]);
+    const std::string action = to_upper(args[3]);  // args[2] is the slot
     if (action != "IMPORTING" && action != "MIGRATING") {
       open.erase({command.node, args[2]});
     } else if (command.error.empty()) {
@@ -168,8 +169,8 @@ std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline
   const auto add = [&](std::string message) {
     if (std::ranges::find(out, message) == out.end()) out.push_back(std::move(message));
   };
-  for (const TestViolation& violation : run.outcome.violations) {
-    if (violation.origin == TestViolation::Origin::none) continue;
+  for (const TestViolation& violation : run.outcome.violations) {   // explains only the most severe
+    if (violation.origin == TestViolation::Origin::none) continue;  // no single command began it
     if (violation.severity == run.outcome.severity()) add(describe_cause(violation, run, baseline));
   }
   if (const auto message = find_ignored_failure(run)) add(*message);

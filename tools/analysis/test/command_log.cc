@@ -21,32 +21,32 @@ bool is_subcommand(const protocol::Args& args, std::string_view name) {
 
 // Returns false for commands that are known to change neither the cluster nor a key.
 bool may_mutate(const protocol::Args& args) {
-  static const std::set<std::string> kCommands = {
+  static const std::set<std::string> kReadOnly = {
       "asking",    "auth",  "client", "command", "config", "dbsize", "dump", "echo", "exists",
       "get",       "hello", "info",   "keys",    "mget",   "ping",   "pttl", "quit", "readonly",
       "readwrite", "role",  "scan",   "select",  "time",   "ttl",    "type", "wait"};
-  static const std::set<std::string> kSubcommands = {"count-failure-reports",
-                                                     "countkeysinslot",
-                                                     "getkeysinslot",
-                                                     "getslotmigrations",
-                                                     "help",
-                                                     "info",
-                                                     "keyslot",
-                                                     "links",
-                                                     "myid",
-                                                     "myshardid",
-                                                     "nodes",
-                                                     "replicas",
-                                                     "shards",
-                                                     "slaves",
-                                                     "slot-stats",
-                                                     "slots"};
+  static const std::set<std::string> kReadOnlySubcommands = {"count-failure-reports",
+                                                             "countkeysinslot",
+                                                             "getkeysinslot",
+                                                             "getslotmigrations",
+                                                             "help",
+                                                             "info",
+                                                             "keyslot",
+                                                             "links",
+                                                             "myid",
+                                                             "myshardid",
+                                                             "nodes",
+                                                             "replicas",
+                                                             "shards",
+                                                             "slaves",
+                                                             "slot-stats",
+                                                             "slots"};
   if (equals_ignore_case(args[0], "FUNCTION") && args.size() > 1)
     return !equals_ignore_case(args[1], "DUMP") && !equals_ignore_case(args[1], "LIST");
-  if (!equals_ignore_case(args[0], "CLUSTER")) return !kCommands.contains(to_lower(args[0]));
+  if (!equals_ignore_case(args[0], "CLUSTER")) return !kReadOnly.contains(to_lower(args[0]));
   if (is_subcommand(args, "MIGRATION") && args.size() > 2)
     return !equals_ignore_case(args[2], "STATUS");
-  return args.size() > 1 && !kSubcommands.contains(to_lower(args[1]));
+  return args.size() > 1 && !kReadOnlySubcommands.contains(to_lower(args[1]));
 }
 
 }  // namespace
@@ -72,7 +72,7 @@ CommandLog::CommandLog(serve::ClusterServer& server)
 std::string CommandLog::substitute_names(std::string text) const {
   using Form = protocol::AddressForm;
   if (text.size() < kMinAddressBytes) return text;
-  for (const auto form : {Form::with_bus, Form::client, Form::arguments}) {
+  for (const auto form : {Form::with_bus, Form::client, Form::arguments}) {  // IP:PORT@BUS first
     text = protocol::replace_addresses(std::move(text), identities_, form);
   }
   return protocol::replace_ids(std::move(text), identities_);
@@ -109,7 +109,7 @@ const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& ar
 void CommandLog::copy_replies() {
   for (const serve::LogEntry& entry : server_.log()) {
     ToolCommand& command = commands_.at(entry.number - 1);
-    if (command.executed || entry.reply.empty()) continue;
+    if (command.executed || entry.reply.empty()) continue;  // copied already, or no reply yet
     command.executed = true;
     command.is_unmodelled = entry.is_unmodelled;
     if (entry.reply.starts_with('-'))

@@ -18,7 +18,7 @@ using Origin = TestViolation::Origin;
 // Every injected fault ends, so only the program can have left a node down.
 std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
   for (const NodeSnapshot& node : members.nodes) {
-    if (node.status < sim::Status::down || !node.view) continue;
+    if (node.status < sim::Status::down || !node.view) continue;  // it is up, paused or unknown
     for (const NodeSnapshot& peer : members.nodes) {
       if (peer.status != sim::Status::up || !peer.view) continue;
       if (peer.view->find_node(node.view->myself().id))
@@ -33,15 +33,15 @@ std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
 void RunChecks::check_end_state(bool must_be_complete) {
   must_be_complete_ = must_be_complete;
   observe_views_and_keys();
-  const ClusterSnapshot snapshot = take_snapshot();
+  const ClusterSnapshot snapshot = snapshot_with_keys();
   const auto unmet = must_be_complete ? find_unmet_goal() : std::nullopt;
-  const cluster::FinalJudgement result = monitor_.finish();
+  const cluster::FinalJudgement result = monitor_.finish();  // also reads every key
   TestOutcome& outcome = run_.outcome;
   for (const Violation& each : result.violations) {
     const bool is_read = each.property == properties::kNoLostWrites;
     outcome.add(attribute(is_read ? interpret_read(each, result.members) : each));
   }
-  for (const Violation& defect : result.defects) outcome.add(attribute(defect));
+  for (const Violation& wrong_topology : result.defects) outcome.add(attribute(wrong_topology));
   for (const Violation& slot : find_unserved_slots(result.members)) outcome.add({slot});
   // A violation that has ended still counts if its property must hold at all times.
   for (const TestViolation& each : invariants_.resolved()) {
@@ -62,7 +62,7 @@ void RunChecks::check_end_state(bool must_be_complete) {
     if (reason == cluster::kUnservedKey && outcome.severity() > sim::Severity::transient) continue;
     outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
   }
-  if (baseline_ == nullptr) check_key_coverage(snapshot);
+  if (baseline_ == nullptr) check_key_coverage(snapshot);  // only in the fault-free run
   run_.resolved = invariants_.resolved();
   run_.final_masters = list_masters(snapshot);
   run_.outcome.client_writes = traffic_.acknowledged_writes();
@@ -83,6 +83,7 @@ properties::LossFacts RunChecks::describe_task(const std::string& property) cons
 // Adds the position at which the property was last seen to become false, and the names of nodes.
 TestViolation RunChecks::attribute(Violation violation) const {
   violation.rename_nodes([&](const std::string& text) { return log_.substitute_names(text); });
+  // A wrong TTL is not tracked: the position of its property would be that of a missing key.
   if (violation.kind == Violation::Kind::expiring_key) return position_.locate(violation);
   const auto known = invariants_.active().find(violation.property);
   if (known == invariants_.active().end()) return {violation};
@@ -92,7 +93,7 @@ TestViolation RunChecks::attribute(Violation violation) const {
 // Refines the violation of a final read. A missing key is either lost, or orphaned on a node that
 // does not serve it. Either a miss or a wrong value may be due to an unfinished migration.
 Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& members) const {
-  const bool is_stored = cluster::has_copy(read.key, members) == true;
+  const bool is_stored = cluster::has_copy(read.key, members) == true;  // false if unknown
   const bool is_wrong_value = read.kind == Violation::Kind::wrong_read;
   if (!is_wrong_value) {
     read = {.property = is_stored ? properties::kNoOrphanedKeys : properties::kNoKeyLoss,
@@ -144,7 +145,7 @@ void RunChecks::check_key_coverage(const ClusterSnapshot& snapshot) {
 }
 
 std::optional<TestViolation> RunChecks::find_unmet_goal() {
-  const ClusterSnapshot snapshot = take_snapshot();
+  const ClusterSnapshot snapshot = snapshot_with_keys();
   if (options_.goal) {
     const properties::SnapshotResult goal = evaluate_goal(snapshot);
     if (goal.verdict == Verdict::inconclusive)

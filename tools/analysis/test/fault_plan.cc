@@ -11,7 +11,7 @@
 namespace slotlab::test {
 namespace {
 
-// If the parent has more commands, a run is shortened: it stops soon after its fault.
+// If the parent has more commands, a run stops kShortenedTail commands after its fault.
 constexpr std::size_t kMinShortenedCommands = 1000;
 
 std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t number,
@@ -98,6 +98,7 @@ Priority prioritize_command(const TestRun& run, std::uint32_t number) {
   for (const TestViolation& violation : run.resolved) {  // those that ended during the run
     if (violation.origin != TestViolation::Origin::command) continue;
     if (properties::find_property(violation.property)->modality != sim::Modality::always) continue;
+    // It began after command `since`, so it covers at least the next one.
     const std::uint64_t last = std::max(violation.since + 1, violation.until);
     if (violation.since <= number && number <= last) return kDuringViolation;
   }
@@ -195,7 +196,7 @@ class FaultPlanner {
   }
 
   bool shortens(const TestRun& parent) const {
-    return !options_.requires_recovery() &&
+    return !options_.requires_recovery() &&  // such a program must finish its task
            (parent.request.shorten || parent.first_command_count > kMinShortenedCommands);
   }
 

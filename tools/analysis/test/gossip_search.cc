@@ -64,7 +64,7 @@ properties::SnapshotResult search_gossip(scenario::Scenario scenario,
   const sim::PropertyResult result =
       slotlab::search(target, ExhaustiveSearch{explore}).search.properties.front();
   if (result.verdict != sim::Verdict::violated) return {result.verdict};
-  sim::World world(target.system);
+  sim::World world(target.system);  // replays the counterexample, to describe its last state
   for (const sim::Action action : result.run->actions) world.take(action, sim::TraceLevel::none);
   return {result.verdict, properties::find_violation(target.properties.front(), world).value()};
 }
@@ -80,7 +80,8 @@ properties::SnapshotResult GossipSearch::search(const ClusterSnapshot& members,
   lock.unlock();  // Other threads may search meanwhile. The first result for a key is kept.
   std::vector<scenario::NodesTable> tables;
   for (const NodeSnapshot& node : members.nodes) {
-    tables.push_back({node.name, {node.view->nodes, node.view->current_epoch, 0}});
+    tables.push_back(
+        {node.name, {node.view->nodes, node.view->current_epoch, /*last_vote_epoch=*/0}});
   }
   const scenario::ImportOptions import{.dialect = dialect, .slots = {{slot, slot}}};
   properties::SnapshotResult result =

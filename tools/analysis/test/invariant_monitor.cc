@@ -20,10 +20,10 @@ bool is_testable(const scenario::CheckSpec& check) {
 
 InvariantMonitor::InvariantMonitor(const std::vector<scenario::CheckSpec>& checks) {
   for (const scenario::CheckSpec& check : checks) {
-    const properties::PropertyInfo& row = *properties::find_property(check.name());
-    if (!is_snapshot_property(row)) continue;
+    const properties::PropertyInfo& registered = *properties::find_property(check.name());
+    if (!is_snapshot_property(registered)) continue;  // it needs more than a snapshot
     properties_.push_back(check.name());
-    if (row.modality == sim::Modality::always || check.modality == sim::Modality::always) {
+    if (registered.modality == sim::Modality::always || check.modality == sim::Modality::always) {
       invariants_.insert(check.name());
     }
   }
@@ -53,7 +53,7 @@ void InvariantMonitor::record(const std::string& property,
     static_cast<properties::Violation&>(known->second) = *violation;
   } else {  // the violation has ended
     TestViolation& ended = resolved_.emplace_back(std::move(active_.extract(known).mapped()));
-    ended.rate(properties::classify({.has_recovered = true}));
+    ended.rate(properties::classify({.has_recovered = true}));  // severity `transient`
     if (position.origin == TestViolation::Origin::command) ended.until = position.command;
   }
 }

@@ -39,10 +39,10 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
                list_testable_checks(options.scenario)),
       invariants_(monitor_.checks()),
       traffic_(options, server.cluster(), monitor_, position_, run.outcome),
-      initial_(take_snapshot()),
+      initial_(snapshot_with_keys()),
       initial_topology_(encode_topology(initial_)),
       starts_without_slots_(add_assigned_slots({}, initial_).empty()) {
-  monitor_.set_participants(*this);
+  monitor_.set_participants(*this);  // it calls the private overrides, such as describe_task()
   if (options.goal) evaluate_goal(initial_);  // report an invalid goal before the program starts
   observe_views_and_keys();
   position_.origin = Origin::none;  // later violations are not part of the initial state
@@ -56,9 +56,9 @@ ClusterSnapshot RunChecks::observe_views() {
 
 void RunChecks::observe_views_and_keys() {
   using properties::kNoKeyLoss, properties::kNoOrphanedKeys;
-  const ClusterSnapshot members = monitor_.select_members(take_snapshot());
+  const ClusterSnapshot members = monitor_.select_members(snapshot_with_keys());
   invariants_.observe(members, position_);
-  if (!are_all_running(members)) return;
+  if (!are_all_running(members)) return;  // a key may be on a node that cannot be read
   const properties::SnapshotResult orphan = monitor_.evaluate(kNoOrphanedKeys, members);
   std::optional<Violation> orphaned;
   if (orphan.verdict == Verdict::violated) orphaned = orphan.violation;
@@ -106,7 +106,7 @@ void RunChecks::record_exit() {
 void RunChecks::settle() {
   const auto advance = [&](sim::Duration time) {
     server_.advance(time);
-    return true;
+    return true;  // keep waiting
   };
   if (monitor_.await_quiescence({.advance = advance}) != cluster::Quiescence::reached) {
     run_.outcome.add_inconclusive("the cluster did not become quiescent");
@@ -119,19 +119,19 @@ void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
   if (baseline_ == nullptr) return;
   const std::vector<std::string> masters = list_masters(snapshot);  // each node's master, or ""
   const auto index_of = [&](const auto& node) { return server_.cluster().find_fault_target(node); };
-  std::set<std::string> exchanged;
+  std::set<std::string> exchanged;  // a second swap would undo the first
   for (const auto& [name, successor, follows_fault] : monitor_.history().failovers()) {
     const std::size_t old_master = index_of(name), new_master = index_of(successor);
     const bool is_still_replaced = masters[old_master] == successor;
     if (!follows_fault || !is_still_replaced) continue;
-    const bool is_intended = baseline_->final_masters[old_master] == successor;
-    if (is_intended || !exchanged.insert(name).second) continue;
+    const bool occurs_without_faults = baseline_->final_masters[old_master] == successor;
+    if (occurs_without_faults || !exchanged.insert(name).second) continue;
     std::swap(snapshot.nodes[old_master].name, snapshot.nodes[new_master].name);
   }
 }
 
 properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) const {
-  if (*options_.goal == kUnchangedGoal) {
+  if (*options_.goal == kUnchangedGoal) {  // the program must leave the topology as it is
     const bool has_mutated = position_.command != 0;
     if (!has_mutated || encode_topology(snapshot) == initial_topology_) return {Verdict::holds};
     const bool has_failover =
@@ -148,7 +148,7 @@ std::optional<std::string> RunChecks::observe_goal() {
   for (const auto& [property, violation] : invariants_.active()) {
     if (is_snapshot_property(*properties::find_property(property))) return std::nullopt;
   }
-  if (evaluate_goal(take_snapshot()).verdict != Verdict::holds) return std::nullopt;
+  if (evaluate_goal(snapshot_with_keys()).verdict != Verdict::holds) return std::nullopt;
   return encode_topology(members);
 }
 

@@ -38,8 +38,7 @@ class RunChecks final : private cluster::Participants {
 
   // Reports slots that only a crashed master claims, although its replica has been promoted.
   void check_failovers();
-  // Reports slots without an owner.
-  void check_owners();
+  void check_owners();  // Reports a slot that has lost its owner during the run.
   // Without --goal, the program must change the topology, and keep full coverage if required.
   std::optional<TestViolation> find_unmet_goal();
   std::optional<TestViolation> find_open_slot();
@@ -60,7 +59,7 @@ class RunChecks final : private cluster::Participants {
     return {sim::Verdict::holds};
   }
 
-  ClusterSnapshot take_snapshot() { return monitor_.take_snapshot(traffic_.key_slots()); }
+  ClusterSnapshot snapshot_with_keys() { return monitor_.take_snapshot(traffic_.key_slots()); }
   void observe_views_and_keys();  // also detects a lost or an orphaned key, which is slow
   void exchange_failed_over_names(ClusterSnapshot& snapshot) const;
   properties::SnapshotResult evaluate_goal(ClusterSnapshot snapshot) const;

@@ -134,7 +134,7 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
 }
 
 void Supervisor::prepare_command(const protocol::Args& args) {
-  checks_.sample();
+  checks_.sample();  // first, so that a violation is attributed to an earlier command
   checks_.record_command(server_.command_count(), *current_, args);
   if (const auto slot = find_command_slot(args)) last_slot_ = slot;
 }
@@ -146,10 +146,11 @@ void Supervisor::record_faults(std::uint64_t command) {
     last_fault_ = stable_since_ = now();
     for (const serve::FaultTrigger& trigger : fault.triggers) {
       const auto* action = std::get_if<serve::InjectFault>(&trigger.action);
-      if (action == nullptr || action->fault.actor.empty() || action->fault.recovery) continue;
+      const bool affects_node = action != nullptr && !action->fault.actor.empty();
+      if (!affects_node || action->fault.recovery) continue;
       checks_.record_fault();
       recoveries_.push_back(action->fault);
-      recoveries_.back().recovery = true;
+      recoveries_.back().recovery = true;  // turns a crash into a restart, for example
     }
   }
 }
@@ -227,7 +228,7 @@ bool Supervisor::has_mostly_kept_goal() const {
 bool Supervisor::should_shorten() const {
   const std::uint64_t count = server_.command_count();
   if (!run_.request.shorten || count < last_fault_command_ + kShortenedTail) return false;
-  checks_.observe_views();
+  checks_.observe_views();  // updates is_violated()
   if (checks_.is_violated(properties::kSlotHasOwner)) return false;
   return !checks_.is_violated(properties::kNoOpenSlots) ||
          count >= last_fault_command_ + 2 * kShortenedTail;

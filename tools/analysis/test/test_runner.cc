@@ -32,7 +32,7 @@ void TestRunner::prepare_cluster(std::uint64_t seed) {
   options.scenario = serve::prepare_for_serving(options_.scenario);
   options.scenario.operators.clear();  // the program is the operator
   options.seed = seed;
-  options.manual_clock = true;
+  options.manual_clock = true;  // only the test and the program's commands advance time
   options.admit_command = [this](std::size_t node, const protocol::Args& args) {
     return supervisor_->admit_command(node, args);
   };
@@ -92,7 +92,7 @@ void TestRunner::check_reported_success(const std::optional<std::string>& skippe
   std::optional<TestViolation> unmet = checks_->find_unmet_goal();
   if (!unmet && skipped) unmet = checks_->find_open_slot();
   if (!unmet) return;
-  TestViolation violation{static_cast<const properties::Violation&>(*unmet)};
+  TestViolation violation{static_cast<const properties::Violation&>(*unmet)};  // omits its position
   violation.report_as(properties::kGoal);
   violation.follows_success = true;
   violation.skipped_work = skipped.value_or("");
@@ -104,8 +104,8 @@ void TestRunner::check_reported_success(const std::optional<std::string>& skippe
 // A fault excuses an unfinished task, unless the program reports success or gets that second run.
 void TestRunner::run_tool(const TestRun* baseline) {
   Invocation invocation = invoke();
-  run_.first_command_count = server().command_count();
-  checks_->settle();
+  run_.first_command_count = server().command_count();  // other runs inject faults only at these
+  checks_->settle();                                    // waits until the cluster is quiescent
   if (baseline == nullptr) {  // without faults, the first invocation must complete the task
     check_fault_free_exit(invocation);
     checks_->check_end_state(/*must_be_complete=*/is_conclusive(invocation));

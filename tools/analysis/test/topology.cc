@@ -114,10 +114,11 @@ std::vector<properties::Violation> find_unserved_slots(const ClusterSnapshot& sn
     if (owner.status != sim::Status::down || !owner.view) continue;
     const auto slot = find_exclusive_slot(owner, snapshot);
     if (!slot) continue;
+    // A promoted replica owns slots, but the last view of `owner` still lists it as its replica.
     const auto successor = std::ranges::find_if(snapshot.nodes, [&](const NodeSnapshot& peer) {
       if (peer.status != sim::Status::up || peer.view->myself().slots.empty()) return false;
-      const protocol::NodeLine* last_seen = owner.view->find_node(peer.view->myself().id);
-      return last_seen != nullptr && last_seen->master_id == owner.view->myself().id;
+      const protocol::NodeLine* seen_by_owner = owner.view->find_node(peer.view->myself().id);
+      return seen_by_owner != nullptr && seen_by_owner->master_id == owner.view->myself().id;
     });
     out.push_back({.property = properties::kSlotHasOwner,
                    .kind = properties::Violation::Kind::unserved_slot,

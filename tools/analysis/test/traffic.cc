@@ -39,9 +39,8 @@ Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
       client_(loop_, [this, &monitor](const auto& each) { report(monitor.record_reply(each)); }),
       position_(position),
       outcome_(outcome) {
-  for (const scenario::NodeSpec& node : options.scenario.nodes) {
-    const cluster::Endpoint& endpoint =
-        cluster.endpoints()[cluster.find_fault_target(node.name.value)];
+  for (const scenario::NodeSpec& node : options.scenario.nodes) {  // redirections may use hostnames
+    const cluster::Endpoint& endpoint = cluster.endpoint(node.name.value);
     client_.add_address(fmt::format("{}:{}", node.hostname, endpoint.port), endpoint.name);
   }
   if (options.traffic) add_default_client();
@@ -76,7 +75,7 @@ void Traffic::add_default_client() {
   }
 }
 
-// Adds a GET of each key. For a write, also adds a PTTL of each key, and then the write itself.
+// A write is preceded by GET and PTTL of each key, since it would hide a lost value or a TTL.
 void Traffic::add_command(protocol::Args command) {
   command[0] = to_upper(command[0]);
   const bool is_write = !command[0].ends_with("GET");  // neither GET nor MGET
@@ -139,8 +138,8 @@ cluster::RoutingClient& Traffic::finish() {
   return client_;
 }
 
-// Writes back the value just read, so client_.read() can safely retry the SET. A failed SET counts
-// only if a GET still works: otherwise the cluster is down, and another check reports why.
+// client_.read() retries any command, which is safe for a SET of the value just read. A failure
+// counts only if a GET still works: otherwise the cluster is down, and another check reports why.
 void Traffic::check_writable() {
   if (std::ranges::none_of(commands_, has_values)) return;
   std::set<protocol::Slot> rewritten;
@@ -157,8 +156,8 @@ void Traffic::check_writable() {
 
 std::optional<std::string> Traffic::find_missing_key(const ClusterSnapshot& snapshot) const {
   for (const auto& [key, history] : values_.registers) {
-    if (!is_stored_on_master(key, snapshot) && !history.possible_values().contains(std::nullopt))
-      return key;
+    const bool must_exist = !history.possible_values().contains(std::nullopt);
+    if (must_exist && !is_stored_on_master(key, snapshot)) return key;
   }
   return std::nullopt;
 }

@@ -32,7 +32,7 @@ namespace {
 
 struct CheckOptions {
   std::vector<std::string> paths;  // Scenario files, directories, textbook:SPEC or one trace.
-  Variation variation;
+  Variation variation;             // Changes to the scenario, such as --crash and --order.
   std::optional<std::string> out;  // Output path for the scenario.
   SearchOptions search;
   std::optional<std::string> dialect;       // Overrides the scenario's dialects.
@@ -74,7 +74,7 @@ std::optional<std::size_t> select_checked_property(const CheckOptions& options,
   if (options.property) index = find_property_index(*target.space, *options.property, "--property");
   if (trace != nullptr) {
     const std::string& path = options.paths.front();
-    const std::unique_ptr<sim::Space> full = target.full_space();
+    const std::unique_ptr<sim::Space> full = target.full_space();  // Without reductions.
     const sim::Run run = resolve_trace_actions(*full, *trace, path);
     if (!index) index = find_violated_property(*full, run, *trace, path);
   }
@@ -82,7 +82,6 @@ std::optional<std::size_t> select_checked_property(const CheckOptions& options,
   return index;
 }
 
-// Returns an empty report without --server.
 ServerReport replay_counterexamples(const CheckOptions& options, const CheckTarget& target,
                                     const CheckResult& result) {
   if (!options.server) return {};
@@ -102,7 +101,7 @@ ExitStatus replay_trace_and_report(const CheckOptions& options) {
 std::string format_replays(const ServerReport& server, bool is_verbose) {
   if (server.verdicts.empty()) return {};
   if (is_verbose || server.confirmed == 0 || !server.problem.empty()) {
-    return server.verdicts + server.method + "\n";
+    return server.verdicts + server.method + "\n";  // `method` says what the verdicts mean.
   }
   return wrap_text(
       "Server:   ",
@@ -115,7 +114,7 @@ std::string format_replays(const ServerReport& server, bool is_verbose) {
 void add_advice(const CheckTarget& target, const SearchOptions& search, CheckResult& result,
                 AnswerParts& answer) {
   const auto reported = find_reported_property(result);
-  if (reported && result.violations[*reported]) {
+  if (reported && result.violations[*reported]) {  // A counterexample, and not a witness.
     answer.fixes = find_fixes(target, result, *reported, search);
   }
   answer.comparison = compare_with_documented(target, result, search);
@@ -139,7 +138,8 @@ CheckResult search_and_analyze(const CheckOptions& options, CheckTarget& target,
   CheckResult result = check_target(target, options.search, context);
   result.selected_property = selected;
   const bool prints_answer = !options.quiet && !options.json;
-  if (prints_answer || options.json) explain_violations(target, options.search.budget, result);
+  const bool shows_causes = prints_answer || options.json;
+  if (shows_causes) explain_violations(target, options.search.budget, result);
   if (prints_answer) add_advice(target, options.search, result, answer);
   if (options.explain) {
     answer.explanation =
@@ -214,11 +214,11 @@ CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options
   options.search.budget.stopwatch = {};  // The time limit applies per case.
   ProgressLine progress(!options.quiet);
   const AnalysisContext context = progress.make_context(test_case.file + ": ");
-  CaseResult result = check_case(test_case, options.search, !options.all_nodes, context);
+  CaseResult result = check_case(test_case, options.search, /*prune=*/!options.all_nodes, context);
   AnswerParts answer{.suggests_trace = false, .verbose = options.verbose};
   const bool has_failed = result.status != CaseStatus::passed;
   if (result.target && (options.explain || options.json || has_failed)) {
-    explain_violations(*result.target, options.search.budget, result.check);
+    explain_violations(*result.target, options.search.budget, result.check);  // Finds the causes.
   }
   if (result.target && options.explain) {
     answer.explanation = explain_result(*result.target, result.check,
@@ -345,7 +345,7 @@ ExitStatus check_each_dialect(const CheckOptions& options) {
 
 ExitStatus run_check(const CheckOptions& given) {
   CheckOptions options = given;
-  options.search.allow_bounded = true;
+  options.search.allow_bounded = true;  // Permits delay bounding and random walks.
   options.search.needs_graph = options.explain;
   if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
   const bool is_single = options.paths.size() <= 1 && !options.junit && !options.sarif &&
@@ -370,16 +370,13 @@ void declare(CLI::App& command, CheckOptions& options) {
       "Scenario files, directories or names from slotlab list; with --explain or "
       "--server, also a trace. Default: the documented migration of slot 7 from A to "
       "B on three masters and three replicas of Redis 8, with a crash of any node");
-  add_dialect(command, options.dialect);
-  command.get_option("--dialect")
-      ->description("Server version to model, or a list such as redis-8,valkey-9");
+  add_dialect(command, options.dialect,
+              "Server version to model, or a list such as redis-8,valkey-9");
   add_server_check(command, options.server_options);
-  command
-      .add_option("--delays", options.search.max_delays,
-                  "Check only the runs in which a link, timer or node is held back at most K "
-                  "times (default: as many as the budget allows)")
-      ->type_name("K")
-      ->transform(count_validator(0, sim::kMaxDelays));
+  add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},
+            "Check only the runs in which a link, timer or node is held back at most K "
+            "times (default: as many as the budget allows)")
+      ->type_name("K");
   add_trace(command, options.trace);
   auto* quiet = command.add_flag("--quiet", options.quiet, "Print only verdicts and assumptions");
   command.add_flag("--verbose", options.verbose, "Also print every verdict, event and bound")
@@ -399,9 +396,8 @@ void declare(CLI::App& command, CheckOptions& options) {
   command.add_flag("--all-nodes", options.all_nodes,
                    "Search the nodes that the scenario does not involve like all others");
   add_threads(command, options.search.threads);
-  command.add_option("--max-depth", options.search.max_depth, "Limit the search depth to N events")
-      ->type_name("N")
-      ->transform(count_validator(0, UINT32_MAX - 1));
+  add_count(command, "--max-depth", options.search.max_depth, {.max = UINT32_MAX - 1},
+            "Limit the search depth to N events");
   add_limits(command, options.search);
   add_goal(command, options.goal);
   mark_as_expert(command, {"--explain", "--property", "--goal", "--junit", "--sarif", "--all-nodes",

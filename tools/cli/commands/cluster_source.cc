@@ -96,10 +96,9 @@ void add_connection_options(CLI::App& command, ClusterSource& source) {
   add_duration(command, "--timeout", source.timeout_seconds,
                "Timeout for connections and replies (default: 5s)");
   add_tls_options(command, source);
-  add_dialect(command, source.dialect);
-  command.get_option("--dialect")
-      ->description(
-          fmt::format("Server version (default: as reported, else {})", protocol::kDefaultDialect));
+  add_dialect(
+      command, source.dialect,
+      fmt::format("Server version (default: as reported, else {})", protocol::kDefaultDialect));
   mark_as_expert(command, {"--map", "--timeout", "--sni", "--no-verify-name"});
 }
 

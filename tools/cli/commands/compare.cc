@@ -30,7 +30,7 @@ constexpr const char* kMeasuredModel = "model";
 struct CompareArguments {
   std::vector<std::string> paths;  // the new side; only transcripts may have several
   std::optional<std::string> against;
-  std::vector<std::string> accepted;
+  std::vector<std::string> accepted;  // the names of differences that do not fail
   std::string only;
   std::optional<std::size_t> walks;
   std::optional<std::string> junit;
@@ -134,7 +134,7 @@ ExitStatus run_compare(const CompareArguments& args) {
     throw InputError("--debug: the new side must be a binary");
   }
   if (args.debugs) options.on_stop = wait_for_debugger;
-  const compare::Comparison result = [&] {
+  const compare::Comparison result = [&] {  // The progress line is erased when this returns.
     ProgressLine progress(/*enabled=*/!args.json && !args.debugs);
     return compare::compare_sides(options, progress.make_context());
   }();
@@ -178,7 +178,7 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
   add_threads(command, args.threads);
   command.get_option("--threads")
       ->description("Runs to execute in parallel, 1 to 64 (default: one per CPU)")
-      ->group(command.get_option("--against")->get_group());
+      ->group(command.get_option("--against")->get_group());  // Not an expert option here.
 }
 
 }  // namespace

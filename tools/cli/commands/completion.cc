@@ -19,7 +19,7 @@ class Candidates {
   }
   void add_options(const CLI::App& app) {
     for (const CLI::Option* option : app.get_options()) {
-      for (const std::string& name : option->get_lnames()) {
+      for (const std::string& name : option->get_lnames()) {  // long names
         add("--" + name, option->get_description());
       }
     }
@@ -31,8 +31,7 @@ class Candidates {
   std::string text_;
 };
 
-// Returns the option named by `arg` if it takes a value, otherwise null.
-const CLI::Option* find_value_option(const CLI::App& command, const std::string& arg) {
+const CLI::Option* find_option_with_value(const CLI::App& command, const std::string& arg) {
   if (!arg.starts_with("-")) return nullptr;
   const CLI::Option* const option = command.get_option_no_throw(arg);
   const bool takes_value = option != nullptr && option->get_type_size() != 0;
@@ -46,7 +45,7 @@ std::string format_completions(const CLI::App& program, const std::vector<std::s
   const std::string& prefix = args.back();
   Candidates candidates(prefix);
   if (args.size() == 1) {
-    for (const CLI::App* command : program.get_subcommands({})) {
+    for (const CLI::App* command : program.get_subcommands({})) {  // no filter
       candidates.add(command->get_name(), command->get_description());
     }
     if (prefix.starts_with("-")) candidates.add_options(program);
@@ -56,7 +55,7 @@ std::string format_completions(const CLI::App& program, const std::vector<std::s
       [&](const CLI::App* command) { return command->get_name() == args.front(); });
   if (commands.empty()) return "";
   const CLI::App* const command = commands.front();
-  if (const CLI::Option* pending = find_value_option(*command, args[args.size() - 2])) {
+  if (const CLI::Option* pending = find_option_with_value(*command, args[args.size() - 2])) {
     candidates.add_choices(*pending);
   } else if (prefix.starts_with("-")) {
     candidates.add_options(*command);

@@ -24,7 +24,7 @@ struct CrashPointsOptions {
   SearchOptions search;
   std::optional<std::string> process;
   std::optional<crash_points::RepairKind> repair;
-  std::optional<std::string> file;  // A scenario file or the name of a tool.
+  std::optional<std::string> file;  // A scenario file or a redis-cli tool, such as "reshard".
   Variation variation;              // Changes to the scenario, such as --masters and --order.
   std::optional<std::string> out;   // The file to which the scenario is saved.
   bool verbose = false;
@@ -112,9 +112,10 @@ void check_and_draw_grid(crash_points::CrashGrid& grid, const SearchOptions& sea
 
 ExitStatus run_crash_points(const CrashPointsOptions& options) {
   const CheckTarget loaded = load_file_or_tool(options);
+  // Drops the expectations, and replaces a tool with the steps of its fault-free run.
   scenario::Scenario procedure = crash_points::make_procedure_scenario(loaded);
   if (options.repair) crash_points::add_repair(*options.repair, procedure);
-  const CheckTarget target = make_varied_target(procedure, {});
+  const CheckTarget target = make_varied_target(procedure, /*variation=*/{});
   save_scenario(options.out, target, options.search.max_delays);
   SearchOptions search = options.search;
   if (!search.max_delays) search.max_delays = target.scenario->max_delays;
@@ -165,11 +166,9 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
   command.add_option("--process", options.process, "Crash only this node or operator")
       ->type_name("NAME")
       ->excludes(permute);
-  command
-      .add_option("--delays", options.search.max_delays,
-                  "Check only the runs in which a link, timer or node is held back at most K times")
-      ->type_name("K")
-      ->transform(count_validator(0, sim::kMaxDelays));
+  add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},
+            "Check only the runs in which a link, timer or node is held back at most K times")
+      ->type_name("K");
   add_dialect(command, options.dialect);
   command
       .add_flag("--verbose", options.verbose, "Also list the steps, and the outcome of each cell")

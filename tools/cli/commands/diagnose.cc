@@ -39,6 +39,7 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
   evidence = collect_evidence(options.source, repair::ProbeScope::topology_and_data, budget);
   diagnosis = repair::diagnose(evidence);
   if (options.scenario) write_scenario(*options.scenario, diagnosis.topology, evidence.dialect);
+  // `unsafe_actions` also model-checks the commands that operators commonly try.
   plans = repair::plan_repairs(evidence, diagnosis, {.unsafe_actions = true, .budget = budget},
                                ProgressLine().make_context());
   write_out(options.json

@@ -1,6 +1,5 @@
 // `slotlab fuzz`: searches random runs of a scenario or of generated scenarios, on the model or on
 // server binaries. A violation on the model is reported in the same form as by `slotlab check`.
-// run_model_fuzz() and run_server_fuzz() each follow their helpers; the options are declared last.
 #include "tools/analysis/fuzz/fuzz.h"
 
 #include <fmt/format.h>
@@ -77,7 +76,7 @@ std::string find_unused_stem(const std::string& directory) {
 void create_output_directory(const std::string& directory) {
   std::error_code error;
   const std::string without_slash = directory.substr(0, directory.find_last_not_of('/') + 1);
-  if (std::filesystem::is_symlink(without_slash, error)) {
+  if (std::filesystem::is_symlink(without_slash, error)) {  // SECURITY.md forbids writing there.
     throw InputError(
         fmt::format("--out: '{}' is a symbolic link; give the path that it points to", directory));
   }
@@ -132,12 +131,11 @@ std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& f
     trace.scenario_path = stem + ".yaml";
     write_file("--out", trace.scenario_path, finding.scenario);
   }
-  if (!path.empty() && is_root_rank()) sim::write_trace(trace, path);
+  if (!path.empty() && is_root_rank()) sim::write_trace(trace, path);  // Only one MPI rank writes.
   return path;
 }
 
-// Lists the first generated scenarios that have the violation.
-std::string format_occurrences(const fuzz::Finding& finding) {
+std::string format_affected_scenarios(const fuzz::Finding& finding) {
   constexpr std::size_t kMaxListed = 5;
   std::vector<std::string> listed;
   for (const auto& [seed, operations] : finding.occurrences) {
@@ -160,7 +158,7 @@ ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Find
   reported.text = format_answer(finding.target, finding.result, parts);
   reported.text += "Repeat:   " + reported.commands.reproduce + "\n";
   if (!options.file) {
-    reported.text += wrap_text("Found in: ", format_occurrences(finding));
+    reported.text += wrap_text("Found in: ", format_affected_scenarios(finding));
     reported.details["scenario"] = finding.scenario;
     for (const auto& [seed, operations] : finding.occurrences) {
       reported.details["found_in"].push_back({{"seed", seed}, {"operations", operations}});
@@ -169,8 +167,7 @@ ReportedFinding report_fuzz_finding(const FuzzOptions& options, const fuzz::Find
   return reported;
 }
 
-// Returns the summary line of a search that has no finding.
-std::string describe_clean_sample(const fuzz::FuzzResult& result) {
+std::string summarize_search_without_findings(const fuzz::FuzzResult& result) {
   std::string text = "no violation";
   if (!result.tolerated.empty()) {  // These violations are milder than --fail-on.
     const auto worst = std::ranges::max(result.tolerated, {}, &properties::Violation::severity);
@@ -188,7 +185,7 @@ std::string describe_documented_loss(const fuzz::FuzzResult& result) {
   return {};
 }
 
-std::string format_sample_scope(const fuzz::FuzzResult& result) {
+std::string format_search_extent(const fuzz::FuzzResult& result) {
   std::string text;
   for (const properties::Violation& each : result.tolerated) {
     text +=
@@ -241,7 +238,8 @@ Report run_model_fuzz(const FuzzOptions& options) {
     report.text += reported.text + "\n";
     if (std::ranges::count(checks, reported.property) == 0) checks.push_back(reported.property);
   }
-  const std::string summary = describe_clean_sample(result), scope = format_sample_scope(result);
+  const std::string summary = summarize_search_without_findings(result);
+  const std::string scope = format_search_extent(result);
   if (result.findings.empty()) {
     checks.push_back(result.title);
     report.text = format_sample_banner(result.status, describe_documented_loss(result), {summary});
@@ -385,10 +383,9 @@ void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
   command.add_option("FILE", options.file,
                      "Scenario to search (default: generate scenarios with concurrent operations)");
   add_property(command, "--property", options.property, "Check only this property");
-  add_dialect(command, options.dialect);
-  command.get_option("--dialect")
-      ->description(fmt::format("Server version to model (default: from the scenario, or {})",
-                                protocol::kDefaultDialect));
+  add_dialect(command, options.dialect,
+              fmt::format("Server version to model (default: from the scenario, or {})",
+                          protocol::kDefaultDialect));
   add_trace(command, options.trace);
   add_json(command, options.report.json);
   add_junit(command, options.report.junit);

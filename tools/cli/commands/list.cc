@@ -38,7 +38,6 @@ std::string format_items(const std::string& title, const Items& items) {
   return title + ":\n" + format_table(rows, /*indent=*/2);
 }
 
-// Lists the scenarios to read first.
 std::string format_featured_scenarios() {
   Items items;
   for (const char* name :
@@ -66,7 +65,8 @@ std::string describe_usage(const properties::PropertyInfo& entry) {
   if ((entry.backends & properties::kModel) != 0) commands.emplace_back("check");
   if ((entry.backends & properties::kServerFuzz) != 0) commands.emplace_back("fuzz --server");
   if ((entry.backends & properties::kToolTest) != 0) commands.emplace_back("test");
-  if (!entry.has_predicate()) return fmt::format("built into: {}", fmt::join(commands, ", "));
+  const bool is_about_whole_run = !entry.has_predicate();
+  if (is_about_whole_run) return fmt::format("built into: {}", fmt::join(commands, ", "));
   return fmt::format("typically checked as: {}; in: {}", sim::modality_name(entry.modality),
                      fmt::join(commands, ", "));
 }
@@ -121,7 +121,7 @@ std::string format_dialect_matrix() {
     }
     rows.push_back({"", std::string(protocol::rule_description(rule_at(r)))});
   }
-  return "Version-specific server rules:\n" + format_table(rows, 2) +
+  return "Version-specific server rules:\n" + format_table(rows, /*indent=*/2) +
          "The dialect handover is valkey-9 with the proposed rules. No server implements it.\n";
 }
 

@@ -26,8 +26,8 @@ CLI::Validator make_number_validator(const CLI::Validator& parser, const std::st
     const bool is_decimal =
         input == "0" || input.starts_with("0.") || (input[0] >= '1' && input[0] <= '9');
     try {
-      if (is_decimal && parser(text).empty()) return "";
-    } catch (const CLI::ValidationError&) {  // Reported below.
+      if (is_decimal && parser(text).empty()) return "";  // A validator returns its error, or "".
+    } catch (const CLI::ValidationError&) {               // Reported below.
     }
     return fmt::format("invalid value '{}'; expected {}", input, expected);
   };
@@ -121,8 +121,8 @@ void add_time(CLI::App& command, sim::Budget& budget) {
       ->group(kExpertGroup);
 }
 
-void add_dialect(CLI::App& command, std::optional<std::string>& dialect) {
-  command.add_option("--dialect", dialect, "Server version to model (default: from the scenario)")
+void add_dialect(CLI::App& command, std::optional<std::string>& dialect, const std::string& help) {
+  command.add_option("--dialect", dialect, help)
       ->type_name("NAME")
       ->check(suggest_choices(protocol::version_names()));
 }

@@ -20,7 +20,8 @@ void add_limits(CLI::App& command, SearchOptions& search);
 CLI::Option* add_duration(CLI::App& command, const char* flag, double& seconds, const char* help);
 // Adds --max-time, and makes Ctrl-C exhaust the budget.
 void add_time(CLI::App& command, sim::Budget& budget);
-void add_dialect(CLI::App& command, std::optional<std::string>& dialect);
+void add_dialect(CLI::App& command, std::optional<std::string>& dialect,
+                 const std::string& help = "Server version to model (default: from the scenario)");
 void add_property(CLI::App& command, const std::string& flag, std::optional<std::string>& property,
                   const std::string& description);
 void add_trace(CLI::App& command, std::optional<std::string>& trace);

@@ -30,7 +30,7 @@ struct RepairArguments {
 // Reads a line up to a newline or the end of input. Returns "" after Ctrl-C or if it is too long.
 std::string read_confirmation() {
   constexpr std::size_t kMaxLength = 100;
-  constexpr int kPollMs = 200;
+  constexpr int kPollMs = 200;  // Polls instead of blocking, to notice Ctrl-C.
   std::string line;
   while (!Interrupt::flag() && line.size() < kMaxLength) {
     pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
@@ -53,6 +53,7 @@ class RepairConsole final : public repair::RepairObserver {
             .on_warning =
                 [this](const std::string& text) {
                   print("Warning: " + text + ".\n");
+                  // The path is empty until the file exists. A warning does not create it.
                   if (!journal_.path().empty()) journal_.record("warning", {{"reason", text}});
                 }};
   }
@@ -77,7 +78,7 @@ class RepairConsole final : public repair::RepairObserver {
     return reply == "yes" || reply == "y";
   }
 
-  void save(const repair::LosingCopy& copy) override { journal_.save(copy); }
+  void save(const repair::LosingCopy& key_backup) override { journal_.save(key_backup); }
 
   void on_plan_start(const repair::Assessment& assessment) override {
     const repair::Finding& finding = assessment.diagnosis.findings[*assessment.plans.next];

@@ -130,7 +130,7 @@ std::string format_changed_invariants(const learn::Driver& driver,
 std::string format_session_event(const learn::Line& line, const learn::Driver& driver,
                                  const learn::EventRecord& record) {
   const bool shows_all = std::holds_alternative<learn::TakeEvent>(line.request);
-  if (!record.is_visible && !shows_all) return "";
+  if (!record.is_visible && !shows_all) return "";  // a routine event
   TimelineEvent event = make_timeline_event(driver.world().system(), record.event);
   if (!shows_all) {
     std::erase_if(event.gained, is_minor_fact);
@@ -182,7 +182,7 @@ std::string Repl::format_state() {
   std::string text = format_node_table(driver);
   for (const learn::PendingMessage& pending : driver.list_messages()) {
     const sim::LinkSpec& link = world.system().spec().links[pending.link];
-    const char* status = pending.heartbeat ? "due" : "in flight";
+    const char* status = pending.heartbeat ? "due" : "in flight";  // "due": not sent yet
     if (driver.held().contains({link.from, link.to})) status = "held";
     const sim::EventLabel delivery =
         world.system().describe_delivery(pending.link, world.actor(link.to), *pending.message);
@@ -190,8 +190,8 @@ std::string Repl::format_state() {
   }
   for (const sim::Action action : world.enabled_actions()) {
     if (action.kind() != sim::ActionKind::step) continue;
-    const bool is_node = action.a() < driver.model().roles->nodes.size();  // Nodes come first.
-    if (is_node) continue;
+    const bool is_node = index(action.actor()) < driver.model().roles->nodes.size();
+    if (is_node) continue;  // Lists operators and clients, which are numbered after the nodes.
     text += fmt::format("  next step: {}\n", learn::format_event(world.describe(action)));
   }
   return text;

@@ -59,11 +59,11 @@ std::string format_startup_info(const serve::SocketFrontend& frontend,
 std::vector<std::string> list_unserved(const scenario::Scenario& scenario, bool has_binaries) {
   using enum scenario::Feature;
   using enum sim::FaultKind;
-  std::vector honoured = {client_access, power_loss};
+  std::vector honoured = {client_access, power_loss};  // client_access: password and hostnames
   std::vector faults = {crash, pause, partition, drop_reply, abort};
   if (has_binaries) honoured.insert(honoured.end(), {server_options, binaries});
   if (has_binaries) faults.push_back(delay);
-  if (!has_binaries) honoured.push_back(full_sync);
+  if (!has_binaries) honoured.push_back(full_sync);  // 'partial-resync: false'
   return scenario::list_unhonoured(scenario, honoured, faults);
 }
 
@@ -114,7 +114,7 @@ ExitStatus serve(const ServeOptions& args) {
       options, {.first_port = args.port,
                 .control_port = args.control,
                 .input = STDIN_FILENO,
-                .input_is_stream = is_stream,
+                .input_is_stream = is_stream,  // A file is instead executed at startup.
                 .on_input_reply = [](const std::string& line) { write_out(line); },
                 .on_input_error =
                     [&](const std::string& error) { input_error = input_error.value_or(error); }});

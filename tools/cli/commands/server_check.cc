@@ -1,4 +1,3 @@
-// `check --server`: replays the counterexamples of a check, or a saved trace, on a binary.
 #include "tools/cli/commands/server_check.h"
 
 #include <fmt/format.h>
@@ -52,25 +51,25 @@ class BinaryCheck final : public ServerCheck {
 
   CaseReport replay_trace(const std::string& path) const override {
     const sim::Trace trace = read_trace_file(path);
-    const CheckTarget target = load_trace_target(trace, SearchKind::full);
+    const CheckTarget target = load_trace_target(trace, SearchKind::full);  // no reductions
     const auto result = replay::confirm_trace(target, trace, path, binary_, replay_);
     CaseReport report;
     report.test_case = {path, target.dialect};
     report.status = result.as_expected ? CaseStatus::passed : CaseStatus::failed;
-    if (!result.as_expected) {
+    if (!result.as_expected) {  // The trace has a violation that its scenario does not expect.
       report.summary =
           fmt::format("'{}' violated on {}", result.confirmation.property, binary_.description());
     }
     report.statistics = format_count(trace.events.size(), "event");
-    Report& summary = report.result.emplace(make_target_report(
+    Report& for_json = report.result.emplace(make_target_report(
         target, "slotlab-replay/1", result.as_expected ? Status::passed : Status::failed));
-    summary.assumptions = {{"one-run", "only the recorded run"}};
+    for_json.assumptions = {{"one-run", "only the recorded run"}};
     if (result.confirmation.is_counterexample) {
-      summary.findings.push_back({.property = result.confirmation.property,
-                                  .details = {{"expected", result.as_expected}}});
+      for_json.findings.push_back({.property = result.confirmation.property,
+                                   .details = {{"expected", result.as_expected}}});
     }
     add_server_report(report, make_server_report(binary_, replay_.named_binaries, target,
-                                                 {result.confirmation}, {}));
+                                                 {result.confirmation}, /*model_only=*/{}));
     return report;
   }
 

@@ -44,7 +44,7 @@ void wait_for_debugger(std::size_t event, const std::string& label,
       fmt::format("Stopped before event {}: {}\n"
                   "In another terminal, attach to a node, set breakpoints and 'continue':\n{}"
                   "Press Enter to resume the run.\n",
-                  event, printable(label), format_table(rows, 2)));
+                  event, printable(label), format_table(rows, /*indent=*/2)));
   wait_for_newline();
 }
 
@@ -54,7 +54,7 @@ CLI::Option* add_server(CLI::App& command, std::vector<std::string>& values,
       .add_option("--server", values,
                   purpose + "; repeat with NAME= for each binary that the scenario names")
       ->type_name("[NAME=]PATH")
-      ->allow_extra_args(false);
+      ->allow_extra_args(false);  // One value each time, so that FILE can follow.
 }
 
 cluster::ServerBinaries load_servers(const std::vector<std::string>& values) {

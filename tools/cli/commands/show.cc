@@ -79,8 +79,8 @@ std::string format_timed_trace(const Timeline& timeline) {
 
 // Describes how the run was chosen, and adds the assumptions if the search found no violation.
 std::string describe_origin(const CheckTarget& target, const show::SelectedRun& run) {
-  const bool is_clear = run.verdict == sim::Verdict::holds || run.verdict == sim::Verdict::bounded;
-  return run.origin + "\n" + (is_clear ? format_assumptions(target.assumptions) : "");
+  const bool is_pass = run.verdict == sim::Verdict::holds || run.verdict == sim::Verdict::bounded;
+  return run.origin + "\n" + (is_pass ? format_assumptions(target.assumptions) : "");
 }
 
 std::string format_shown_run(const CheckTarget& target, const show::SelectedRun& run,
@@ -98,7 +98,7 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
   Json json = make_json_header(target, "slotlab-show/3");
   json["origin"] = run.origin;
   json["assumptions"] = assumptions_to_json(target.assumptions);
-  json["driver"] = run.trace.driver;
+  json["driver"] = run.trace.driver;  // what produced the run, such as "exhaustive"
   json["seed"] = value_or_null(run.trace.seed);
   json["fingerprint"] = sim::to_hex(run.trace.fingerprint());
   json["verdict"] = slotlab::verdict_name(replayed.verdict);
@@ -109,25 +109,26 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
 }
 
 // Warns, and returns `inconclusive`, if the model ignores a part of the scenario.
-ExitStatus report_unhonoured(const CheckTarget& target) {
-  const std::string unhonoured = describe_unhonoured(target);
-  if (unhonoured.empty()) return ExitStatus::success;
-  write_err(fmt::format("slotlab: inconclusive: {}\n", unhonoured));
+ExitStatus warn_if_unmodelled(const CheckTarget& target) {
+  const std::string ignored_part = describe_unhonoured(target);
+  if (ignored_part.empty()) return ExitStatus::success;
+  write_err(fmt::format("slotlab: inconclusive: {}\n", ignored_part));
   return ExitStatus::inconclusive;
 }
 
+// A search replaces `target` if its run starts with other config epochs or node IDs.
 show::SelectedRun select_shown_run(CheckTarget& target, const std::optional<sim::Trace>& saved,
                                    const ShowOptions& options) {
   if (options.seed) return show::simulate_timed_run(target, *options.seed, options.events);
   if (saved) return show::select_saved_run(target, *saved, options.property, options.file);
-  const Interrupt interrupt;
+  const Interrupt interrupt;  // While it exists, Ctrl-C only ends the search.
   SearchOptions search;
   search.threads = default_thread_count();
   search.budget.interrupt = &Interrupt::flag();
   return show::select_checked_run(target, options.property, search, ProgressLine().make_context());
 }
 
-// Fills in the violated property of `run` and its explanation, where they are still empty.
+// A simulated or saved run may not yet name or explain its violation. Takes both from the replay.
 void name_violation(const show::EvaluatedRun& replayed, show::SelectedRun& run) {
   for (const RunVerdict& verdict : replayed.properties) {
     if (verdict.violated && run.trace.property.empty()) run.trace.property = verdict.name;
@@ -145,7 +146,7 @@ ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& 
   name_violation(replayed, run);
   if (options.trace) sim::write_trace(run.trace, *options.trace);
   const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
-                                                                      : report_unhonoured(target);
+                                                                      : warn_if_unmodelled(target);
   if (options.format != "text") {  // An export succeeds even if its run has a violation.
     write_result(options.out, options.format == "html"
                                   ? render_page(target, run)

@@ -43,7 +43,7 @@ ExitStatus run_step_script(Repl& repl, std::istream& script, char separator, con
       write_err(fmt::format("slotlab: error: {} {}: {}\n", location, number, error.what()));
       status = ExitStatus::bad_input;
     }
-    write_out(output);
+    write_out(output);  // outside the try block: a write error ends the script
   }
   return status;
 }
@@ -69,7 +69,7 @@ ExitStatus run_interactive(Repl& repl) {
   rl_attempted_completion_function = complete_repl_word;
   while (!repl.has_quit()) {
     const std::unique_ptr<char, void (*)(void*)> line(::readline(repl.prompt().c_str()), std::free);
-    if (!line) {
+    if (!line) {  // end of input
       write_out("\n");
       break;
     }
@@ -87,7 +87,7 @@ ExitStatus run_interactive(Repl& repl) {
 
 Repl open_repl(const StepOptions& options) {
   if (options.dialect) require_dialect(*options.dialect);
-  if (options.file.empty()) {
+  if (options.file.empty()) {  // The first level of `learn` is its sandbox.
     const std::string text = learn::parse_level(level_files().front(), "sandbox").scenario;
     return Repl(learn::Setup{"sandbox", text, options.dialect.value_or("")}, /*future=*/{});
   }
@@ -106,8 +106,8 @@ Repl open_repl(const StepOptions& options) {
   }
   const learn::Setup setup{target.name, target.scenario_text, target.dialect};
   if (!trace) return Repl(setup, /*future=*/{});
-  resolve_trace_actions(*target.space, *trace, options.file);  // throws unless it replays
-  return Repl(setup, learn::list_trace_lines(*trace));         // `goto` and `redo` execute them
+  resolve_trace_actions(*target.space, *trace, options.file);      // throws unless it replays
+  return Repl(setup, /*future=*/learn::list_trace_lines(*trace));  // for `goto` and `redo`
 }
 
 ExitStatus run_step(const StepOptions& options) {

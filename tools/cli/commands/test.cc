@@ -22,7 +22,7 @@ namespace {
 
 struct TestOptions {
   std::string file;
-  test::ToolTestOptions campaign;
+  test::ToolTestOptions campaign;     // a campaign is all runs of the program
   std::vector<std::string> injected;  // --inject arguments
   std::optional<std::string> record;
   std::vector<std::string> servers;
@@ -32,7 +32,7 @@ struct TestOptions {
 
 // Parses an --inject argument such as "5 crash B".
 test::TestFault parse_injected_fault(const std::string& arg, const scenario::Scenario& scenario) {
-  std::vector<cluster::Endpoint> nodes;
+  std::vector<cluster::Endpoint> nodes;  // The parser needs only their names.
   for (const std::string& name : scenario.node_names()) nodes.push_back({.name = name, .ip = {}});
   try {
     return {.text = printable(arg), .triggers = {serve::parse_trigger(arg, nodes)}};
@@ -42,7 +42,7 @@ test::TestFault parse_injected_fault(const std::string& arg, const scenario::Sce
 }
 
 test::CampaignResult run_with_progress(test::ToolTestOptions options) {
-  const Interrupt interrupt;
+  const Interrupt interrupt;  // While it exists, Ctrl-C only ends the campaign.
   options.interrupt = &Interrupt::flag();
   ProgressLine progress;
   return test::run_campaign(options, progress.make_context());
@@ -137,7 +137,7 @@ void declare(CLI::App& command, TestOptions& options) {
                   "Write the program's commands to FILE as a scenario for 'slotlab check'")
       ->type_name("FILE");
   add_threads(command, options.campaign.threads);
-  options.campaign.adds_threads = true;  // An explicit --threads turns this off below.
+  options.campaign.adds_threads = true;  // More threads than CPUs, unless --threads is given.
   command.get_option("--threads")
       ->description(
           "Number of parallel runs, 1 to 64 (default: one per CPU, or more for a program that "

@@ -28,9 +28,9 @@ std::string format_commented_scenario(const scenario::Scenario& scenario) {
       {"max-delays:", "# How often in a run a link, timer or node may be held back.\n"}};
   std::string text =
       "# Check this file with 'slotlab check FILE'. All keys: docs/reference/scenario-format.md\n";
-  const std::string yaml = scenario::to_yaml(scenario);
-  for (const std::string_view line :
-       split(std::string_view(yaml).substr(0, yaml.size() - 1), '\n')) {
+  std::string yaml = scenario::to_yaml(scenario);
+  yaml.pop_back();  // The final newline.
+  for (const std::string_view line : split(yaml, '\n')) {
     const auto comment = kComments.find(std::string(line.substr(0, line.find(':') + 1)));
     text += (comment == kComments.end() ? "" : comment->second) + std::string(line) + "\n";
   }

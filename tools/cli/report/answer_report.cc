@@ -1,7 +1,8 @@
 // A report has a banner (the opening PASS or FAIL paragraph), a table of the reported run, and
 // labelled lines such as "Fix:". Start at AnswerWriter::write(). A goal is a `sometimes` property,
 // and a witness is a run that reaches it. A scenario that lists no properties has the default
-// checks, which fail only on permanent damage; milder violations are `tolerated`.
+// checks, which fail only on permanent damage; milder violations are `tolerated`. A delay is one
+// deviation from the default schedule. A target without a scenario is a textbook (non-Redis) model.
 #include "tools/cli/report/answer_report.h"
 
 #include <fmt/format.h>
@@ -38,7 +39,12 @@ std::string format_answer_line(const char* label, const std::string& text) {
   return text.empty() ? text : wrap_text(fmt::format("{:<10}", label), text);
 }
 
-// Returns a line for each rule in which the checked server differs from its release.
+void add_distinct_text(std::vector<std::string>& list, const std::string& text) {
+  if (!text.empty() && std::ranges::count(list, text) == 0) list.push_back(text);
+}
+
+// Returns a line for each rule in which the checked server differs from its release, because of
+// `settings` or a switch in the dialect's name, as in "redis-7.0-bump-on-import".
 std::vector<std::string> list_modified_rules(
     const std::string& dialect, const std::vector<scenario::RuleSetting>& settings = {}) {
   const auto release = protocol::find_dialect(protocol::strip_switches(dialect));
@@ -69,7 +75,6 @@ class AnswerWriter {
                             : std::vector<std::string>{}),
         reported_(find_displayed_property(result)) {}
 
-  // Returns the nonempty sections, separated by blank lines.
   std::string write() const {
     std::vector<std::string> sections = {format_result(), format_context()};
     // A textbook model has no other summary of its properties, and no table of its run.
@@ -86,8 +91,8 @@ class AnswerWriter {
 
  private:
   bool is_delay_bounded() const {
-    return std::ranges::count(properties_, sim::Verdict::bounded, &sim::PropertyResult::verdict) >
-           0;
+    const auto is_bounded = [](const auto& each) { return each.verdict == sim::Verdict::bounded; };
+    return std::ranges::any_of(properties_, is_bounded);
   }
   bool shows_violation() const {
     return reported_ && properties_[*reported_].verdict == sim::Verdict::violated;
@@ -147,12 +152,12 @@ class AnswerWriter {
     return format_answer_line("Needs:", needs) + format_answer_line("Start:", origin.order);
   }
 
-  // Returns the lines on the user's procedure that every banner has, each after a newline.
+  // Says where the operator can get stuck or leave slots unmoved, and what only its steps cause.
   std::string format_procedure_notes() const {
     std::string text =
         result_.stop ? "\n" + make_sentence(format_procedure_stop(*result_.stop)) : "";
     for (const properties::Violation& each : result_.tolerated) {
-      if (each.row() != properties::kSlotsMoved) continue;
+      if (each.row() != properties::kSlotsMoved) continue;  // row() names the violated check.
       text += "\nAfter a fault, the procedure can end without an error although " +
               properties::format_violation(each) + ".";
     }
@@ -180,14 +185,13 @@ class AnswerWriter {
     if (result_.status != Status::inconclusive && parts_.server_problem.empty()) return {};
     std::vector<std::string> reasons;
     const auto add = [&](const std::string& clause) {
-      const std::string reason = clause.empty() ? "" : make_sentence(clause);
-      if (!reason.empty() && std::ranges::count(reasons, reason) == 0) reasons.push_back(reason);
+      if (!clause.empty()) add_distinct_text(reasons, make_sentence(clause));
     };
     add(parts_.server_problem);
-    add(result_.unhonoured);
+    add(result_.unhonoured);  // The part of the scenario that the model ignores.
     if (result_.stop) add(format_procedure_stop(*result_.stop));
     const std::optional<sim::StopCause> cause = result_.search.stopped_by;
-    const bool stopped_early =
+    const bool stopped_early =  // Neither finished within the delay bound, nor sure of the answer.
         cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
     for (std::size_t i = 0; i < properties_.size(); ++i) {
       // The default properties would each repeat how far the search went.
@@ -263,7 +267,7 @@ class AnswerWriter {
     } else {
       text += effect;
     }
-    if (result_.stop && result_.stop->is_certain) {
+    if (result_.stop && result_.stop->is_certain) {  // No run finishes the procedure.
       text += "\n" + make_sentence(format_procedure_stop(*result_.stop));
     }
     return format_banner("FAIL", red, text) + format_run_table(violation.table);
@@ -275,9 +279,9 @@ class AnswerWriter {
     if (!target_.scenario) return format_banner("FOUND", green, text);
     const std::string& description = target_.scenario->description;
     if (!description.empty() && !result_.selected_property) text += "\n" + description;
-    return format_banner("FOUND", green, text) +
-           format_run_table(
-               tabulate_witness(find_run_target(target_, result_, index), index, *property.run));
+    const CheckTarget& start = find_run_target(target_, result_, index);  // Has the run's epochs.
+    const RunTable table = tabulate_witness(start, index, *property.run);
+    return format_banner("FOUND", green, text) + format_run_table(table);
   }
 
   // Returns the subject of a sentence on all searched runs, such as "no run with up to 1 delay".
@@ -291,15 +295,12 @@ class AnswerWriter {
 
   std::string format_documented_loss() const {
     std::vector<std::string> losses, reasons;
-    const auto add = [](std::vector<std::string>& list, const std::string& text) {
-      if (!text.empty() && std::ranges::count(list, text) == 0) list.push_back(text);
-    };
     for (const properties::Violation& each : result_.tolerated) {
       if (!each.is_documented_loss()) continue;
       // The views of a lost slot, and the cluster state, only follow from its loss.
       if (!losses.empty() && each.key.empty()) continue;
-      add(losses, properties::format_violation(each));
-      add(reasons, format_excuse(each.excuse));
+      add_distinct_text(losses, properties::format_violation(each));
+      add_distinct_text(reasons, format_excuse(each.excuse));  // Such as asynchronous replication.
     }
     std::string text = make_sentence(join_with_and(losses) + format_version("documented risk"));
     for (const std::string& reason : reasons) text += "\n" + make_sentence(reason);
@@ -330,9 +331,9 @@ class AnswerWriter {
       if (property.modality == sim::Modality::sometimes) continue;
       const properties::PropertyInfo* const info =
           target_.scenario ? properties::find_property(property.name) : nullptr;
-      text += fmt::format("\n{}{}", property.name, info == nullptr ? "" : ": ");
+      text += "\n" + property.name;
       if (info == nullptr) continue;
-      text += info->description;
+      text += fmt::format(": {}", info->description);
       if (property.modality == sim::Modality::eventually_always) text += " (In the end.)";
     }
     const std::string headline = text.empty() ? "no run reaches the goal, as expected"
@@ -360,6 +361,7 @@ class AnswerWriter {
       }
       const sim::Verdict verdict = properties_[i].verdict;
       if (!target_.has_expectations || verdict == sim::Verdict::inconclusive) continue;
+      // find_expected_verdict() waives a violation that is expected only of another release.
       const bool is_fixed_here = target_.expected[i] != find_expected_verdict(target_, i, verdict);
       if (is_fixed_here) {
         add(properties_[i].name + " is not violated", "unlike in " + target_.expected_dialect);
@@ -376,7 +378,7 @@ class AnswerWriter {
   }
 
   std::string format_bounds() const {
-    std::vector<std::string> faults;
+    std::vector<std::string> faults;  // The limit on elections appears under "Assumes:".
     for (const sim::Bound& bound : result_.search.bounds) {
       const bool limits_elections = bound.budget.name == scenario::kElectionBudgetName;
       if (bound.budget.max_count > 0 && !limits_elections) faults.push_back(bound.name);

@@ -1,4 +1,3 @@
-// Text and JSON forms of a list of assumptions.
 #include "tools/cli/report/assumptions.h"
 
 #include "tools/cli/report/wrap.h"

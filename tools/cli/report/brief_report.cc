@@ -51,7 +51,7 @@ void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
   const auto unknown = std::ranges::count(answers, Status::inconclusive, &BriefAnswer::status);
   if (unknown > 0) text += fmt::format("\nNo answer for {} of them:", unknown);
   for (const std::string& reason : report.unchecked) text += "\n" + make_sentence(reason);
-  const std::string word = answer_name(worst.answer);
+  const std::string word = answer_name(worst.answer);  // Coloured last: codes would count as width.
   report.status = worst.status;
   report.details["answer"] = word;
   report.text = wrap_text(word + "  ", text).replace(0, word.size(), colour_answer(worst, word));

@@ -1,5 +1,6 @@
 // Some commands run `check` many times: once per dialect, crash point or order of steps. These
-// functions combine the results, each reduced to a BriefAnswer, into one report.
+// functions combine the results, each reduced to a BriefAnswer, into one report. Its `answer` is
+// what was found. Its `status` decides the exit status, and is `passed` for an expected FAIL.
 #pragma once
 
 #include <span>
@@ -10,7 +11,6 @@
 
 namespace slotlab::cli {
 
-// Returns `text` in the colour of the answer.
 std::string colour_answer(const BriefAnswer& brief, std::string_view text);
 
 // Records one answer in `report`: a violation as a finding, or an inconclusive one as unchecked.

@@ -48,8 +48,9 @@ Json property_result_to_json(const CheckTarget& target, const CheckResult& resul
   json["outcome"] = violation ? Json(violation->outcome) : Json();
   json["cause"] = violation ? text_or_null(violation->cause) : Json();
   json["mechanism"] = violation ? text_or_null(violation->mechanism) : Json();
-  json["finding"] = violation ? value_or_null(violation->finding) : Json();
+  json["finding"] = violation ? value_or_null(violation->finding) : Json();  // in docs/findings.md
   json["delays"] = violation ? Json(violation->delays) : Json();
+  // An origin has the fewest delays that a run needs, and its order of config epochs and node IDs.
   const bool has_origin = property.run && !result.origins.empty();
   json["min_delays"] = has_origin && violation ? Json(result.origins[index].delays) : Json();
   json["order"] = has_origin ? text_or_null(result.origins[index].order) : Json();
@@ -99,11 +100,12 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   const sim::ExploreResult& search = result.search;
   Report report = make_target_report(target, "slotlab-check/3", result.status);
   report.assumptions = result.assumptions;
-  if (!result.unchecked().empty()) report.unchecked.push_back(result.unchecked());
+  const std::string& omission = result.unchecked();  // why even a complete search proves nothing
+  if (!omission.empty()) report.unchecked.push_back(omission);
   Json& json = report.details;
   json["answer"] = answer_name(result.answer);
   json["verdict"] = verdict_name(result.verdict);
-  json["procedure_stop"] =
+  json["procedure_stop"] =  // where an operator can get stuck
       result.stop ? Json{{"step", result.stop->step}, {"reply", result.stop->reply}} : Json();
   json["as_expected"] = value_or_null(result.as_expected);
   json["properties"] = Json::array();

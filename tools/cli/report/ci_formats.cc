@@ -104,11 +104,9 @@ Json make_sarif_report(const std::vector<TestReportCase>& cases) {
   Json run;
   run["tool"] = {{"driver", {{"name", "slotlab"}, {"rules", rules}}}};
   run["results"] = results;
-  Json json;
-  json["$schema"] = "https://json.schemastore.org/sarif-2.1.0.json";
-  json["version"] = "2.1.0";
-  json["runs"] = Json::array({run});
-  return json;
+  return {{"$schema", "https://json.schemastore.org/sarif-2.1.0.json"},
+          {"version", "2.1.0"},
+          {"runs", Json::array({run})}};
 }
 
 }  // namespace slotlab::cli

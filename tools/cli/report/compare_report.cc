@@ -1,5 +1,7 @@
 // The report of `slotlab compare`: the verdict, each difference (a Change) with a run that shows
 // it, and the scope of the comparison. The JSON and JUnit forms have the same parts.
+// A rule is a known difference between server versions. A change has a `kind`, and for --accept a
+// `name`, usually "KIND@CHECKSUM". A run is `lost` if it could not be compared to its end.
 #include "tools/cli/report/compare_report.h"
 
 #include <fmt/format.h>
@@ -66,7 +68,7 @@ std::string summarize_change(const Change& change) {
                        rule_description(*change.rule));
   }
   const compare::Mismatch& mismatch = change.mismatch;
-  const std::string subject = mismatch.subject();
+  const std::string subject = mismatch.subject();  // the kind of field that differs
   if (subject == "crash") {
     if (mismatch.ends_old_run && mismatch.ends_new_run)
       return "Both sides fail, in different ways.";
@@ -130,7 +132,7 @@ std::vector<ListedStep> list_steps(const Change& change) {
                                        node, fmt::join(sent, "; "))});
     }
   }
-  const std::string query = mismatch.query();
+  const std::string query = mismatch.query();  // the commands that read the differing value
   if (!query.empty()) steps.push_back({"", fmt::format("client -> {}: {}", mismatch.node, query)});
   if (steps.empty()) steps.push_back({"", "start the nodes"});
   return steps;
@@ -184,7 +186,7 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
     if (listed < lines.size())
       add("", fmt::format("and {} more; see --json", lines.size() - listed));
   };
-  add_list("Also in:", describe_mismatches(change.variants));
+  add_list("Also in:", describe_mismatches(change.variants));  // other ways in which it shows
   add_list("Then:", describe_mismatches(change.effects));
   const std::string command = format_compare_command(invocation, change);
   text += fmt::format("   Repeat:   {}\n", command);
@@ -211,13 +213,14 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   std::string text;
   for (const Change& change : result.changes) {
     if (!change.is_accepted) continue;
+    // A replay of the model's run on a binary ends at the first difference between them.
     text += wrap_text("Accepted:   ",
                       fmt::format("{}, in {}{}", change.name, format_count(change.runs, "run"),
                                   result.count_binaries() == 2 ? "" : ", which may end there"));
   }
   for (const std::string& name : invocation.accepted) {
     if (std::ranges::count(result.changes, name, &Change::name) > 0) continue;
-    if (result.lost.contains(name)) continue;
+    if (result.lost.contains(name)) continue;  // --accept also takes the names of such runs
     const bool lacks_checksum = std::ranges::count(result.changes, name, &Change::kind) > 0;
     text += wrap_text("Unused:     ",
                       fmt::format("--accept {}{}", printable(name),

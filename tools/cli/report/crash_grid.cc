@@ -19,8 +19,9 @@ namespace {
 
 using crash_points::CrashGrid;
 
-constexpr std::size_t kGridColumns = 100, kCellWidth = 8, kCellGap = 2;
+constexpr std::size_t kGridWidth = 100, kCellWidth = 8, kCellGap = 2;
 
+// A terminal shows the grid during the search. An inconclusive cell without a reason is yet to run.
 bool is_pending_cell(const BriefAnswer& cell) {
   return cell.answer == Answer::inconclusive && cell.unchecked.empty();
 }
@@ -47,7 +48,7 @@ std::string format_cell_at(const CrashGrid& grid, std::size_t row, std::size_t c
   return "-";
 }
 
-// Formats the columns from `column` on. Those that exceed kGridColumns go into further tables.
+// Formats the columns from `column` on. Those that exceed kGridWidth go into further tables.
 std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
   TableRow headings = {"before or during step"};
   std::vector<TableRow> rows;
@@ -60,7 +61,7 @@ std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
     const std::string label = is_step ? grid.steps()[column].label.value : "after";
     const std::string heading = fmt::format("{:<{}}", label, kCellWidth);
     width += kCellGap + heading.size();
-    if (width > kGridColumns && column > first_column) break;
+    if (width > kGridWidth && column > first_column) break;
     headings.push_back(heading);
     for (std::size_t i = 0; i < rows.size(); ++i)
       rows[i].push_back(format_cell_at(grid, i, column));

@@ -1,5 +1,5 @@
 // The report lists the effect on clients, each finding with its keys and its plan, the unhealthy
-// nodes, and then what was not inspected.
+// nodes, and then what was not inspected. Evidence is `live` if it is from nodes, not from files.
 #include "tools/cli/report/diagnosis_report.h"
 
 #include <fmt/format.h>
@@ -79,7 +79,8 @@ std::string format_diagnosis_status(Status status) {
 repair::Names list_uncounted_nodes(const repair::Topology& topology, const Finding& finding) {
   repair::Names nodes = finding.nodes;
   std::erase_if(nodes, [&](const std::string& name) {
-    return topology.at(name).facts.keys.complete || topology.at(name).line.replica;
+    const auto& member = topology.at(name);  // `line` is its line of CLUSTER NODES.
+    return member.facts.keys.complete || member.line.replica;
   });
   return nodes;
 }
@@ -142,21 +143,19 @@ std::string suggest_next_step(const Assessment& assessment) {
   const auto& [evidence, diagnosis, plans] = assessment;
   if (diagnosis.status() == Status::passed) return "";
   if (!evidence.live) return "Run slotlab diagnose --from HOST:PORT, which queries every node.";
-  if (plans.next) {
+  if (plans.next) {  // Some finding has a plan that can be executed.
     return "Run slotlab repair with the same options. It shows its plan and asks before it changes "
            "anything.";
   }
-  const auto has_no_reply = [](const auto& each) {
-    return each.condition == repair::Condition::replies;
-  };
-  if (std::ranges::any_of(diagnosis.unhealthy, has_no_reply)) {
+  constexpr auto kNodeReplies = repair::Condition::replies;
+  if (std::ranges::count(diagnosis.unhealthy, kNodeReplies, &UnmetCondition::condition) > 0) {
     return "Check the access from this host: use --map for port-forwards, and see "
            "docs/reference/diagnose.md for the ACL rules.";
   }
-  const bool waits = plans.unmet.empty()
-                         ? std::ranges::any_of(plans.repairs, &repair::Repair::waits)
-                         : std::ranges::all_of(plans.unmet, &UnmetCondition::temporary);
-  return waits ? "Wait for one node timeout, then run slotlab diagnose again." : "";
+  const bool may_clear =  // The obstacle to a plan is likely to go away by itself.
+      plans.unmet.empty() ? std::ranges::any_of(plans.repairs, &repair::Repair::waits)
+                          : std::ranges::all_of(plans.unmet, &UnmetCondition::temporary);
+  return may_clear ? "Wait for one node timeout, then run slotlab diagnose again." : "";
 }
 
 // Lists what the evidence (live or saved) cannot show. Failed queries are reported separately.

@@ -36,7 +36,7 @@ std::string format_graph_edge(const ExplanationReport& report, std::uint32_t edg
 // For example "step 5 reaches A before step 4 reaches B".
 std::string format_ordering(const ExplanationReport& report, const sim::Ordering& ordering) {
   const std::string first = format_graph_event(report, ordering.before);
-  if (ordering.after == sim::kNoLabel) return first;
+  if (ordering.after == sim::kNoLabel) return first;  // It only requires that event to occur.
   return first + " before " + format_graph_event(report, ordering.after);
 }
 
@@ -60,7 +60,7 @@ std::string format_fault_time(const ExplanationReport& report, sim::LabelId faul
 }
 
 // Formats the faults and orderings of a case: "B crashes after step 5 reaches A and before step 4
-// reaches B".
+// reaches B". Its `fault_window` has further orderings, which bound the time of each fault.
 std::string format_fault_case(const ExplanationReport& report, const sim::FaultCase& fault_case) {
   std::vector<sim::Ordering> orderings = fault_case.orderings;
   orderings.insert(orderings.end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
@@ -160,15 +160,14 @@ Json fault_cases_to_json(const ExplanationReport& report) {
 
 Json point_of_no_return_to_json(const ExplanationReport& report) {
   const sim::Explanation& explanation = *report.explanation;
-  Json json;
-  json["event"] = explanation.point_of_no_return;
-  json["label"] = Json();
+  Json label;  // Null if no run is safe.
   if (explanation.point_of_no_return > 0) {
     const auto edge = explanation.run[find_fork_index(explanation)];
-    json["label"] = report.graph.event_labels[report.graph.label[edge]].text();
+    label = report.graph.event_labels[report.graph.label[edge]].text();
   }
-  json["text"] = format_point_of_no_return(report);
-  return json;
+  return {{"event", explanation.point_of_no_return},
+          {"label", label},
+          {"text", format_point_of_no_return(report)}};
 }
 
 Json safe_run_to_json(const ExplanationReport& report) {
@@ -248,10 +247,11 @@ std::string format_explanation(const CheckTarget& target, const ExplanationRepor
   };
   append("Violation:",
          report.violation + describe_violation_kind(explanation.violation_kind).suffix);
-  if (explanation.given_length > 0 && explanation.given_length < explanation.run.size()) {
+  const std::size_t trace_length = explanation.given_length;  // The analysis may append events.
+  if (trace_length > 0 && trace_length < explanation.run.size()) {
     append("Extended:", fmt::format("the trace ends at event {}, where recovery is still "
                                     "possible; the later events were appended",
-                                    explanation.given_length));
+                                    trace_length));
   }
   append("Onset:", format_first_violation(report));
   append("Trigger:", format_point_of_no_return(report));

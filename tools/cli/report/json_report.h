@@ -23,7 +23,7 @@ const char* result_status_name(Status status);
 // Returns an object with the common keys: format, target, title and dialect.
 Json make_json_header(const CheckTarget& target, const char* format);
 // Returns one object per event, with the key `text` and, where present, `at_us`, `gained`, `lost`,
-// `notes` and `replies`.
+// `notes` and `replies`. A node's view gains or loses facts such as "B: importing 7 from A".
 Json timeline_to_json(const Timeline& timeline);
 // Serializes `json` with indentation and a final newline. Invalid UTF-8 is replaced.
 std::string format_json(const Json& json);

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::size_t kMaxOrdersShown = 6;  // Per group in the text report.
 
+// An order fails if it breaks a `necessary` constraint, and passes if it meets all `sufficient`.
 std::string format_order_constraints(const crash_points::OrderAnalysis& analysis) {
   if (analysis.necessary.empty()) return {};
   const bool is_sufficient = !analysis.sufficient.empty();

@@ -20,7 +20,7 @@
 namespace slotlab::cli {
 namespace {
 
-// Writes all of `text`. Returns 0 on success, otherwise errno.
+// Returns 0 on success, otherwise errno.
 int write_all(int descriptor, std::string_view text) {
   while (!text.empty()) {
     const ssize_t written = ::write(descriptor, text.data(), text.size());
@@ -93,7 +93,7 @@ std::size_t count_window_rows() {
   winsize window{};
   if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_row > 0) return window.ws_row;
 #endif
-  return 24;
+  return 24;  // The height of a standard terminal.
 }
 
 }  // namespace
@@ -111,7 +111,8 @@ void write_err(std::string_view text) {
 }
 
 void write_status_line(std::string_view text) {
-  write_all(STDERR_FILENO, "\r\x1b[K" + make_safe(text, /*keeps_colours=*/false));
+  constexpr const char* kEraseLine = "\r\x1b[K";
+  write_all(STDERR_FILENO, kEraseLine + make_safe(text, /*keeps_colours=*/false));
 }
 
 void write_status_block(std::string_view text) {
@@ -120,7 +121,7 @@ void write_status_block(std::string_view text) {
   std::string block = "\r\x1b[J\x1b[?7l";  // Erases to the end of the window, and stops wrapping.
   for (const std::string_view line : lines) block += make_safe(line, should_use_colour()) + "\n";
   if (!lines.empty()) block += fmt::format("\x1b[{}A", lines.size());  // Moves the cursor back up.
-  write_all(STDERR_FILENO, block + "\x1b[?7h");
+  write_all(STDERR_FILENO, block + "\x1b[?7h");                        // Restores wrapping.
 }
 
 void require_writable(std::string_view flag, const std::string& path) {

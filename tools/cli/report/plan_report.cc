@@ -35,7 +35,7 @@ struct ActionText {
   }
 };
 
-// Whether the commands show <slot> instead of a number, because they apply to several slots.
+// Whether the commands show <slot>: the plan looks for hidden keys, or applies to several slots.
 bool repeats_for_slots(const PlanReport& report) {
   return !report.repair.is_per_slot() || report.finding.slots.size() > 1;
 }
@@ -65,10 +65,10 @@ void complete_action(const PlanReport& report, const oper::Step& step, ActionTex
     for (oper::CommandArg& arg : args) {
       if (arg.kind == oper::CommandArg::Kind::slot && repeats_for_slots(report)) arg = "<slot>";
     }
-    return repair::bind_plan(report.topology, {step}).resolve(args);
+    return repair::bind_plan(report.topology, {step}).resolve(args);  // names to IDs and addresses
   };
   action.node = step.to.value;
-  if (step.move) {
+  if (step.move) {  // the step migrates keys; any other sends one command
     auto args = oper::make_migrate_args(*step.move, {"<keys>"}, report.evidence.migrate_auth);
     if (step.each_database) args[3] = "<db>";  // MIGRATE host port key db
     action.command = resolve(args);
@@ -136,14 +136,12 @@ std::string describe_verification(const repair::Repair& repair) {
   return text;
 }
 
-// Returns the searches in the order in which they ran.
 std::vector<const VerificationResult*> list_searches(const repair::Repair& repair) {
   if (!repair.verification) return {};
   if (!repair.verification->with_crash) return {&repair.verification->fault_free};
   return {&repair.verification->fault_free, &*repair.verification->with_crash};
 }
 
-// Returns an empty string if a crash causes no lasting damage.
 std::string describe_crash_risk(const VerificationResult& with_crash) {
   if (with_crash.verdict == sim::Verdict::inconclusive)
     return "the effect of a crash during the repair is unknown: that search was inconclusive";

@@ -21,7 +21,7 @@ std::string format_search_progress(const sim::Progress& progress) {
                   format_number(static_cast<std::uint64_t>(rate)), progress.depth,
                   format_number(progress.frontier), format_bytes(progress.memory_bytes),
                   format_seconds(progress.seconds));
-  // The search starts another round if it has dropped a message unsoundly; see inert.h.
+  // The search restarts if a message that it dropped as having no effect turns out to have one.
   if (progress.round > 1) text += fmt::format(", round {}", progress.round);
   return text;
 }

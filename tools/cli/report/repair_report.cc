@@ -1,5 +1,5 @@
 // The journal of a repair has one JSON object per line. The file of duplicates has the SELECT and
-// RESTORE commands that bring back each deleted copy of a key.
+// RESTORE commands that bring back each deleted copy of a key. `last` is the latest diagnosis.
 #include "tools/cli/report/repair_report.h"
 
 #include <fmt/format.h>
@@ -141,7 +141,7 @@ void RepairJournal::save(const repair::LosingCopy& copy) {
     duplicates_->append(fmt::format(
         "SELECT {}\n{}\n", copy.database,
         protocol::format_quoted({"RESTORE", copy.key, std::to_string(copy.ttl_ms), copy.payload})));
-    duplicates_->sync();
+    duplicates_->sync();  // The backup must be on disk before the repair deletes the copy.
   } catch (const InputError& error) {
     fail_journal(error);
   }

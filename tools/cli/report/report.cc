@@ -1,4 +1,3 @@
-// Writes a Report as text, JSON, JUnit XML or SARIF, and formats the lines that commands share.
 #include "tools/cli/report/report.h"
 
 #include <fmt/format.h>
@@ -41,7 +40,7 @@ void add_check_cases(Report& report, const std::vector<std::string>& checks,
                      const TestReportCase& common) {
   for (const std::string& check : checks) {
     TestReportCase& test_case = report.cases.emplace_back(common);
-    test_case.file = check;
+    test_case.file = check;  // JUnit shows this as the name of the case.
     if (report.status == Status::inconclusive) test_case.status = ExitStatus::inconclusive;
     if (report.status != Status::failed) continue;
     for (const ReportedFinding& finding : report.findings) {

@@ -163,7 +163,7 @@ ReportedFinding report_server_finding(const fuzz::server::Finding& finding,
   reported.text = format_server_finding(finding, commands);
   Json& json = reported.details;
   json = occurrences_to_json(finding.signature, finding.occurrences);
-  json["entry"] = text_or_null(finding.cause.entry);
+  json["entry"] = text_or_null(finding.cause.entry);  // in docs/findings.md
   json["original"]["operations"] = finding.operations_before;
   json["shrunk"]["operations"] = finding.operations_after;
   json["scenario"] = finding.trace.scenario_text;
@@ -225,7 +225,7 @@ Report make_server_fuzz_report(const std::optional<std::string>& file,
   }
   const std::string verdict = describe_campaign_verdict(result);
   std::vector<std::string> clauses = {verdict};
-  for (const auto& [error, occurrences] : result.errors) {
+  for (const auto& [error, occurrences] : result.errors) {  // A script or operator has failed.
     report.unchecked.push_back(error + ", in " + format_occurrences(occurrences));
     if (result.findings.empty()) clauses.push_back(printable(report.unchecked.back()));
   }

@@ -167,14 +167,15 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
     for (const std::string& name : model_only) {
       rows.push_back({name, "not tested", "the verdict applies to the model only"});
     }
-    std::string servers = binary.description();
+    std::string servers = binary.description();  // Followed by each node with another binary.
+    // A node with its own dialect runs on the binary of that name, unless it names another.
     const scenario::Scenario replayed = scenario::replace_dialects_with_binaries(*target.scenario);
     for (const scenario::NodeSpec& node : replayed.nodes) {
       const auto bound = named_binaries.find(node.binary.value);
       if (node.binary.value.empty() || bound == named_binaries.end()) continue;
       servers += fmt::format(", {} on {}", node.name.value, bound->second.description());
     }
-    report.verdicts = "Replayed on " + servers + ":\n" + format_table(rows, 2);
+    report.verdicts = "Replayed on " + servers + ":\n" + format_table(rows, /*indent=*/2);
   }
   const bool has_cycle = std::ranges::any_of(confirmations, &Confirmation::has_cycle);
   report.method = describe_replay_method(report, target, binary, has_cycle);

@@ -55,7 +55,6 @@ std::string indent_details(const std::string& text) {
   return indented;
 }
 
-// Replaces the summary by the property's violation, if it has one, and prefixes the severity.
 void summarize_failing_property(const CheckResult& check, std::size_t index, CaseReport& report) {
   if (const auto& violation = check.violations[index]) {
     report.summary = make_sentence(violation->headline);
@@ -145,7 +144,7 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
     report.statistics += ", " + extent;
     report.note = extent + "\n";
   }
-  const auto reported = find_reported_property(check);
+  const auto reported = find_reported_property(check);  // the property whose run is printed
   if (check.bounded || reported) report.note += strip_colours(format_verdicts(target, check));
   const bool passed = result.status == CaseStatus::passed;
   report.details = passed && !parts.explanation ? format_assumptions(check.assumptions)
@@ -190,7 +189,7 @@ std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport
 }
 
 CaseStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
-  CaseStatus worst = CaseStatus::passed;
+  CaseStatus worst = CaseStatus::passed;  // then inconclusive, failed and bad_input
   for (const CaseReport& report : reports) worst = std::max(worst, report.status);
   // A replay that the server did not confirm makes the suite inconclusive, even if a case fails.
   const bool has_unconfirmed = std::ranges::any_of(reports, [](const CaseReport& report) {

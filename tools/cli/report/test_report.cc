@@ -48,12 +48,11 @@ bool is_clean(const TestOutcome& outcome) {
   return outcome.violations.empty() && !is_incomplete(outcome);
 }
 
-// Returns the names of the properties that are violated with at least this severity.
 std::set<std::string> list_violated_properties(const TestOutcome& outcome,
-                                               std::optional<sim::Severity> severity) {
+                                               std::optional<sim::Severity> min_severity) {
   std::set<std::string> out;
   for (const test::TestViolation& each : outcome.violations) {
-    if (each.severity >= severity) out.insert(each.property);
+    if (each.severity >= min_severity) out.insert(each.property);
   }
   return out;
 }
@@ -91,7 +90,7 @@ std::size_t count_runs(const CampaignResult& result, bool (*test)(const TestOutc
 std::string format_test_violation(const test::TestViolation& violation) {
   const std::string text = format_violation(violation);
   if (!violation.follows_success) return text;
-  const std::string& work = violation.skipped_work;
+  const std::string& work = violation.skipped_work;  // what it had left undone at its exit
   return fmt::format("the program exited with status 0{}, but {}",
                      work.empty() ? "" : " although " + work, text);
 }
@@ -237,7 +236,6 @@ const TestRun& select_listed_run(const ToolTestOptions& options, const CampaignR
   return is_requested ? result.runs.front() : select_baseline(options, result);
 }
 
-// Returns the reason why planned runs are missing, or "".
 std::string describe_missing_runs(const CampaignResult& result) {
   if (result.missing > 0) {
     return fmt::format("interrupted after {} of {} with faults", format_number(result.runs.size()),
@@ -267,6 +265,7 @@ std::string format_run_totals(const std::vector<TestRun>& runs) {
   return wrap_list(format_count(runs.size(), "run") + " with faults: ", parts);
 }
 
+// Counts the runs in which `slotlab test` stopped the program some commands after the fault.
 std::size_t count_shortened_runs(const CampaignResult& result) {
   return count_runs(result, [](const TestOutcome& each) { return each.stopped_at != 0; });
 }
@@ -311,7 +310,7 @@ std::set<std::string> list_unmodelled_commands(const CampaignResult& result) {
   return names;
 }
 
-std::string format_pass_limits(const ToolTestOptions& options, const CampaignResult& result) {
+std::string format_caveats_of_pass(const ToolTestOptions& options, const CampaignResult& result) {
   std::string text;
   if (result.coverage.groups_run < result.coverage.groups) {
     text += fmt::format("Only a sample: --budget covers {} of {} of fault points.\n",
@@ -418,14 +417,14 @@ std::string format_test_banner(const CampaignResult& result, const Report& repor
 
 std::string format_campaign(const ToolTestOptions& options, const CampaignResult& result) {
   std::string text = fmt::format("\nProgram: {}\n", fmt::join(options.program, " "));
-  if (result.status == Status::passed) text += format_pass_limits(options, result);
+  if (result.status == Status::passed) text += format_caveats_of_pass(options, result);
   const TestRun& baseline = select_baseline(options, result);
   text += "\n" + format_test_run(options, baseline);
   if (baseline.request.seed != options.seed)
     text += "Replay: " + format_replay_command(options, baseline) + "\n";
   if (result.runs.empty()) {
     text += format_command_log(baseline);
-  } else if (!options.requested.empty()) {
+  } else if (!options.requested.empty()) {  // --inject gives a single run
     text += "\n" + format_test_run(options, result.runs.front()) +
             format_command_log(result.runs.front());
   } else {

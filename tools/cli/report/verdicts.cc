@@ -14,9 +14,8 @@
 namespace slotlab::cli {
 namespace {
 
-// Returns the text that follows the property name.
 std::string format_run_verdict(const RunVerdict& verdict) {
-  const auto event = verdict.event.value_or(0);
+  const auto event = verdict.event.value_or(0);  // The first that violates or reaches it.
   const std::string when =
       event == 0 ? "in the initial state" : fmt::format("after event {}", event);
   const std::string detail = verdict.explanation.empty() ? "" : ": " + verdict.explanation;

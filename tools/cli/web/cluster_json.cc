@@ -53,10 +53,10 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
   json["master"] = node_name_to_json(roles, mine.replica ? mine.master : protocol::kNoNode);
   json["epoch"] = mine.config_epoch;
   const auto slot_class = slot ? roles.slots.find_class(*slot) : std::nullopt;
-  if (state.config.handover && slot_class) {
+  if (state.config.handover && slot_class) {  // the proposal of docs/handover.md
     json["version"] = state.config.handover->slots[*slot_class].record.version;
   }
-  json["ok"] = state.memory.state_ok;
+  json["ok"] = state.memory.state_ok;  // cluster_state:ok
   json["owners"] = slot_map_to_json(roles, state.config.owner);
   json["migrating"] = slot_map_to_json(roles, state.config.migrating_to);
   json["importing"] = slot_map_to_json(roles, state.config.importing_from);
@@ -100,9 +100,9 @@ std::optional<protocol::Reply> send_probe(const learn::Driver& driver, sim::Acto
   command.connection = kProbeConnection;
   command.args = {"ASKING"};
   sim::Effects ignored(/*record_notes=*/false), effects(/*record_notes=*/false);
-  if (is_asking) copy.receive(model.consoles.front(), 0, command, ignored);
+  if (is_asking) copy.receive(model.consoles.front(), /*stream=*/0, command, ignored);
   command.args = {"GET", key};
-  copy.receive(model.consoles.front(), 0, command, effects);
+  copy.receive(model.consoles.front(), /*stream=*/0, command, effects);
   for (const sim::Output& output : effects.outputs) {
     const auto* answer = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
     if (answer != nullptr) reply = answer->reply;
@@ -128,7 +128,8 @@ Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::s
     const auto redirection = protocol::parse_redirection(reply->text);
     if (!redirection) break;
     is_asking = redirection->is_ask;
-    id = driver.find_actor(protocol::replace_addresses(redirection->address, directory.identities));
+    const auto node_name = protocol::replace_addresses(redirection->address, directory.identities);
+    id = driver.find_actor(node_name);
   }
   return json;
 }
@@ -147,9 +148,9 @@ Json probes_to_json(const learn::Driver& driver, protocol::Slot slot) {
   const auto first = std::ranges::find_if(entries, [&](sim::ActorId id) {
     return driver.world().system().is_up(driver.world().environment(), id);
   });
-  std::set<std::string> keys;
-  for (const auto& [each, key] : roles.initial_keys) {
-    if (each == *slot_class) keys.insert(key);
+  std::set<std::string> keys;  // includes the initial keys, even if no node has them now
+  for (const auto& [key_class, key] : roles.initial_keys) {
+    if (key_class == *slot_class) keys.insert(key);
   }
   for (const sim::ActorId id : roles.nodes) {
     for (const auto& [key, value] : driver.get_node(id).state().keys[*slot_class]) keys.insert(key);
@@ -180,7 +181,7 @@ Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) 
       if (!system.is_open(driver.world().environment(), id, peer)) {
         json["partitions"].push_back(pair);
       }
-      if (driver.held().contains({id, peer})) json["held"].push_back(pair);
+      if (driver.held().contains({id, peer})) json["held"].push_back(pair);  // the user's `hold`
     }
   }
   for (const learn::PendingMessage& pending : driver.list_messages()) {
@@ -205,7 +206,7 @@ Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) 
 Json session_event_to_json(const learn::EventRecord& record) {
   const sim::EventLabel& label = record.event.label;
   Json json;
-  const std::string id = sim::format_event_id(label.id);
+  const std::string id = sim::format_event_id(label.id);  // "KIND/VARIANT FROM -> TO: ARGS"
   json["kind"] = id.substr(0, id.find_first_of(" /:"));
   json["from"] = label.id.actor;
   json["to"] = label.id.peer;

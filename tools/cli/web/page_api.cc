@@ -47,9 +47,9 @@ Json level_to_page_json(const learn::Level& level) {
   json["title"] = level.title;
   json["intro"] = level.intro;
   json["lesson"] = level.lesson;
-  json["hide"] = level.hidden;
+  json["hide"] = level.hidden;  // parts of the page
   json["crash_map"] = level.crash_map;
-  json["without"] = level.without;
+  json["without"] = level.without;  // the rules of which the learner may remove one
   json["node"] = level.node;
   json["procedure"] = level.procedure;
   json["solution"] = level.solution;
@@ -189,7 +189,7 @@ class PageApi::Attempt {
       // For a step, a() is the ID of its actor. Operators and clients come after the nodes.
       const bool is_command =
           kind == sim::ActionKind::step && action.a() >= driver.model().roles->nodes.size();
-      if (is_fault && !session_.setup().allows_all_faults) {
+      if (is_fault && !session_.setup().allows_all_faults) {  // otherwise the page offers them all
         json["faults"].push_back(sim::format_event_id(world.identify(action)));
       } else if (is_command) {
         const sim::EventLabel label = world.describe(action);
@@ -324,7 +324,7 @@ std::string PageApi::handle(const std::string& request) {
   } catch (const Json::exception& error) {
     response = make_page_error(fmt::format("malformed request: {}", error.what()));
   } catch (const std::exception& error) {
-    attempt_.reset();
+    attempt_.reset();  // the exception may have left the session half updated
     response = make_page_error(fmt::format("internal error: {}", error.what()));
   }
   return response.dump(-1, ' ', false, Json::error_handler_t::replace);

@@ -61,7 +61,7 @@ class PageServer {
 
   bool listen(std::uint16_t port) {
     ErrorCode error;
-    acceptor_.close(error);
+    acceptor_.close(error);  // after a failed attempt
     acceptor_.open(Tcp::v4(), error);
     if (!error) acceptor_.set_option(Tcp::acceptor::reuse_address(true), error);
     if (!error) acceptor_.bind({boost::asio::ip::address_v4::loopback(), port}, error);
@@ -94,7 +94,7 @@ class PageServer {
           connection->output = error ? format_response("400 Bad Request", "Malformed request.\n")
                                      : respond(connection->parser.get());
           boost::asio::async_write(connection->socket, boost::asio::buffer(connection->output),
-                                   [connection](ErrorCode, std::size_t) {});
+                                   [connection](ErrorCode, std::size_t) {});  // keeps it alive
         });
   }
 

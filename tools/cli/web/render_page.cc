@@ -26,7 +26,7 @@ std::string fill_template(const Json& data, std::string_view engine) {
   return page;
 }
 
-// Lists the built-in findings that expect a violation, omitting those that are expected to pass.
+// Lists the built-in scenarios of known server bugs (findings), except those expected to pass.
 Json list_page_findings() {
   Json findings = Json::array();
   for (const std::string& name : scenario::list_builtins("findings")) {
@@ -53,7 +53,7 @@ Json make_page_catalog(bool has_engine) {
     data["controls"].push_back(Json::array({control.name, control.arguments, control.description}));
   }
   data["levels"] = data["findings"] = Json::array();
-  if (!has_engine) return data;
+  if (!has_engine) return data;  // Such a page can only replay its own run.
   for (const std::string_view text : level_files()) {
     data["levels"].push_back({{"title", learn::parse_level(text, "level").title}, {"text", text}});
   }
@@ -67,7 +67,7 @@ std::string render_learn_page(bool is_served) {
   if (!is_served && page_engine().empty()) {
     throw InputError("this program was built without the WebAssembly engine; run ./dev wasm");
   }
-  Json data = make_page_catalog(/*has_engine=*/true);
+  Json data = make_page_catalog(/*has_engine=*/true);  // in the page or in the server
   data["served"] = is_served;
   return fill_template(data, is_served ? "" : page_engine());
 }
@@ -83,7 +83,7 @@ std::string render_page(const CheckTarget& target, const show::SelectedRun& run)
                {"dialect", target.dialect},
                {"lines", data["run"]["lines"]}};
   data["opened"] = PageApi().dispatch(request);  // lets the page replay without an engine
-  if (data["opened"].contains("stopped")) {
+  if (data["opened"].contains("stopped")) {      // the first line that failed, with its error
     throw InputError("the page cannot replay " + data["opened"].value("stopped", ""));
   }
   data["name"] = target.name;

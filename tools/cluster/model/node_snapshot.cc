@@ -6,8 +6,8 @@
 namespace slotlab::cluster {
 namespace {
 
-// Returns the slots of map.runs()[run], a sequence of slot classes that map to the same node.
-// REQUIRES: the slot classes (groups of slots) cover all slots, so that the result has no gaps.
+// The model treats a range of slots as one slot class. A SlotMap stores runs of classes that map to
+// the same node. Returns the slots of one run. REQUIRES: the classes cover all slots, without gaps.
 protocol::SlotRange find_run_range(const protocol::SlotMap& map, std::size_t run,
                                    const protocol::SlotClasses& slots) {
   const auto last = static_cast<protocol::SlotClass>(map.end_of(run) - 1);
@@ -86,7 +86,7 @@ properties::NodeSnapshot SimulatedCluster::snapshot_node(
   for (const protocol::Slot slot : key_slots) {
     std::vector<std::string>& keys = result.keys[slot] = {};
     const protocol::SlotClass slot_class = *model.settings().slots.find_class(slot);
-    if (!node::can_access_keys(state, model.settings(), slot_class)) continue;
+    if (!node::can_access_keys(state, model.settings(), slot_class)) continue;  // hidden by Redis 8
     for (const auto& [key, value] : state.keys[slot_class]) {
       if (protocol::key_slot(key) == slot) keys.push_back(key);
     }

@@ -158,11 +158,11 @@ void SimulatedCluster::collect_replies() {
 
 CallId SimulatedCluster::send_async(const std::string& node, protocol::Args args,
                                     std::uint32_t connection) {
-  collect_replies();
+  collect_replies();  // so that an earlier reply or exit cannot complete the new call
   const ConnectionKey key = resolve_connection(node, connection);
   auto command = std::make_shared<protocol::Command>();
   command->args = std::move(args);
-  command->connection = key.second;
+  command->connection = key.second;  // its current number; see `reopened_`
   post(find_actor(node), std::move(command));
   return calls_.add(key);
 }
@@ -179,7 +179,7 @@ void SimulatedCluster::disconnect(const std::string& node, std::uint32_t connect
   reopened_[{node, connection}] = next_reopened_++;
   if (status(node) != sim::Status::up) return;
   auto closed = std::make_shared<protocol::ConnectionClosed>();
-  closed->connection = key.second;
+  closed->connection = key.second;  // its number until now
   post(find_actor(node), std::move(closed));
 }
 
@@ -204,7 +204,7 @@ std::vector<ClientEvent> SimulatedCluster::take_events() {
 void SimulatedCluster::set_listener(ClusterListener* listener) {
   listener_ = listener;
   is_replica_.clear();
-  report_role_changes();
+  report_role_changes();  // only records the current roles
 }
 
 void SimulatedCluster::report_role_changes() {
@@ -230,7 +230,7 @@ bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& 
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = observer_};
   report_role_changes();
   if (until || listener_ != nullptr) {
-    record.until = [&](const sim::World&) {
+    record.until = [&](const sim::World&) {  // runs after every event
       report_role_changes();
       return until && until();
     };
@@ -262,7 +262,7 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
   const std::optional<Action> action = sim::find_action(*world_, fault);
   if (!action)
     throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
-  report_role_changes();
+  report_role_changes();  // the listener must see earlier events before the fault
   if (listener_ != nullptr) listener_->on_fault(fault);
   driver_->take(*action);
   if (fault.kind != sim::FaultKind::crash) return;

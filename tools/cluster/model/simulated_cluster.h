@@ -102,14 +102,14 @@ class SimulatedCluster final : public Cluster {
 
  private:
   ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
-  void collect_replies();
-  void report_role_changes();
+  void collect_replies();      // completes `calls_` from the new `events_`
+  void report_role_changes();  // tells the listener of each since the last call
 
   std::vector<Endpoint> endpoints_;
   sim::StepObserver observer_;
   ClusterListener* listener_ = nullptr;
-  std::vector<bool> is_replica_;  // of each node, as last reported
-  properties::ActorRolesPtr roles_;
+  std::vector<bool> is_replica_;     // of each node, as last reported
+  properties::ActorRolesPtr roles_;  // which actors are nodes and operators; the nodes' addresses
   sim::ActorId external_client_ = sim::kNoActor;
   // What the external client has received. take_events() removes it; poll() must leave it there,
   // and so only counts the events that it has copied to `calls_`.

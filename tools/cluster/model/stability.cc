@@ -82,8 +82,8 @@ bool wait_until_stable(const sim::World& world, sim::TimedDriver& driver, const 
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = {}};
   record.observer = [&](const sim::World&, const sim::RunStep& step) {
     last_event = step.at;
-    for (const sim::ActorId actor : step.event.touched) {
-      if (!views.contains(actor)) continue;  // It is a client or an operator.
+    for (const sim::ActorId actor : step.event.touched) {  // those that it may have changed
+      if (!views.contains(actor)) continue;                // It is a client or an operator.
       ViewSignature view = make_signature(get_node(world, actor));
       if (view != views[actor]) last_change = step.at;
       views[actor] = std::move(view);

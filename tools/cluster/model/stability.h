@@ -9,7 +9,6 @@
 
 namespace slotlab::cluster {
 
-// The actors of a world that are cluster nodes.
 using NodeActors = std::vector<sim::ActorId>;
 
 const node::Node& get_node(const sim::World& world, sim::ActorId actor);

@@ -29,7 +29,7 @@ void Elections::record(const NodeEvent& event, Cluster& cluster) {
                                        .kind = properties::Violation::Kind::second_winner,
                                        .nodes = {event.node, winner->second.name},
                                        .epoch = epoch};
-  } else if (2 * votes <= masters) {
+  } else if (2 * votes <= masters) {  // no majority
     violation_ = properties::Violation{
         .property = properties::kValidElections,
         .nodes = {event.node},

@@ -27,16 +27,15 @@ FinalJudgement Monitor::finish() {
     if (backend_ == properties::kToolTest && check.name() == properties::kNoKeyLoss) continue;
     Judgement found = judge(check, members);
     for (Violation& violation : found.violations) {
-      prefer_unchecked_damage(violation, members);
-      violation.report_as(check.name());
+      prefer_worse_violation(violation, members);  // an excused one must not hide other damage
+      violation.report_as(check.name());           // a violation of Q counts for "P leads to Q"
       add(result, violation);
     }
     result.unchecked.merge(found.unchecked);
   }
   if (is_checked(properties::kNoKeyLoss)) check_expiries(members, result);
   participants_->add_own_checks(members, result);
-  for (const Violation& violation : built_in.violations) add(result, violation);
-  result.unchecked.merge(built_in.unchecked);
+  result.merge(built_in);
   result.unchecked.merge(topology.unchecked);
   result.defects = std::move(topology.violations);
   for (const std::string& name : unjoined_) {
@@ -82,6 +81,7 @@ Judgement Monitor::check_topology(const ClusterSnapshot& members) {
     add(result, check_slots_reply(node, *slots));
     if (!shards->is_error()) add(result, check_shards_reply(node, *shards));
   }
+  // A pause, a partition or a delay can justify a FAIL or PFAIL flag on a running node.
   if (has_binaries && is_connected) add(result, check_failure_flags(members));
   return result;
 }
@@ -89,7 +89,7 @@ Judgement Monitor::check_topology(const ClusterSnapshot& members) {
 void Monitor::check_failovers(Judgement& result) {
   add(result, history_.undone_failover());
   for (const Endpoint& node : cluster_.endpoints()) {
-    if (!has_incomplete_log(node.name)) continue;
+    if (!has_incomplete_log(node.name)) continue;  // elections are read from the logs
     for (const char* check : {properties::kValidElections, properties::kNoUndoneFailover}) {
       add_unchecked(result, check, "the log level is too high");
     }
@@ -98,6 +98,7 @@ void Monitor::check_failovers(Judgement& result) {
   add(result, history_.elections().violation());
 }
 
+// Reports a node in cluster_state:fail, unless a missing owner or a partition explains it.
 void Monitor::check_service(const ClusterSnapshot& members, Judgement& result) {
   auto state = evaluate_slots(properties::kStateOk, members, protocol::kEverySlot);
   if (state.verdict != sim::Verdict::violated || !should_serve(members)) return;

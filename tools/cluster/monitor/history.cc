@@ -2,6 +2,7 @@
 //   1. on_fault(), record_failover() or record_write() adds it. Its `holder` had the content.
 //   2. observe() queries a node, and dismisses the risk if the content has survived there.
 //   3. rate_loss() accepts the risk as an excuse, unless it was dismissed (`was_served_later`).
+// A risk is stored as LossFacts. properties::classify() decides whether such facts excuse a loss.
 #include "tools/cluster/monitor/history.h"
 
 #include <algorithm>
@@ -90,8 +91,8 @@ void History::on_fault(const sim::Fault& fault) {
     record.had_fault = true;
     if (record.is_stale()) record.replacement->facts.holder_failed = true;
   }
-  if (!is_process_fault(fault.kind)) return;
-  observe(fault.actor, keys_);
+  if (!is_process_fault(fault.kind)) return;  // neither a crash nor a pause
+  observe(fault.actor, keys_);                // the last chance: the node is about to stop replying
   observe_persistence(fault.actor);
   const NodeRecord& record = nodes_.at(fault.actor);
   const bool keeps_aof = record.has_aof && (record.syncs_aof || !fault.power_loss);
@@ -102,7 +103,7 @@ void History::on_fault(const sim::Fault& fault) {
 // What a master has not written to disk is at risk. With an AOF, a restart ignores the last SAVE.
 void History::add_unsaved_risks(const std::string& name) {
   const NodeRecord& record = nodes_.at(name);
-  if (!record.is_master || record.is_stale()) return;
+  if (!record.is_master || record.is_stale()) return;  // if stale, its failover has the risks
   for (const std::string& key : keys_) {
     const bool restores_key = !record.has_aof && record.saved_keys.contains(key);
     for (const KeyContent& content : record.list_contents(key)) {
@@ -129,7 +130,7 @@ void History::on_event(const NodeEvent& event) {
     observe(event.node, keys_);
   } else if (event.kind == Kind::last_save) {
     nodes_.at(event.node).saved_at_shutdown = true;
-    for (const std::string& key : keys_) dismiss_risks(event.node, key);
+    for (const std::string& key : keys_) dismiss_risks(event.node, key);  // they are now on disk
   } else if (event.kind == Kind::promotion) {
     on_promotion(event.node);
   } else if (event.kind == Kind::follow) {
@@ -449,7 +450,7 @@ properties::Rating History::rate_stale_read(const std::string& key,
         server.is_replaced_for(key) ? server.replacement->facts : properties::LossFacts{};
     facts.key = key;
     facts.holder = name;
-    facts.was_unreplicated = false;
+    facts.was_unreplicated = false;  // the owner has the value
     facts.is_stale_read = true;
     facts.replica_is_behind =
         server.view && server.view->myself().master_id == other.view->myself().id;

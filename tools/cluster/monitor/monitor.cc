@@ -21,7 +21,7 @@ bool hides_log_notices(std::string_view option, std::string_view value) {
 // Erases from `unjoined` the nodes that `links` connect to a member, directly or through others.
 void erase_linked_nodes(const std::vector<std::vector<std::string>>& links,
                         std::set<std::string>& unjoined) {
-  for (std::size_t before = 0; before != unjoined.size();) {
+  for (std::size_t before = 0; before != unjoined.size();) {  // until a pass erases nothing
     before = unjoined.size();
     for (const std::vector<std::string>& nodes : links) {
       const auto is_unjoined = [&](const std::string& node) { return unjoined.contains(node); };
@@ -43,7 +43,8 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, propertie
       values_(scenario, history_) {
   for (const properties::PropertyInfo& row : properties::registry()) {
     const std::string name(row.name);
-    if (!row.has_predicate() || row.needs_all_owners) continue;  // a built-in check covers it
+    // finish() itself checks the properties of a whole run, and cluster_state if all owners are up.
+    if (!row.has_predicate() || row.needs_all_owners) continue;
     const bool is_default = (row.defaults & backend) != 0;
     if (is_default && !is_checked(name))
       checks_.push_back({.property = {name}, .then = {}, .modality = row.modality});
@@ -72,6 +73,7 @@ std::optional<Violation> Monitor::record_reply(const Exchange& exchange) {
 
 void Monitor::record_command(const std::string& node, const protocol::Args& args) {
   if (is_call_of(args, "CLUSTER FORGET")) has_forgotten_node_ = true;
+  // If an operator reassigns only some slots of a dead master, its crash does not excuse the rest.
   if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE")) {
     for (const Endpoint& each : cluster_.endpoints()) {
       if (cluster_.status(each.name) >= sim::Status::down) down_at_addslots_.insert(each.name);
@@ -97,7 +99,7 @@ void Monitor::record_removal(const std::string& node) {
 
 void Monitor::record_new_identity(const std::string& node) {
   NodeSnapshot old = cluster_.snapshot_node(node);
-  removed_.insert(node);
+  removed_.insert(node);  // with its new ID, it starts outside the cluster
   if (!old.view) return;
   old.name = name_old_identity(node);
   old.status = sim::Status::permanently_down;
@@ -113,7 +115,7 @@ Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
   options.unjoined = unjoined_;
   options.removed = removed_;
   const Quiescence result = cluster::await_quiescence(cluster_, options);
-  if (history_.was_disrupted()) history_.observe_all();
+  if (history_.was_disrupted()) history_.observe_all();  // to learn which keys have survived
   return result;
 }
 
@@ -167,6 +169,7 @@ ClusterSnapshot Monitor::select_members(ClusterSnapshot snapshot) const {
 ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_slots) {
   ClusterSnapshot snapshot = cluster_.snapshot(key_slots);
   for (NodeSnapshot& node : snapshot.nodes) {
+    // A replica in sync is judged by its master's keys. `node.keys` has an entry per queried slot.
     if (!node.view || node.in_sync == true || node.keys.empty()) continue;
     std::vector<std::string> candidates;
     for (const std::string& key : history_.keys()) {

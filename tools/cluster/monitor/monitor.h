@@ -108,7 +108,7 @@ class Monitor {
   void select_formed_cluster();
   // Whether nodes that are down at the end count as permanently down. In `test`, they can restart.
   bool is_final() const { return backend_ != properties::kToolTest; }
-  properties::ClusterSnapshot take_final_members();
+  properties::ClusterSnapshot take_final_members();  // take_members(), with is_final() applied
 
   properties::SnapshotResult find_lost_key(const properties::ClusterSnapshot& members) const;
   properties::SnapshotResult evaluate_slots(const std::string& property,
@@ -123,7 +123,7 @@ class Monitor {
                                   const properties::ClusterSnapshot& members,
                                   const SlotRanges& slots);
   Judgement judge(const scenario::CheckSpec& check, const properties::ClusterSnapshot& members);
-  void prefer_unchecked_damage(Violation& violation, const properties::ClusterSnapshot& members);
+  void prefer_worse_violation(Violation& violation, const properties::ClusterSnapshot& members);
 
   bool should_serve(const properties::ClusterSnapshot& members);
   void check_service(const properties::ClusterSnapshot& members, Judgement& result);
@@ -132,13 +132,13 @@ class Monitor {
   void check_expiries(const properties::ClusterSnapshot& members, Judgement& result);
   void check_failovers(Judgement& result);
   Judgement check_topology(const properties::ClusterSnapshot& members);
-  bool is_skipped(const std::string& check) const;
+  bool is_skipped(const std::string& check) const;  // by the scenario's `skip-checks`
   void add(Judgement& result, const std::optional<Violation>& violation) const;
   void add_unchecked(Judgement& result, const char* check, const std::string& reason) const;
 
   Cluster& cluster_;
   const scenario::Scenario& scenario_;
-  const properties::Backends backend_;
+  const properties::Backends backend_;  // the command: kToolTest is `test`
   std::vector<scenario::CheckSpec> checks_;
   Participants* participants_ = nullptr;
   History history_;

@@ -48,10 +48,10 @@ bool expects_change(const Cluster& cluster, const properties::NodeSnapshot& node
   bool lacks_owner = false;  // In this view, a node that is down or paused owns slots.
   for (const protocol::NodeLine& line : node.view->nodes) {
     if (line.handshake) return true;
-    const bool is_away = is_unavailable_peer(cluster, line);
+    const bool is_unavailable = is_unavailable_peer(cluster, line);
     // Failure detection has ended when PFAIL is clear and FAIL matches the peer's real status.
-    if (!line.no_addr && (line.pfail || line.fail != is_away)) return true;
-    if (is_away && !line.slots.empty()) lacks_owner = true;
+    if (!line.no_addr && (line.pfail || line.fail != is_unavailable)) return true;
+    if (is_unavailable && !line.slots.empty()) lacks_owner = true;
   }
   const bool is_syncing = node.view->myself().replica && node.in_sync != true;
   const bool may_become_ok = !node.view->state_ok && !lacks_owner;
@@ -64,12 +64,12 @@ Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
   const auto members = select_members(all, options.unjoined, options.removed).nodes;
   for (const properties::NodeSnapshot& node : all.nodes) {
     if (node.status != sim::Status::up) continue;
-    const auto is_known = [&](const properties::NodeSnapshot& member) {
+    const auto is_known_to_node = [&](const properties::NodeSnapshot& member) {
       return member.view && node.view->find_node(member.view->myself().id) != nullptr;
     };
     if (std::ranges::count(members, node.name, &properties::NodeSnapshot::name) == 0) {
       // A node outside the cluster that still knows a member may rejoin.
-      if (node.view && std::ranges::any_of(members, is_known)) result.is_pending = true;
+      if (node.view && std::ranges::any_of(members, is_known_to_node)) result.is_pending = true;
     } else if (node.view) {
       result.views.push_back(make_agreed_view(*node.view));
       if (expects_change(cluster, node)) result.is_pending = true;

@@ -89,6 +89,7 @@ struct TopologyComparison {
   }
 };
 
+// Compares one entry of CLUSTER SHARDS, and adds the IDs of its nodes to `listed`.
 void compare_shard(TopologyComparison& comparison, const Reply& shard,
                    std::set<std::string>& listed) {
   ReportedRanges actual, expected;
@@ -226,7 +227,7 @@ std::optional<Violation> check_own_address(Cluster& cluster, const properties::N
                       .kind = Violation::Kind::old_address,
                       .nodes = {node.name},
                       .values = {actual.ip, listed}};
-  violation.rate(properties::classify({.has_new_address = true}));
+  violation.rate(properties::classify({.has_new_address = true}));  // documented behaviour
   return violation;
 }
 

@@ -92,7 +92,7 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
                       const properties::ClusterSnapshot& members, bool is_final,
                       Judgement& result) {
   const std::set<client::RegisterValue> valid = registers.at(key).possible_values();
-  if (valid.contains(kKeyExists)) {
+  if (valid.contains(kKeyExists)) {  // any value is valid, so it suffices that the key exists
     const auto count = reader.read_even_if_down({"EXISTS", key});
     if (count && count->number == 1) return;
   }
@@ -120,9 +120,9 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
 Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,
                            bool is_final) {
   Judgement result;
-  for (const auto& [key, history] : registers) {
+  for (const auto& [key, key_register] : registers) {
     if (wrong_reads.contains(key)) result.violations.push_back(wrong_reads.at(key));
-    if (!history.is_exact()) {
+    if (!key_register.is_exact()) {  // it may have missed a wrong read
       result.unchecked.emplace(properties::kNoLostWrites, "a key's history is too ambiguous");
     }
     read_key(key, reader, members, is_final, result);

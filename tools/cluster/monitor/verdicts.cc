@@ -55,7 +55,7 @@ bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& me
   const std::string& id = master.view->myself().id;
   return std::ranges::any_of(members.nodes, [&](const NodeSnapshot& peer) {
     if (peer.status == sim::Status::permanently_down) return false;
-    if (!peer.view) return true;
+    if (!peer.view) return true;  // it may be a replica, and an unknown fact excuses nothing
     const protocol::NodeLine* last_seen = master.view->find_node(peer.view->myself().id);
     return peer.view->myself().master_id == id ||
            (last_seen != nullptr && last_seen->master_id == id);
@@ -96,7 +96,7 @@ Judgement Monitor::judge(const scenario::CheckSpec& check, const ClusterSnapshot
 SnapshotResult Monitor::evaluate_check(const scenario::CheckSpec& check,
                                        const ClusterSnapshot& members) const {
   if (check.modality == sim::Modality::sometimes)
-    return {sim::Verdict::holds};  // no run violates it
+    return {sim::Verdict::holds};  // a goal, which only some run must reach
   if (check.modality != sim::Modality::leads_to) return evaluate(check.property.value, members);
   const SnapshotResult consequent = evaluate(check.then, members);
   const bool has_premise_held = awaited_.contains(check.name());
@@ -123,10 +123,11 @@ void Monitor::sample_premises() {
 
 SnapshotResult Monitor::evaluate(const std::string& property,
                                  const ClusterSnapshot& members) const {
-  const properties::PropertyInfo& row = *properties::find_property(property);
-  const bool is_goal = row.modality == sim::Modality::sometimes && (row.backends & backend_) != 0;
-  if (is_goal || row.input == properties::Input::actors)
-    return participants_->evaluate(row, members);
+  const properties::PropertyInfo& info = *properties::find_property(property);
+  // Only the caller knows its operators and clients, and the goals that its command supports.
+  const bool is_goal = info.modality == sim::Modality::sometimes && (info.backends & backend_) != 0;
+  if (is_goal || info.input == properties::Input::actors)
+    return participants_->evaluate(info, members);
   const SlotRanges slots = participants_->list_slots(members);
   SnapshotResult result = evaluate_slots(property, members, slots);
   if (property != kNoOpenSlots || !is_violated(result)) return result;
@@ -185,7 +186,7 @@ SnapshotResult Monitor::find_lost_key(const ClusterSnapshot& members) const {
 // Looks for an excuse for the violation. Permanently down masters excuse it if the property holds
 // without their slots. Otherwise an unfinished task or a partition may excuse it.
 properties::Rating Monitor::rate(const Violation& violation, const ClusterSnapshot& members) {
-  const std::string& property = violation.row();
+  const std::string& property = violation.row();  // the property that has found it
   // find_lost_key() has already rated a lost key, and evaluate() a slot that may stay open.
   const bool is_rated = property == properties::kNoKeyLoss || !violation.excuse.empty();
   if (is_rated) return {violation.severity, violation.excuse};
@@ -256,7 +257,7 @@ properties::Rating Monitor::rate_by_task(const std::string& property,
 
 // An excused violation, such as an open slot, must not hide a worse one that `checks_` omits, such
 // as a lost write. Scripts and initial views may do such damage on purpose, and are exempt.
-void Monitor::prefer_unchecked_damage(Violation& violation, const ClusterSnapshot& members) {
+void Monitor::prefer_worse_violation(Violation& violation, const ClusterSnapshot& members) {
   if (violation.excuse.empty() || scenario_.script || !scenario_.views.empty()) return;
   for (const char* name : {properties::kNoLostWrites, kSlotHasOwner, kViewsAgree}) {
     if (is_checked(name)) continue;

@@ -100,6 +100,7 @@ const std::vector<ServerFailure>& ProcessCluster::failures() {
     for (const auto& [name, member] : state_->members) {
       if (member.host != end.host || member.setup == nullptr) continue;  // a tool has no setup
       std::string_view output = log(name);
+      // Skip the output of earlier starts, unless truncation has made the log shorter than that.
       if (member.log_start <= output.size()) output.remove_prefix(member.log_start);
       auto [kind, summary] = classify_termination(end, output);
       if (end.is_child) summary += " (in a child process)";
@@ -143,7 +144,7 @@ const std::vector<ProcessCluster::Injector> ProcessCluster::Injector::kTable = {
     {sim::FaultKind::reset,
      [](ProcessCluster& cluster, const sim::Fault& fault) {
        const auto [from, to] = find_ends(cluster, fault);
-       std::vector<sim::process::StreamId> ids;
+       std::vector<sim::process::StreamId> ids;  // collected first, since reset() may erase streams
        for (const auto* stream : cluster.simulation().streams(from, to)) ids.push_back(stream->id);
        for (const sim::process::StreamId id : ids) cluster.simulation().reset(id);
      }},
@@ -182,7 +183,7 @@ void ProcessCluster::inject_crash(const sim::Fault& fault) {
       throw FaultError(error.message());
     }
     find_member(fault.actor).binary = fault.binary;
-  } else if (setup.upgrade) {
+  } else if (setup.upgrade) {                 // the scenario upgrades this node at its restart
     find_member(fault.actor).binary.clear();  // the empty name selects the default binary
   }
   start_node(fault.actor);

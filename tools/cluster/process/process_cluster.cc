@@ -96,7 +96,8 @@ void ProcessCluster::collect_replies() {
   state_->seen_external_events = simulation_.external_events();
   std::vector<ConnectionKey> closed;
   for (auto& [key, connection] : state_->connections) {
-    while (auto reply = read_reply(key.first, connection))
+    const std::string& node = key.first;
+    while (auto reply = read_reply(node, connection))
       state_->calls.complete_oldest(key, std::move(*reply));
     if (!simulation_.is_open(connection.stream)) closed.push_back(key);
   }
@@ -126,7 +127,7 @@ CallResult ProcessCluster::poll(CallId call) {
 }
 
 void ProcessCluster::disconnect(const std::string& node, std::uint32_t connection) {
-  collect_replies();
+  collect_replies();  // a call whose reply has already arrived must not fail
   const auto entry = state_->connections.extract({node, connection});
   if (entry.empty()) return;
   simulation_.close(entry.mapped().stream);
@@ -144,9 +145,9 @@ std::optional<protocol::Reply> ProcessCluster::query(const std::string& node,
                                                      const protocol::Args& args) {
   if (status(node) != sim::Status::up) return std::nullopt;
   ClientConnection& connection = find_member(node).queries;
-  if (connection.stream != 0) {
+  if (connection.stream != 0) {                // it has been opened
     simulation_.write(connection.stream, {});  // runs the server, which may reply late or close
-    read_reply(node, connection);
+    read_reply(node, connection);              // discards a late reply to an earlier query
     if (!simulation_.is_open(connection.stream)) {
       simulation_.close(connection.stream);
       connection = {};

@@ -76,7 +76,8 @@ class ProcessCluster final : public Cluster {
   // The events come from the servers' logs, and need the log level `notice`.
   void set_listener(ClusterListener* listener) override;
 
-  // Opens a raw, unauthenticated connection to a node. See Simulation::connect().
+  // Opens a raw, unauthenticated connection to a node. If `immediate`, it has no latency and
+  // ignores network faults, and each write runs the server until it blocks.
   sim::process::StreamId connect(const std::string& node, bool immediate);
 
   // Sends SIGTERM. The node is down once it has exited. ERRORS: throws FaultError if it is down.
@@ -112,7 +113,7 @@ class ProcessCluster final : public Cluster {
  private:
   struct ClientConnection;
   struct Injector;
-  struct Member;
+  struct Member;  // a node or a tool; only a node has a `setup`
   struct State;
 
   Member& find_member(const std::string& name) const;
@@ -120,14 +121,14 @@ class ProcessCluster final : public Cluster {
   void register_node(const ServerSetup& setup);
   void set_address(const std::string& node, const std::string& ip, std::uint16_t port);
   void start_node(const std::string& node);
-  void start_new_node(const std::string& node);
+  void start_new_node(const std::string& node);  // the first start, with its setup commands
   void finish_setup(bool blocks_gossip);
   void inject_crash(const sim::Fault& fault);
   void open_connection(const std::string& node, ClientConnection& connection, bool immediate);
   void write_command(ClientConnection& connection, const protocol::Args& args);
   std::optional<protocol::Reply> read_reply(const std::string& node, ClientConnection& connection);
-  void collect_replies();
-  void report_log_events();
+  void collect_replies();    // completes the calls whose reply has arrived or connection has closed
+  void report_log_events();  // passes the events in new log lines to the listener
 
   ProcessClusterOptions options_;
   sim::process::Simulation simulation_;

@@ -124,7 +124,7 @@ ServerBinary identify_server(const std::string& program) {
   for (const std::string_view token : split_whitespace(output)) {
     if (token.starts_with("build=")) binary.build = printable(token.substr(6));
   }
-  if (binary.major == 255) infer_release(binary);
+  if (binary.major == 255) infer_release(binary);  // a development branch
   binary.cli_path = find_cli(binary);
   // Fall back to the Redis dialect of the same version, since Valkey 7.2 is Redis 7.2 renamed.
   for (const std::string& product : {binary.product, std::string("redis")}) {
@@ -137,7 +137,7 @@ ServerBinary identify_server(const std::string& program) {
 
 ServerBinary validate_server(const std::string& program, const std::atomic<bool>* interrupt) {
   const ServerBinary binary = identify_server(program);
-  os::run_pinned_workers(1, [&](unsigned) {
+  os::run_pinned_workers(1, [&](unsigned) {  // a simulation is much faster on a pinned thread
     const ReferenceRun first = execute_reference_run(binary, {.interrupt = interrupt});
     const ReferenceRun second = execute_reference_run(binary, {.interrupt = interrupt});
     if (first == second) return;

@@ -17,7 +17,7 @@ namespace {
 const char* format_yes_no(bool value) { return value ? "yes" : "no"; }
 
 bool assigns_all_slots(const scenario::Scenario& scenario) {
-  std::size_t count = scenario::anchor_slots(scenario).size();
+  std::size_t count = scenario::anchor_slots(scenario).size();  // one per node with `anchor`
   for (const scenario::NodeSpec& node : scenario.nodes) {
     for (const auto& range : node.slots) count += range.value.last + 1U - range.value.first;
   }
@@ -108,7 +108,7 @@ void protect_orphaned_keys(const scenario::NodeSpec& node, const protocol::SlotC
         state.importing_from[slot] != protocol::kNoNode) {
       continue;
     }
-    state.importing_from[slot] = state.me;
+    state.importing_from[slot] = state.me;  // the source does not matter
     state.migrating_to[slot] = protocol::kNoNode;
     setup.commands.push_back({"CLUSTER", "SETSLOT", std::to_string(keys.slot.value), "STABLE"});
   }
@@ -124,12 +124,13 @@ void keep_replica_epoch(const node::NodeSettings& settings, node::DurableState& 
   setup.commands.push_back({"CLUSTER", "REPLICATE", settings.directory[myself.master].id});
   myself.replica = false;
   myself.master = protocol::kNoNode;
-  myself.shard = state.me;
+  myself.shard = state.me;  // a shard of its own
 }
 
 // Throws if a node specifies a dialect, but its binary is of another release.
 void check_dialect_binding(const scenario::Scenario& scenario, const scenario::NodeSpec& node,
                            const ServerBinaries& binaries) {
+  // A node that names no binary runs the one that is named after its dialect.
   const auto bound = binaries.find((node.binary.value.empty() ? node.dialect : node.binary).value);
   if (node.dialect.value.empty() || bound == binaries.end()) return;
   const protocol::Dialect wanted = *protocol::find_dialect(node.dialect.value);
@@ -148,7 +149,7 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
   for (const auto& node : original.nodes) check_dialect_binding(original, node, binaries);
   const scenario::Scenario scenario = scenario::replace_dialects_with_binaries(original);
   require_bound_binaries(scenario, binaries);
-  // The dialect selects only the format of nodes.conf, which has had shard IDs since 7.2.
+  // The model writes each nodes.conf. Its dialect selects only the format: 7.2 added shard IDs.
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = "redis-7.2"});
   const node::NodeSettings& settings = *compiled.node_settings;
   node::NodeSettings older_settings = settings;
@@ -158,7 +159,7 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
 
   std::vector<ServerSetup> setups;
   for (const scenario::NodeSpec& spec : scenario.nodes) {
-    const auto& actor = *compiled.system->spec().actors[setups.size()];
+    const auto& actor = *compiled.system->spec().actors[setups.size()];  // the model of this node
     node::DurableState state = dynamic_cast<const node::Node&>(actor).state().config;
     const protocol::Identity& identity = settings.directory[state.me];
     ServerSetup setup{{identity.name, identity.ip, identity.port},
@@ -207,7 +208,7 @@ sim::process::Program make_server_program(const ServerBinary& binary, const Serv
     defaults["rename-command"] = "MODULE \"\"";  // later versions disable it by default
   }
   ServerConfig config = setup.config;
-  config.merge(defaults);
+  config.merge(defaults);  // adds only the missing directives
   // The argument "-" reads the configuration from standard input.
   sim::process::Program program{.path = binary.path, .args = {binary.product + "-server", "-"}};
   for (const auto& [name, value] : config) {

@@ -27,7 +27,7 @@ bool is_changed_by_gossip(const scenario::Scenario& scenario) {
     // Only stated epochs can be equal. Resolving their collision changes one.
     if (!node.replica_of && node.epoch && !epochs.insert(node.epoch->value).second) return true;
   }
-  // Gossip leaves open slots alone, but corrects any other difference.
+  // `views` lists how nodes deviate from the common view. Gossip corrects all but open slots.
   return std::ranges::any_of(scenario.views, [](const scenario::ViewSpec& view) {
     scenario::ViewSpec open_slots;
     open_slots.node = view.node;
@@ -157,7 +157,7 @@ void ProcessCluster::register_node(const ServerSetup& setup) {
 void ProcessCluster::set_address(const std::string& node, const std::string& ip,
                                  std::uint16_t port) {
   Member& member = find_member(node);
-  const auto setup = std::make_shared<ServerSetup>(*member.setup);
+  const auto setup = std::make_shared<ServerSetup>(*member.setup);  // save() shares the old one
   setup->endpoint = state_->endpoints[find_fault_target(node)] = Endpoint{node, ip, port};
   member.setup = setup;
   member.ip = parse_ip_address(ip);
@@ -172,8 +172,8 @@ void ProcessCluster::move_node(const std::string& node, const std::string& forme
     return set_address(node, fmt::format("127.1.{}.{}", number / 250, number % 250 + 1), port);
   }
   const Endpoint target = state_->initial_endpoints[find_fault_target(former_holder)];
-  const auto holder = std::ranges::find(endpoints(), target.address(), &Endpoint::address);
-  if (holder != endpoints().end() && holder->name != node) move_node(std::string(holder->name));
+  const std::string holder = find_name(target.address());
+  if (!holder.empty() && holder != node) move_node(holder);  // frees the address
   set_address(node, target.ip, target.port);
 }
 
@@ -195,7 +195,7 @@ void ProcessCluster::start_new_node(const std::string& node) {
   }
   const ServerSetup& setup = find_setup(node);
   for (const protocol::Args& command : setup.commands) run_setup_command(*this, node, command);
-  run_setup_command(*this, node, {"DBSIZE"},
+  run_setup_command(*this, node, {"DBSIZE"},  // checks that it has loaded its keys
                     protocol::Reply::integer(static_cast<std::int64_t>(setup.key_count)));
   // A server that started without a nodes.conf has chosen its own ID, which must be recorded.
   if (setup.files.contains("nodes.conf")) return;

@@ -25,7 +25,7 @@ std::size_t find_operator(const ClusterServer& server, const std::string& name) 
 // Runs the operator's next step to completion, which may take several commands.
 void step_once(ClusterServer& server, std::size_t position) {
   const oper::Operator& oper = *server.nodes().operators()[position].actor;
-  const std::uint16_t before = oper.state().finished;
+  const std::uint16_t before = oper.state().finished;  // the number of finished steps
   const sim::Instant deadline = server.now() + kStepTimeout;
   while (oper.is_running() && oper.state().finished == before) {
     if (!oper.state().waiting && !server.nodes().step_operator(position)) {
@@ -33,7 +33,7 @@ void step_once(ClusterServer& server, std::size_t position) {
                                    oper.plan()[before].label.value));
     }
     if (server.now() >= deadline) throw InputError("timed out waiting for the step's reply");
-    if (oper.state().waiting) server.advance(sim::milliseconds(1));
+    if (oper.state().waiting) server.advance(sim::milliseconds(1));  // for a node's reply
   }
 }
 
@@ -72,6 +72,7 @@ struct ActionExecutor {
     } else {
       while (oper.is_running() && !has_finished_step(oper, action.until))
         step_once(server, position);
+      // If a node has refused a step, the reply carries that error instead.
       if (!has_finished_step(oper, action.until) && !oper.is_refused())
         throw InputError("the operator ended without reaching step '" + action.until + "'");
     }

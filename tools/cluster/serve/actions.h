@@ -43,7 +43,6 @@ struct CommandFault {
   bool operator==(const CommandFault&) const = default;
 };
 
-// Runs steps of one of the scenario's operators.
 struct StepOperator {
   std::string name = {};  // empty: the first operator
   std::uint32_t count = 1;
@@ -71,7 +70,6 @@ struct Settle {
   bool operator==(const Settle&) const = default;
 };
 
-// Executes the blocked commands.
 struct Unblock {
   bool operator==(const Unblock&) const = default;
 };

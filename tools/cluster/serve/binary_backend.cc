@@ -15,7 +15,7 @@ using sim::process::StreamId;
 constexpr sim::Duration kUsualSetupTime = sim::seconds(2);  // virtual time for a server to start
 constexpr sim::Duration kLongSetupTime = sim::seconds(5);   // never ends ahead of the real clock
 constexpr std::uint64_t kMaxCatchUpMs = 60'000;  // beyond this, a restart is faster than idling
-constexpr std::size_t kMaxSegmentBytes = std::size_t{256} << 10;
+constexpr std::size_t kMaxSegmentBytes = std::size_t{256} << 10;  // a simulated socket's buffer
 
 cluster::ProcessClusterOptions make_process_options(const ClusterServerOptions& options) {
   const scenario::ServerSpec& servers = options.scenario.servers;
@@ -94,7 +94,7 @@ class BinaryBackend final : public NodeBackend {
 
   void connect(ConnectionId id, std::size_t node) override {
     if (cluster_->status(name(node)) == sim::Status::down) return;
-    const StreamId stream = cluster_->connect(name(node), /*immediate=*/true);
+    const StreamId stream = cluster_->connect(name(node), /*immediate=*/true);  // no latency
     session_.streams[id] = stream;
     session_.clients[stream] = {.id = id, .node = node};
     run_due_events();
@@ -106,7 +106,7 @@ class BinaryBackend final : public NodeBackend {
     const StreamId stream = session_.streams.at(id);
     session_.clients.at(stream).splitter.begin_command(args);
     std::string bytes;
-    protocol::append_request(bytes, std::exchange(args, {}));
+    protocol::append_request(bytes, std::exchange(args, {}));  // frees `args`, which may be large
     for (std::size_t sent = 0; sent < bytes.size(); sent += kMaxSegmentBytes) {
       simulation().write(stream, std::string_view(bytes).substr(sent, kMaxSegmentBytes));
     }
@@ -177,7 +177,7 @@ class BinaryBackend final : public NodeBackend {
       if (!hostname.empty()) hosts += node.ip + " " + hostname + "\n";
     }
     for (const cluster::Endpoint& node : cluster_->endpoints())
-      simulation().write_file(cluster_->host(node.name), ".hosts", hosts);
+      simulation().write_file(cluster_->host(node.name), ".hosts", hosts);  // its /etc/hosts
   }
 
   void close(ConnectionId id) {
@@ -199,15 +199,15 @@ class BinaryBackend final : public NodeBackend {
     close(client.id);
   }
 
-  void collect_output() {
+  void collect_output() {  // appends the replies, closures and exits to `session_.output`
     operators_->deliver_replies();
-    for (const StreamId stream : std::set(simulation().readable())) {
+    for (const StreamId stream : std::set(simulation().readable())) {  // a copy: read() erases
       if (session_.clients.contains(stream)) read(stream);
     }
     while (session_.seen_terminations < simulation().terminations().size()) {
       const auto& end = simulation().terminations()[session_.seen_terminations++];
       for (std::size_t node = 0; node < scenario_.nodes.size(); ++node) {
-        if (!end.is_child && end.host == cluster_->host(name(node)))
+        if (!end.is_child && end.host == cluster_->host(name(node)))  // not a fork, as for BGSAVE
           session_.output.push_back({.kind = NodeOutput::Kind::exit, .node = node});
       }
     }

@@ -1,5 +1,5 @@
 // Relays commands between clients (`transport_`) and simulated nodes (`nodes_`). A command passes
-// through submit(), execute_or_intercept() and execute(), and its reply through deliver_events(),
+// through submit(), execute_or_intercept() and execute(), and its reply through deliver_output(),
 // send_reply() and finish_command(). server_faults.cc has the faults that can interfere.
 #include "tools/cluster/serve/cluster_server.h"
 
@@ -128,7 +128,7 @@ void ClusterServer::advance_to(sim::Instant time) {
       cluster_->advance(stop - before, [this] { return nodes_->has_output(); });
     }
     const bool is_idle = !nodes_->has_output() && now() == before;
-    deliver_events();
+    deliver_output();
     // If the cluster's clock has not moved, the session clock advances alone.
     if (is_idle) time_offset_ = time_offset_ + (stop - before);
   }
@@ -154,7 +154,7 @@ void ClusterServer::connect(ConnectionId id, std::size_t node) {
   clients_[id] = {.node = node};
   record_event({sim::EventKind::connect, std::to_string(id), name(node)});
   nodes_->connect(id, node);
-  deliver_events();
+  deliver_output();
 }
 
 bool ClusterServer::is_ready(ConnectionId id) const {
@@ -176,7 +176,7 @@ void ClusterServer::remove_client(ConnectionId id) {
     pending_disconnects_[node].push_back(id);
   } else if (status(node) == sim::Status::up) {
     nodes_->disconnect(id, node);
-    deliver_events();
+    deliver_output();
   }
 }
 
@@ -253,10 +253,11 @@ void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
     if (is_midway && entry.trigger.command == client.command_number) midway.push_back(&entry);
   }
   const std::size_t keys_before = midway.empty() ? 0 : key_count();
+  // With a manual clock, MIGRATE needs time to finish. BLPOP needs another client's turn instead.
   const bool advances_clock = manual_clock_ && !waits_for_clients(args[0]);
   client.awaiting_reply = true;
   nodes_->submit(id, client.node, std::move(args));
-  deliver_events();
+  deliver_output();
   if (advances_clock) run_until_reply(id, std::move(midway), keys_before);
 }
 
@@ -281,13 +282,13 @@ void ClusterServer::run_until_reply(ConnectionId id, std::vector<ScheduledTrigge
     if (is_midway()) {
       for (ScheduledTrigger* entry : std::exchange(midway, {})) fire(*entry, id);
     } else if (!nodes_->has_output()) {
-      return;
+      return;  // no reply by the deadline
     }
-    deliver_events();
+    deliver_output();
   }
 }
 
-void ClusterServer::deliver_events() {
+void ClusterServer::deliver_output() {
   using Kind = NodeOutput::Kind;
   while (nodes_->has_output()) {
     NodeOutput output = nodes_->take_output();
@@ -330,7 +331,7 @@ void ClusterServer::send_reply(Client& client, NodeOutput reply) {
   if (fault->kind == CommandFault::Kind::truncate_reply) {
     transport_.write(id, std::string_view(bytes).substr(0, fault->count));
   }
-  close_connection(id, /*abruptly=*/false);
+  close_connection(id, /*abruptly=*/false);  // for truncate_reply and drop_reply
 }
 
 void ClusterServer::log_reply(const Client& client, const NodeOutput& output, bool injected) {

@@ -158,14 +158,14 @@ class ClusterServer {
   void fail_command(ConnectionId id, CommandFault::Kind kind);
   void shut_down(ConnectionId id, Client& client);  // executes SHUTDOWN as a crash
   void remove_client(ConnectionId id);
-  void resume_clients(std::size_t node);
-  void fire_triggers(ConnectionId id);
+  void resume_clients(std::size_t node);  // after a pause of the node
+  void fire_triggers(ConnectionId id);    // those of the command that `id` has just sent
   std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
   void execute_or_intercept(ConnectionId id, Client& client, Args args);
   void execute(ConnectionId id, Client& client, Args args);
   void run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway, std::size_t keys);
   std::size_t key_count() const;  // summed over all nodes
-  void deliver_events();
+  void deliver_output();          // passes the nodes' replies, pushes and closures to the clients
   void send_reply(Client& client, NodeOutput reply);
   void send_push(const Client& client, const NodeOutput& push);
   void finish_command(ConnectionId id, std::string_view bytes);

@@ -15,7 +15,6 @@ namespace {
 using protocol::Args;
 using sim::FaultKind;
 
-// Reads the arguments of a control command in order.
 class ArgReader {
  public:
   ArgReader(const Args& args, const std::vector<cluster::Endpoint>& nodes)
@@ -99,12 +98,12 @@ ControlRequest parse_fault(ArgReader& args) {
   sim::Fault& fault = action.fault;
   fault.actor = args.read_node();
   const scenario::FaultSyntax& syntax = scenario::fault_syntax(fault.kind);
-  if (syntax.targets_pairs()) fault.peer = args.read_node();
+  if (syntax.targets_pairs()) fault.peer = args.read_node();  // as in "partition A B"
   if (syntax.has_delay() && !fault.recovery) fault.delay = args.read_duration();
   const bool is_crash = fault.kind == FaultKind::crash && !fault.recovery;
   if (!is_crash || args.consume("refuse")) return action;  // "refuse" is the default port state
   if (args.consume("hang")) {
-    action.port_state = PortState::open;
+    action.port_state = PortState::open;  // it accepts connections, but nothing replies
   } else if (args.consume("close")) {
     action.port_state = PortState::resetting;
   }
@@ -295,11 +294,9 @@ ControlRequest parse_control_request(const Args& args,
 }
 
 FaultTrigger parse_trigger(std::string_view text, const std::vector<cluster::Endpoint>& nodes) {
-  const Args args = split_control_line(text);
-  ArgReader reader(args, nodes);
-  const ControlRequest request = parse_at(reader);
-  reader.expect_end();
-  return std::get<FaultTrigger>(request);
+  Args args = split_control_line(text);
+  args.insert(args.begin(), "at");
+  return std::get<FaultTrigger>(parse_control_request(args, nodes));
 }
 
 std::string format_action(const Action& action) {

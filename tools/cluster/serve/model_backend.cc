@@ -58,7 +58,7 @@ class ModelBackend final : public NodeBackend {
     auto command = std::make_shared<protocol::Command>();
     command->args = std::move(args);
     command->connection = id;
-    command->external = true;
+    command->external = true;  // the node requires the password, if it has one
     cluster_->post(cluster_->nodes()[node], std::move(command));
   }
 
@@ -99,7 +99,7 @@ class ModelBackend final : public NodeBackend {
   }
 
   NodeOutput serialize(const cluster::ClientEvent& event) const {
-    if (!event.reply) return {NodeOutput::Kind::reset, event.connection};
+    if (!event.reply) return {NodeOutput::Kind::reset, event.connection};  // the call has failed
     NodeOutput output{.kind = event.solicited ? NodeOutput::Kind::reply : NodeOutput::Kind::push,
                       .connection = event.connection,
                       .summary = protocol::to_text(*event.reply),
@@ -107,7 +107,7 @@ class ModelBackend final : public NodeBackend {
     const auto& connections = get_node(index(event.node)).state().memory.connections;
     const auto it =
         connections.find({.actor = cluster_->external_client(), .connection = event.connection});
-    const int resp_version = it == connections.end() ? 2 : it->second.protocol;
+    const int resp_version = it == connections.end() ? 2 : it->second.protocol;  // set by HELLO
     protocol::append_reply(output.bytes, *event.reply, resp_version);
     return output;
   }

@@ -52,7 +52,7 @@ const char* format_progress(oper::Progress progress) {
 
 Json operator_to_json(const oper::Operator& oper) {
   const oper::OperatorState& state = oper.state();
-  Json out = {{"finished", state.finished}};
+  Json out = {{"finished", state.finished}};  // the number of finished steps
   const bool has_next = state.finished < oper.plan().size();
   out["next"] = has_next ? Json(oper.plan()[state.finished].label.value) : Json();
   out["progress"] = format_progress(state.progress);
@@ -73,8 +73,8 @@ Json nodes_to_json(const ClusterServer& server) {
                   {"status", cluster::format_status(server.status(i))}};
     if (nodes[i].view) {
       entry.update(view_to_json(*nodes[i].view, names));
-      const bool is_known = server.has_model_nodes() || server.status(i) == sim::Status::up;
-      entry["keys"] = is_known ? Json(server.nodes().count_keys(i)) : Json();
+      const bool can_count_keys = server.has_model_nodes() || server.status(i) == sim::Status::up;
+      entry["keys"] = can_count_keys ? Json(server.nodes().count_keys(i)) : Json();
     } else {
       entry["error"] = nodes[i].error;
     }

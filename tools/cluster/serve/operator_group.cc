@@ -12,7 +12,7 @@ OperatorGroup::OperatorGroup(const scenario::Scenario& scenario, const std::stri
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
   ids_ = compiled.roles->operators;
   std::map<sim::ActorId, sim::Process*> processes;
-  for (const sim::ActorId id : ids_) {
+  for (const sim::ActorId id : ids_) {  // copies each operator, to give its MIGRATE the password
     const auto& initial =
         dynamic_cast<const oper::Operator&>(*compiled.system->spec().actors[index(id)]);
     oper::OperatorConfig config = initial.config();
@@ -27,7 +27,7 @@ OperatorGroup::OperatorGroup(const scenario::Scenario& scenario, const std::stri
 }
 
 bool OperatorGroup::step(std::size_t position) {
-  driver_->schedule_enabled_steps();
+  driver_->schedule_enabled_steps();  // fills `next_commands_` through schedule_step()
   const std::function<void()> send_next_command = std::exchange(next_commands_[ids_[position]], {});
   const std::size_t calls_before = calls_.size();
   if (send_next_command) send_next_command();
@@ -36,7 +36,7 @@ bool OperatorGroup::step(std::size_t position) {
 
 void OperatorGroup::deliver_replies() {
   for (auto it = calls_.begin(); it != calls_.end();) {
-    const auto call = it++;
+    const auto call = it++;  // advances first, since the entry may be erased
     const cluster::CallResult result = cluster_.poll(call->first);
     if (!result.complete) continue;
     const cluster::ReplyHandler on_reply = std::move(call->second);
@@ -53,7 +53,7 @@ void OperatorGroup::schedule_step(sim::ActorId actor, const sim::EnabledStep& st
 
 void OperatorGroup::send_command(sim::ActorId actor, sim::ActorId node,
                                  const protocol::Command& command, cluster::ReplyHandler on_reply) {
-  const auto connection = static_cast<std::uint32_t>(index(actor));
+  const auto connection = static_cast<std::uint32_t>(index(actor));  // one per operator
   const std::string& name = cluster_.endpoints()[index(node)].name;
   calls_[cluster_.send_async(name, command.args, connection)] = std::move(on_reply);
 }

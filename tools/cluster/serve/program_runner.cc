@@ -32,7 +32,7 @@ ProgramRunner::ProgramRunner(boost::asio::io_context& io, const ProgramOptions& 
     if (!error) exited_ = true;
   });
   if (const int listener = interceptor_.receive_listener(); listener >= 0) {
-    sleep_event_.assign(dup(listener));
+    sleep_event_.assign(dup(listener));  // readable while a sleep is pending
     intercept_sleeps();
   }
 }
@@ -51,7 +51,7 @@ void ProgramRunner::intercept_sleeps() {
       if (skips_sleeps_) {
         sleep_ = sleep;
       } else {
-        interceptor_.release(*sleep);
+        interceptor_.release(*sleep);  // it takes real time
       }
     }
     intercept_sleeps();
@@ -81,10 +81,10 @@ void ProgramRunner::try_skip_sleep() {
   if (!is_sleeping()) return;
   const os::SleepInterceptor::Sleep sleep = *std::exchange(sleep_, std::nullopt);
   sleep_cpu_time_.reset();
-  end_wait();
+  end_wait();  // reports a real wait that preceded the sleep
   options_.on_wait(sleep.time, /*is_real=*/false);
   flush_();
-  interceptor_.complete(sleep);
+  interceptor_.complete(sleep);  // the program's call returns now
 }
 
 void ProgramRunner::report_real_wait() {

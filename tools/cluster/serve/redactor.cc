@@ -36,7 +36,7 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
     for (std::size_t i = has_username ? 2 : 1; i < args.size(); ++i) redact(i);
   } else if (is(0, "HELLO")) {  // HELLO version [AUTH username password]
     for (std::size_t i = 1; i < args.size(); ++i) {
-      if (is(i, "AUTH")) redact(std::min(i + 2, args.size() - 1));
+      if (is(i, "AUTH")) redact(std::min(i + 2, args.size() - 1));  // even without a username
     }
   } else if (is(0, "MIGRATE")) {  // MIGRATE host port key db timeout [option...]
     constexpr std::size_t kFirstOption = 6;
@@ -51,7 +51,7 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
     }
   } else if (is(0, "ACL") && is(1, "SETUSER")) {  // ACL SETUSER name [>secret | <secret | #hash]...
     for (std::size_t i = 3; i < args.size(); ++i) {
-      if (args[i].find_first_of("><#!") == 0)
+      if (args[i].find_first_of("><#!") == 0)  // adds or removes a password or a hash
         args[i] = args[i][0] + redact_password(args[i].substr(1));
     }
   }

@@ -1,21 +1,15 @@
 #include "tools/cluster/serve/reply_splitter.h"
 
-#include <algorithm>
-
 #include "models/protocol/reply_reader.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
+#include "tools/cluster/cluster.h"
 
 namespace slotlab::serve {
 namespace {
 
 constexpr std::size_t kMaxDecodedFrameBytes = std::size_t{64} << 10;
 constexpr std::size_t kMaxQuotedFrameBytes = 300;
-
-bool begins_with_args(const protocol::Args& args, std::initializer_list<std::string_view> prefix) {
-  return args.size() >= prefix.size() &&
-         std::equal(prefix.begin(), prefix.end(), args.begin(), equals_ignore_case);
-}
 
 // Returns a RESP2 reply in the text form used for model nodes, or else the first bytes of `frame`.
 std::string summarize_frame(std::string_view frame) {
@@ -36,14 +30,14 @@ std::string summarize_frame(std::string_view frame) {
 
 void ReplySplitter::begin_command(const protocol::Args& args) {
   const bool was_silent = mode_ != ReplyMode::on;
-  if (begins_with_args(args, {"CLIENT", "REPLY", "OFF"})) {
+  if (cluster::is_call_of(args, "CLIENT REPLY OFF")) {
     mode_ = ReplyMode::off;
   } else if (mode_ != ReplyMode::off) {  // SKIP lasts for one command; only next() ends OFF.
-    mode_ = begins_with_args(args, {"CLIENT", "REPLY", "SKIP"}) ? ReplyMode::skip : ReplyMode::on;
+    mode_ = cluster::is_call_of(args, "CLIENT REPLY SKIP") ? ReplyMode::skip : ReplyMode::on;
   }
-  raw_ = raw_ || begins_with_args(args, {"SYNC"}) || begins_with_args(args, {"PSYNC"});
+  raw_ = raw_ || cluster::is_call_of(args, "SYNC") || cluster::is_call_of(args, "PSYNC");
   const bool is_ack =
-      begins_with_args(args, {"REPLCONF", "ACK"}) || begins_with_args(args, {"REPLCONF", "GETACK"});
+      cluster::is_call_of(args, "REPLCONF ACK") || cluster::is_call_of(args, "REPLCONF GETACK");
   pending_ = {.may_be_silent = was_silent || mode_ != ReplyMode::on || raw_ || is_ack,
               .replies_with_push = to_lower(args[0]).ends_with("subscribe")};
 }
@@ -59,7 +53,7 @@ void ReplySplitter::feed(std::string_view bytes) {
 bool ReplySplitter::scan_value() {
   const auto token = protocol::scan_token(std::string_view(buffer_).substr(scanned_));
   if (!token || token->size > buffer_.size() - scanned_) return false;
-  missing_values_ += token->items;
+  missing_values_ += token->items;  // 0 for a scalar
   // A RESP3 attribute ('|') only annotates the next value, so it does not count as a value itself.
   if (!token->line.starts_with('|')) --missing_values_;
   scanned_ += token->size;
@@ -86,7 +80,7 @@ std::optional<NodeOutput> ReplySplitter::next() {
   NodeOutput output{.bytes = take_frame()};
   if (output.bytes.empty()) {
     if (!pending_ || !pending_->may_be_silent) return std::nullopt;
-    pending_.reset();
+    pending_.reset();  // the server has stayed silent, so the reply is empty
     return output;
   }
   output.summary = summarize_frame(output.bytes);

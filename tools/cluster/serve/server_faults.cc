@@ -19,16 +19,16 @@ void ClusterServer::inject(const sim::Fault& fault, PortState port_state) {
   if (fault.kind == sim::FaultKind::pause && fault.recovery) resume_clients(node);
   if (!is_crash) return;
   if (fault.recovery) port_state = PortState::open;
-  pending_disconnects_.erase(node);
-  if (port_state != PortState::open) close_connections(node);
+  pending_disconnects_.erase(node);  // a crashed node has no connections left to close
+  if (port_state != PortState::open) close_connections(node);  // `open` leaves them hanging
   transport_.set_port_state(node, port_state);
-  deliver_events();
+  deliver_output();
 }
 
 void ClusterServer::resume_clients(std::size_t node) {
   for (const ConnectionId id : pending_disconnects_[node]) nodes_->disconnect(id, node);
   pending_disconnects_.erase(node);
-  deliver_events();
+  deliver_output();
   for (const auto& [id, client] : clients_) {
     if (client.node == node && !client.busy) transport_.notify_ready(id);
   }
@@ -90,12 +90,13 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
   const auto* command_fault = std::get_if<CommandFault>(&trigger.action);
   scheduled.attempted = true;
   try {
-    if (injection != nullptr && injection->fault.kind == sim::FaultKind::abort) {
+    if (injection != nullptr && injection->fault.kind == sim::FaultKind::abort) {  // "at 5 abort"
       if (!transport_.kill_program()) throw cluster::FaultError("no program is running");
+      // Closing the connection keeps the killed program's command from being executed.
       if (trigger.timing == FaultTrigger::Timing::before) close_connection(id, /*abruptly=*/false);
     } else if (injection != nullptr && injection->fault.kind == sim::FaultKind::drop_reply) {
       fail_command(id, CommandFault::Kind::drop_reply);
-    } else if (command_fault != nullptr && command_fault->node.empty()) {
+    } else if (command_fault != nullptr && command_fault->node.empty()) {  // "at 5 close" or "hang"
       fail_command(id, command_fault->kind);
     } else {
       apply_action(*this, trigger.action);

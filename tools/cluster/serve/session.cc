@@ -94,7 +94,7 @@ ClusterServerOptions make_replay_options(const sim::Trace& trace, const std::str
 
 // Resubmits the event if it is the input of a client. Replies and closes follow from the inputs.
 void replay_client_input(ClusterServer& server, const sim::EventId& event) {
-  const auto client = read_number<ConnectionId>(event.actor);
+  const auto client = read_number<ConnectionId>(event.actor);  // `event.peer` names the node
   if (!client) return;
   if (event.kind == sim::EventKind::connect) {
     for (std::size_t node = 0; node < server.node_count(); ++node) {
@@ -130,6 +130,7 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
   trace.scenario_text = text;
   if (!options.scenario.servers.password.empty()) {
     scenario::Scenario redacted = scenario::load_for_serving(text, options.scenario.file);
+    // This yields "(secret-1)", which also stands for this password in the recorded commands.
     redacted.servers.password = Redactor().redact_password(redacted.servers.password);
     trace.scenario_text = scenario::to_yaml(redacted);
   }

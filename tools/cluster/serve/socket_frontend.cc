@@ -98,7 +98,7 @@ class SocketFrontend::Impl final : public Transport {
       if (!error) io_.stop();
     });
     if (options_.input >= 0) read_input();
-    dispatch([] {});
+    dispatch([] {});  // arms the timer
     io_.run();
   }
 
@@ -204,7 +204,7 @@ class SocketFrontend::Impl final : public Transport {
 
   template <class Event>
   void dispatch(Event event) {
-    if (program_) program_->end_wait();
+    if (program_) program_->end_wait();  // the time that it has waited passes in the cluster first
     server_->advance_to(virtual_now());
     event();
     process_work();
@@ -276,7 +276,6 @@ class SocketFrontend::Impl final : public Transport {
     return error ? 0 : size;
   }
 
-  // Submits the peer's complete commands in order.
   void submit_commands(const PeerPtr& peer) {
     try {
       while (!peer->closing && peer->unwritten() <= limits_.soft_output &&
@@ -394,7 +393,7 @@ class SocketFrontend::Impl final : public Transport {
 
   FrontendOptions options_;
   BufferLimits limits_;
-  asio::io_context io_{1};
+  asio::io_context io_{1};  // one thread
   asio::steady_timer timer_{io_};
   asio::posix::stream_descriptor input_{io_};
   std::vector<Port> ports_;                 // the node ports, then the control port
@@ -407,7 +406,7 @@ class SocketFrontend::Impl final : public Transport {
   std::deque<PeerPtr> work_queue_;  // peers that may have pending input or output
   std::array<char, std::size_t{64} << 10> chunk_;
   std::string input_buffer_;
-  std::optional<ProgramRunner> program_;
+  std::optional<ProgramRunner> program_;     // set during run_program()
   std::uint64_t real_origin_ = 0;            // real time at virtual_origin_, in microseconds
   sim::Instant virtual_origin_;              // virtual time at real_origin_
   std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds

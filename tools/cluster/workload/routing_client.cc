@@ -28,7 +28,7 @@ void RoutingClient::execute(protocol::Args args, ExchangeHandler on_done) {
     const std::string& seed = nodes[(failures_ + skipped) % nodes.size()].name;
     if (!loop_.foreign_nodes.contains(seed)) return send_to(seed);
   }
-  send_to(nodes[failures_ % nodes.size()].name);
+  send_to(nodes[failures_ % nodes.size()].name);  // all nodes may be foreign
 }
 
 void RoutingClient::send_to(const std::string& node) {
@@ -62,6 +62,7 @@ void RoutingClient::on_reply(const Exchange& exchange) {
 }
 
 std::optional<protocol::Reply> RoutingClient::read(const protocol::Args& args) {
+  // One attempt for the cached owner, and one for each node as the first contact.
   for (std::size_t attempt = 0; attempt <= loop_.cluster().endpoints().size(); ++attempt) {
     std::optional<Exchange> result;
     execute(args, [&](const Exchange& exchange) { result = exchange; });

@@ -12,7 +12,6 @@
 
 namespace slotlab::cluster {
 
-// One command with its outcome.
 struct Exchange {
   std::string node = {};
   protocol::Args args = {};

@@ -29,7 +29,7 @@ protocol::Args make_write_command(DataType type, const std::string& key,
       return {"ZADD", key, element, element};
     case DataType::stream:
       return {"XADD", key, "*", "element", element};
-    case DataType::expiry:
+    case DataType::expiry:  // a string with a TTL
       break;
   }
   return {"SET", key, element, "EX", kLongExpirySeconds};
@@ -58,10 +58,10 @@ protocol::Args make_read_command(DataType type, const std::string& key) {
 
 void record_write(client::Register& history, const client::RegisterValue& value,
                   const std::optional<protocol::Reply>& reply) {
-  if (reply && reply->is_error()) return;
+  if (reply && reply->is_error()) return;  // a rejected write has no effect
   const client::OpId id =
       history.begin({value ? client::OpKind::write : client::OpKind::remove, value.value_or("")});
-  if (!reply) return;
+  if (!reply) return;  // the write stays pending
   // The reply to DEL shows whether the key existed; for other writes, `deleted` is ignored. If the
   // reply contradicts the history, restart the history here, because only reads report a lost key.
   const auto deleted = reply->number > 0 ? client::RegisterValue("") : std::nullopt;
@@ -130,7 +130,7 @@ void Workload::send_next_command() {
       const std::uint64_t lifetime_ms = 1 + random_.between(0, duration_ms / 4);
       args = {"SET", key, "short-lived", "PX", std::to_string(lifetime_ms)};
     } else {
-      args = {"EXISTS", key, make_key(tag, DataType::expiry)};
+      args = {"EXISTS", key, make_key(tag, DataType::expiry)};  // a multi-key command
     }
   }
   client_.execute(std::move(args), [this](const Exchange&) { schedule_next_command(); });

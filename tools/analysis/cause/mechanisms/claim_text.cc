@@ -33,8 +33,8 @@ std::string describe_claim(const Candidate& c) {
   const bool is_stale = !c.peer_claims() || c.is_peer_down;
   const bool is_relayed = !c.sender.empty() && c.sender != c.peer;
   if (is_stale && is_relayed) return describe_relayed_claim(c);
-  if (!c.peer_claims()) {
-    if (c.sender.empty())
+  if (!c.peer_claims()) {  // in the peer's own view
+    if (c.sender.empty())  // The sender of the message is unknown.
       return c.format("An outdated message tells {node} that {peer} owns {slot}");
     return c.format("{peer} has given up {slot}, but its delayed heartbeat still claims it");
   }
@@ -47,10 +47,11 @@ std::string describe_claim(const Candidate& c) {
 }
 
 std::string describe_effect_of_yield(const Candidate& c) {
-  if (!c.is_about_key()) {
+  if (!c.is_about_key()) {  // The violation names a slot, but no key.
     if (!c.has_ever_claimed(c.peer)) return c.format(", although {peer} never claims it");
     return c.has_peer_lost_slot() ? " too" : "";
   }
+  // has_key() means that the node has stored the key, and the new owner lacks it.
   if (!c.has_key()) return c.damage.write ? c.format(" with its last write of {key}") : "";
   if (!c.deletes_key()) return c.format(", although {peer} lacks {key}");
   return c.format(" and deletes {key}, which {peer} {}",
@@ -83,7 +84,7 @@ std::string describe_epoch_origin(const Candidate& c, const Change* bump) {
                            : c.format("importing slot {}", gain->slots.front().first);
 }
 
-// Says why a node gets no new config epoch when it takes the slot. Empty if it gets one.
+// Says why a node gets no new config epoch when it takes the slot (`gain`). Empty if it gets one.
 // SOURCE: Redis 7.0.15, the SETSLOT NODE branch of clusterCommand in src/cluster.c.
 std::string describe_missing_bump(const Candidate& c, const Change* gain) {
   if (gain == nullptr || is_after(c.find_new_epoch(gain->node), gain)) return {};

@@ -1,6 +1,7 @@
 // Recognizes the changes that can damage any slot: two clusters merge, a node runs too old a
 // release, an election is invalid, or a master loses its ID. For example, a second vote of A's
 // shard yields "A votes in epoch 5. A1 then replaces it, and votes in that epoch again."
+// `c` is a change of `c.node`. kCampaign and finding(N) say where docs/ describes a mechanism.
 #include "models/properties/violation_kinds.h"
 #include "tools/analysis/cause/mechanisms/mechanisms.h"
 
@@ -12,9 +13,9 @@ namespace {
 bool claims_at_start(const Candidate& c) {
   const auto is_merge = [](const Change& each) { return each.kind == Kind::merge; };
   const Change* const join = c.find_next(is_merge);
-  if (c.reason != Reason::other || !c.peer.empty() || !c.find_last(c.node, Kind::start))
-    return false;
-  if (!has_reason(join, Reason::command)) return false;
+  const bool takes_unowned_slots_unasked = c.peer.empty() && c.reason == Reason::other;
+  if (!takes_unowned_slots_unasked || !c.find_last(c.node, Kind::start)) return false;
+  if (!has_reason(join, Reason::command)) return false;  // by CLUSTER MEET or a tool
   const bool takes_part = c.node == join->node || c.node == join->peer;
   return takes_part && !intersect_ranges(c.slots, join->slots).empty();
 }
@@ -41,7 +42,7 @@ OptionalMatch match_rejected_payload(const Candidate& c) {
   constexpr Mechanism kOnReplica{"An old replica rejects migrated keys", finding(2)};
   constexpr Mechanism kOnMaster{"An old master rejects the keys of an atomic migration",
                                 finding(3)};
-  if (c.kind != Kind::rejected_payload || !c.after) return {};
+  if (c.kind != Kind::rejected_payload || !c.after) return {};  // `after` is the node's view.
   return c.match(c.after->myself().replica ? kOnReplica : kOnMaster,
                  "{node} runs an older release, and rejects the RDB version of a migrated key. The "
                  "migration continues without it.");

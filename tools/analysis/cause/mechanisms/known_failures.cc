@@ -1,6 +1,7 @@
 // Recognizes the step at which a known failure happens; most are in docs/findings.md. For example,
 // if the change `c` promotes A1 before it has ever synced with A, the match is finding 9.
-// match_known_failure(), at the end, selects a function by the kind of the change.
+// c.has_key() and c.has_slot() test whether `c` affects the key or the slot of the violation.
+// `before` and `after` are the views of `c.node`. kCampaign refers to docs/campaign.md.
 #include <algorithm>
 
 #include "sim/base/input_error.h"
@@ -31,7 +32,7 @@ bool is_replica_migration(const Candidate& c) {
 // `c.node` replaces its master `c.peer`.
 // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover; Valkey 9.1.0, clusterFailoverReplaceYourPrimary
 OptionalMatch match_faulty_promotion(const Candidate& c) {
-  if (c.sync == Change::Sync::new_shard && c.has_key()) {
+  if (c.sync == Change::Sync::new_shard && c.has_key()) {  // no sync since it joined the shard
     std::string text =
         c.format("{node} is promoted before its first sync with {peer}, so it lacks {key}.");
     if (c.reason == Reason::manual || c.reason == Reason::old_votes)
@@ -62,7 +63,7 @@ OptionalMatch match_demotion(const Candidate& c) {
     return c.match({"An importing master loses its last slot", kCampaign},
                    "{node} becomes a replica of {peer} while it imports {slot}. The full sync "
                    "discards the keys that it has imported.");
-  const Change* const reset = c.find_last(c.peer, Kind::detachment);
+  const Change* const reset = c.find_last(c.peer, Kind::detachment);  // as by CLUSTER RESET
   const bool is_detached = is_after(reset, c.find_last(c.peer, Kind::follow));
   if (!is_detached || reset->peer != c.node || c.reason == Reason::command) return {};
   return c.match({"A master follows its replica after a reset", kCampaign},
@@ -97,7 +98,7 @@ OptionalMatch match_foreign_epoch(const Candidate& c) {
 // redis-cli --cluster fix makes `c.peer` claim the slot.
 // SOURCE: Redis 7.0.15, clusterManagerFixOpenSlot in src/redis-cli.c.
 OptionalMatch match_claim_by_fix(const Candidate& c) {
-  const Change* const claim = c.find_new_claim();
+  const Change* const claim = c.find_new_claim();  // of `c.peer`, if later than that of `c.node`
   if (!has_reason(claim, Reason::fix)) return {};
   if (!c.is_migrating(c.before) && !c.is_importing(claim->before))
     return c.match({"fix takes the slots of a running master", kCampaign},
@@ -200,7 +201,7 @@ OptionalMatch match_faulty_release(const Candidate& c) {
     return c.match(
         kPowerLoss,
         "{node} forgets that it owns {slot}, because it has not synced nodes.conf to disk.");
-  if (c.reason == Reason::unclaimed && c.find_claim(c.node))
+  if (c.reason == Reason::unclaimed && c.find_claim(c.node))  // It saw the owner drop the slot.
     return c.match("A node accepts any claim to a slot that was dropped", "{}", describe_yield(c));
   if (auto match = match_undone_claim(c)) return match;
   if (auto match = match_claim_by_fix(c)) return match;

@@ -1,7 +1,8 @@
 // Recognizes a change that harmless runs have too, but that can have done the damage in this run.
 // For example, if the key k is lost, and the change `c` promotes a replica that lacks k, the match
 // is "A1 replaces A before it has received the write of the key k."
-// match_risk(), at the end, selects a function by the kind of the change.
+// c.has_key() and c.has_slot() test whether `c` affects the key or the slot of the violation.
+// `c.damage.write` is the lost write, if any. Reason::fix stands for redis-cli --cluster fix.
 #include "tools/analysis/cause/mechanisms/mechanisms.h"
 
 namespace slotlab::cause {
@@ -17,7 +18,7 @@ bool may_keep_key(const Candidate& c) {
 
 // `c.node` replaces its master `c.peer` without some of its data.
 OptionalMatch match_missed_data(const Candidate& c) {
-  if (!c.peer_view || c.has_acknowledged(c.node)) return {};
+  if (!c.peer_view || c.has_acknowledged(c.node)) return {};  // It took the write itself.
   const bool has_caught_up = c.reason == Reason::manual && c.sync == Change::Sync::done;
   const bool follows_write = c.has_acknowledged(c.peer) && c.damage.write->time <= c.time;
   const bool misses_write = follows_write && !has_caught_up;
@@ -96,7 +97,7 @@ OptionalMatch match_risky_release(const Candidate& c) {
     return c.match("A replaced master accepts writes",
                    "{peer} replaces {node}, which accepts writes until it learns of this.");
   }
-  if (c.peer_claims()) {
+  if (c.peer_claims()) {  // The slot has an owner, so only data can be lost.
     const bool loses_write =
         c.has_write_after_claim() && (!c.is_model() || c.damage.write->time <= c.time);
     if (!c.has_key() && !loses_write) return {};
@@ -104,7 +105,7 @@ OptionalMatch match_risky_release(const Candidate& c) {
   }
   const bool is_taken_later =
       c.find_next([&](const Change& each) { return each.kind == Kind::gain && c.has_slot(each); });
-  if (!c.has_key() && is_taken_later) return {};
+  if (!c.has_key() && is_taken_later) return {};  // Neither a key nor the slot is lost.
   if (c.reason == Reason::command)
     return c.match("SETSLOT gives a slot to a node that does not take it",
                    "{Command} makes {node} give {slot} to {peer}, but {peer} {}.",
@@ -139,7 +140,7 @@ OptionalMatch match_circular_migration(const Candidate& c) {
     return c.match(
         "A node migrates a slot to itself",
         "{node} is migrating {slot} to itself, so it does not redirect for a key that has moved.");
-  if (!c.peer_view || c.is_about_key()) return {};
+  if (!c.peer_view || c.is_about_key()) return {};  // A deadlock explains no lost key.
   for (const protocol::OpenSlot& open : c.peer_view->myself().migrating) {
     if (open.id != c.after->myself().id || open.slot == c.damage.slot) continue;
     return c.match(

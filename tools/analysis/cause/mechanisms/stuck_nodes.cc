@@ -15,7 +15,7 @@ constexpr Mechanism kUnfinished{"A migration is left unfinished"};
 // For example ", as only 1 of 3 is left". Empty if a majority of the masters with slots is running.
 std::string describe_missing_majority(const Candidate& c) {
   unsigned running = 0, total = 0;
-  for (const protocol::NodeLine& line : c.after->nodes) {
+  for (const protocol::NodeLine& line : c.after->nodes) {  // `after` is the final view of the node.
     if (line.slots.empty()) continue;
     const History::Node* const voter = c.history->find_node(c.history->find_name(line.id));
     if (voter != nullptr && voter->view && c.history->is_running(*voter)) ++running;
@@ -26,6 +26,7 @@ std::string describe_missing_majority(const Candidate& c) {
   return c.format(", as only {} of {} {} left", running, total, running == 1 ? "is" : "are");
 }
 
+// Whether the import begins right after a restart: a node then opens foreign slots that have keys.
 // SOURCE: Redis 7.0.15, verifyClusterConfigWithData.
 bool is_opened_at_start(const Candidate& c) {
   const Change* const opening = c.find_last_for_slot(c.node, Kind::import);
@@ -41,8 +42,7 @@ bool was_demoted_with_open_slot(const Candidate& c) {
          (c.is_importing(demotion->after) || c.is_migrating(demotion->after));
 }
 
-// Whether the last SETSLOT that the node has received for the slot is NODE or STABLE.
-bool has_closing_request(const Candidate& c) {
+bool last_setslot_closes_slot(const Candidate& c) {
   const Change* const last = c.find_last([&](const Change& each) {
     return each.is(Kind::request, c.node) && each.is_setslot(c.damage.slot);
   });
@@ -60,7 +60,7 @@ OptionalMatch match_missing_failover(const Candidate& c) {
     return c.match(mechanism, "{peer} is gone, and its {replica} {}does not replace it{}.",
                    is_synced ? "" : "has not synced and ", reason);
   };
-  const protocol::NodeLine& master = *c.find_listed_peer();
+  const protocol::NodeLine& master = *c.find_listed_peer();  // in the replica's CLUSTER NODES
   const std::string no_majority = describe_missing_majority(c);
   const Change* const election = c.find_last(c.node, Kind::candidacy);
   if (!c.history->has_automatic_failover() && no_majority.empty())
@@ -105,7 +105,7 @@ OptionalMatch match_open_slot(const Candidate& c) {
                    "The tool does not close the slot. Its last output is: {}",
                    printable(c.violation->values.at(1)));
   const char* const state = c.is_importing(c.after) ? "importing state" : "migrating state";
-  if (c.find_last(Kind::refusal))
+  if (c.find_last(Kind::refusal))  // An error reply has ended the procedure.
     return c.match(kUnfinished, "Nothing clears the {} of {node}.", state);
   if (was_demoted_with_open_slot(c))
     return c.match("A demoted master keeps its open slot",
@@ -120,7 +120,7 @@ OptionalMatch match_open_slot(const Candidate& c) {
                    "as importing, and never clears that.");
   if (c.peer_view && c.peer_view->myself().replica)
     return c.match(kUnfinished, "The {} on {node} does not follow the failover of {peer}.", state);
-  if (has_closing_request(c))
+  if (last_setslot_closes_slot(c))
     return c.match(kUnfinished, "{node} gets {command}, but ends in the {}.", state);
   return c.match(kUnfinished, "{node} stays in the {} until it gets SETSLOT NODE or STABLE.",
                  state);

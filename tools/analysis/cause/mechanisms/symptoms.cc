@@ -1,6 +1,7 @@
 // Describes the changes that show the damage without being its origin, such as "A becomes a replica
 // of B and discards its own data." match_symptom() reports one as the cause if nothing better is
 // known, and describe_context() adds one to another cause. Both select by the kind of the change.
+// `c` is a change of `c.node`, and `c.after` its view. The slot and key are those of the violation.
 #include <algorithm>
 
 #include "models/properties/names.h"
@@ -26,7 +27,7 @@ bool ends_last_claim(const Candidate& c) {
 OptionalMatch match_release_symptom(const Candidate& c) {
   if (c.violates(properties::kNoOrphanedKeys) && c.keeps_key(c.node)) {
     const Change* const claim = c.find_new_claim();
-    if (!has_reason(claim, Reason::atomic))
+    if (!has_reason(claim, Reason::atomic))  // `c.peer` has not taken it by an atomic migration.
       return c.match("A master keeps the keys of a lost slot",
                      "{node} loses {slot} to {peer}, and does not delete its keys.");
     if (is_after(c.find_last(c.peer, Kind::crash), claim))
@@ -51,8 +52,7 @@ std::string describe_last_release(const Candidate& c) {
   return c.peer.empty() ? "" : describe_yield(c);
 }
 
-// Whether `c.node` is a replica that has been a master.
-bool is_demoted(const Candidate& c) {
+bool is_demoted_master(const Candidate& c) {
   return c.after->myself().replica && c.find_last([&](const Change& each) {
     return each.is(Kind::follow, c.node) && each.before->myself().master;
   });
@@ -80,7 +80,7 @@ std::string describe_discard(const Candidate& c) {
 // `c.node` deletes the lost key.
 OptionalMatch match_deletion(const Candidate& c) {
   constexpr Mechanism kLastCopy{"The last copy of a key is deleted"};
-  if (is_demoted(c))
+  if (is_demoted_master(c))
     return c.match("A demoted master discards its data", "{}", describe_discard(c));
   if (!is_last_deletion(c)) return {};
   const Change* const request = c.find_last(c.node, Kind::request);
@@ -94,10 +94,10 @@ std::string describe_deletion_context(const Candidate& c) {
   const protocol::NodeLine& myself = c.after->myself();
   const Change* const promotion = c.find_replacement(c.node);
   const bool follows_successor = promotion && promotion->after->myself().id == myself.master_id;
-  if (is_demoted(c) && follows_successor) return describe_discard(c);
+  if (is_demoted_master(c) && follows_successor) return describe_discard(c);
   if (c.reason == Reason::atomic && is_last_deletion(c))
     return c.format("{node} abandons its import and deletes its copy.");
-  if (!c.is_migrating(c.after)) return {};
+  if (!c.is_migrating(c.after)) return {};  // MIGRATE is named only if its target is demoted.
   const std::string& target = myself.migrating.front().id;
   const bool is_target_demoted = c.find_next([&](const Change& each) {
     return each.kind == Kind::follow && each.after->myself().id == target;
@@ -132,7 +132,7 @@ OptionalMatch match_missed_key(const Candidate& c) {
 }
 
 OptionalMatch match_permanent_crash(const Candidate& c) {
-  if (c.history->is_running(*c.history->find_node(c.node))) return {};
+  if (c.history->is_running(*c.history->find_node(c.node))) return {};  // It has restarted.
   if (c.has_slot() && c.keeps_key(c.node))
     return c.match("A master is gone with a key", "{node} is gone with {key}.");
   if (c.violates(properties::kProcedureTerminates))

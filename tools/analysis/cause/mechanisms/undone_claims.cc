@@ -43,7 +43,7 @@ const Change* find_winning_bump(const Candidate& c, const Change& undone) {
 
 // The replica's config epoch was already too low when it was promoted.
 Match match_low_epoch(const Candidate& c, const Change& promotion) {
-  const protocol::Epoch rival = c.find_listed_owner()->epoch;
+  const protocol::Epoch rival = c.find_listed_owner()->epoch;  // the peer's, in the node's view
   const std::string origin = describe_epoch_origin(c, c.find_new_epoch(c.peer, rival));
   const std::string epoch =
       c.format("config epoch {}, which does not beat {peer}'s {}{}, so {peer} takes its slots back",
@@ -85,6 +85,7 @@ Match match_undone_failover(const Candidate& c, const Change& promotion) {
     const std::string action = "completes the import" + and_bumps;
     const Change* const restart = c.find_last(c.peer, Kind::start);
     const bool restarts_in_between = is_after(restart, &promotion) && is_after(bump, restart);
+    // In finding 8, a heartbeat ends the import. Only a run of the model can rule that out.
     const bool got_setslot_node = c.is_model() && !c.find_last(c.peer, Kind::unprompted_claim);
     if (bump->reason == Reason::import && restarts_in_between && !got_setslot_node)
       return match({"A restarted destination undoes a failover", finding(8)}, action);
@@ -145,7 +146,7 @@ OptionalMatch match_undone_import(const Candidate& c, const Change& gain) {
   const Change* const bump = find_winning_bump(c, gain);
   const std::string text = describe_import(c, gain) + describe_yield(c);
   if (bump || is_outranked) return c.match(classify_bump_of_source(c, bump), "{}", text);
-  if (c.is_command()) return {};
+  if (c.is_command()) return {};  // An operator has asked the node to give the slot back.
   return c.match("The destination returns a slot to the source", "{}", text);
 }
 

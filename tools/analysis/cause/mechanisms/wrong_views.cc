@@ -21,7 +21,7 @@ bool is_in_peers_cluster(const Candidate& c) {
 // SOURCE: Redis 7.0.15, the role change in clusterProcessPacket in src/cluster.c.
 std::string describe_unassignment(const Candidate& c) {
   const Change* const change = c.find_last_for_slot(c.node, Kind::owner_update);
-  if (change == nullptr || !change->peer.empty()) return {};
+  if (change == nullptr || !change->peer.empty()) return {};  // `peer` is the new owner.
   const protocol::NodeLine* const former =
       change->after->find_node(change->before->find_owner(c.damage.slot)->id);
   if (former == nullptr || !former->replica) return {};
@@ -103,7 +103,7 @@ std::string describe_weak_claim(const Candidate& c, const std::string& rival) {
 OptionalMatch match_wrong_owner(const Candidate& c) {
   if (auto match = match_tied_claims(c)) return match;
   if (auto match = match_unassigned_slot(c)) return match;
-  // In the model, a better reason is found later if the slot has no owner or is being imported.
+  // In the model, a later match explains a slot without an owner, or one that is being imported.
   const bool has_better_reason = c.is_model() && (c.peer.empty() || c.is_importing(c.after));
   const protocol::NodeLine* const listed = c.find_listed_owner();
   if (listed && listed->replica && !has_better_reason) return match_replica_with_slots(c, *listed);
@@ -122,7 +122,7 @@ OptionalMatch match_outranked_owner(const Candidate& c) {
   const protocol::NodeLine* const listed = c.find_listed_owner();
   if (!listed || !is_in_peers_cluster(c) || !lists_other_owner(c)) return {};
   const protocol::Epoch epoch = c.peer_view->myself().epoch;
-  if (listed->epoch < epoch) return {};
+  if (listed->epoch < epoch) return {};  // The owner's claim would win.
   const std::string rival = c.mention_id(listed->id);
   return c.match(
       "A former owner outranks the owner in one view",
@@ -178,7 +178,7 @@ OptionalMatch match_topology_reply(const Candidate& c) {
 
 OptionalMatch match_failure_flag(const Candidate& c) {
   if (c.violation->kind != properties::Violation::Kind::undetected_failure) return {};
-  if (c.violation->nodes != std::vector{c.peer, c.node}) return {};
+  if (c.violation->nodes != std::vector{c.peer, c.node}) return {};  // {dead node, observer}
   const protocol::NodeLine* const peer = c.find_listed_peer();
   if (!peer || !peer->slots.empty() || peer->fail) return {};
   return c.match({"A dead replica stays fail?", kCampaign},

@@ -38,7 +38,7 @@ std::string catch_query_error(const std::function<void()>& queries) {
     return {};
   } catch (const cluster::ConnectionError& error) {
     return format_query_error(error);
-  } catch (const InputError& error) {
+  } catch (const InputError& error) {  // only the parser of the node table throws this
     return "CLUSTER NODES: " + printable(error.message().substr(0, kMaxErrorBytes));
   }
 }
@@ -96,7 +96,7 @@ class ClusterProbe {
     for (NodeProbe& seed : seeds) {
       if (!seed.view) {
         out_.unknown.push_back(seed.address.text() + ": " + seed.facts.failure);
-      } else if (!out_.nodes.contains(seed.id)) {
+      } else if (!out_.nodes.contains(seed.id)) {  // two seeds may be the same node
         merge(seed);
       }
     }
@@ -115,12 +115,12 @@ class ClusterProbe {
     const bool any_connected =
         std::ranges::any_of(pending_, [](const auto& each) { return each.second.connected; });
     // Another server may have taken over a failing node's address, and must not get the password.
-    const bool skip_flagged = !transport_.migrate_auth().empty();
+    const bool has_password = !transport_.migrate_auth().empty();
     std::vector<NodeProbe> round;
     for (const auto& [id, line] : pending_) {
       if (any_connected && !line.connected) continue;
       round.push_back({get_address(line), id});
-      if (skip_flagged && flagged_.contains(id))
+      if (has_password && flagged_.contains(id))
         round.back().facts.failure = "a flagged node gets the password only if --from names it";
     }
     return round;
@@ -161,14 +161,14 @@ class ClusterProbe {
     attempt([&] { query_cluster_state(*session, own, facts); });
     attempt([&] { query_status(*session, own, facts); });
     if (options_.scope == ProbeScope::topology) return;
-    query_statistics(*session, facts);
+    query_statistics(*session, facts);  // this and the next two ignore error replies themselves
     facts.peer_port = query_peer_port(*session, self, transport_.uses_tls());
     facts.prefers_hostnames = query_prefers_hostnames(*session);
     if (self.replica) return;
     attempt([&] { query_key_counts(*session, facts); });
-    if (facts.version.empty()) return;
+    if (facts.version.empty()) return;  // INFO was refused, and the rest depends on the version
     attempt([&] { probe.jobs = query_jobs(*session, facts.version); });
-    query_write_pause(*session, self, facts);
+    query_write_pause(*session, self, facts);  // last, because it may leave the session unusable
   }
 
   void merge(NodeProbe& probe) {
@@ -178,6 +178,7 @@ class ClusterProbe {
     for (const protocol::NodeLine& line : probe.view->table.nodes) {
       if (line.fail || line.pfail) flagged_.insert(line.id);
       if (!get_address(line).is_known() || line.handshake || line.no_addr) continue;
+      // Queue the node. Once a connected peer has listed its address, keep that one.
       if (!out_.nodes.contains(line.id) && !pending_[line.id].connected) pending_[line.id] = line;
     }
     if (!facts.version.empty()) out_.versions.insert(facts.version);
@@ -280,11 +281,11 @@ class ClusterProbe {
       for (const auto& [slot, keys] : facts.keys.slots) ++holders[slot];
     }
     transport_.run_tasks(out_.views.size(), [&](std::size_t i) {
-      catch_query_error([&] { read_shared_slots(out_.views[i], holders); });
+      catch_query_error([&] { read_names_in_shared_slots(out_.views[i], holders); });
     });
   }
 
-  void read_shared_slots(const View& view, const std::vector<int>& holders) {
+  void read_names_in_shared_slots(const View& view, const std::vector<int>& holders) {
     NodeFacts& facts = out_.nodes.at(view.self()->id);
     if (!facts.failure.empty() || facts.uses_other_databases()) return;
     std::unique_ptr<Session> session;

@@ -39,7 +39,7 @@ std::string NodeFacts::describe_write_errors() const {
 }
 
 bool NodeFacts::uses_other_databases() const {
-  return databases && databases->size() > databases->count(0);
+  return databases && databases->upper_bound(0) != databases->end();
 }
 
 bool Evidence::supports_databases() const {

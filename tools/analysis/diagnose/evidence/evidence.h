@@ -131,7 +131,7 @@ struct Evidence {
 };
 
 // Returns `version` ("redis-7.0.15") if the model accepts it as a dialect, else the newest dialect
-// of that product that is not newer, else the oldest.
+// of that product that is not newer, else the oldest. Returns "" for an unknown product.
 std::string find_nearest_dialect(const std::string& version);
 
 struct ServerRelease {

@@ -29,7 +29,7 @@ bool read_database(std::string_view name, std::string_view value, NodeFacts& fac
   if (!database || !count || *count < 0 || *count > kMaxKeyCount) return false;
   if (!facts.databases) facts.databases.emplace();
   (*facts.databases)[*database] = *count;
-  facts.replication.keys = 0;
+  facts.replication.keys = 0;  // recomputed as the total of the databases so far
   for (const auto& [number, keys] : *facts.databases)
     *facts.replication.keys += std::uint64_t(keys);
   return facts.databases->size() <= kMaxDatabases;
@@ -125,12 +125,12 @@ void read_statistic(std::string_view name, std::string_view value, Statistics& s
 
 bool read_info_line(std::string_view line, NodeFacts& facts) {
   if (line.ends_with('\r')) line.remove_suffix(1);
-  if (line == "# Keyspace") {
+  if (line == "# Keyspace") {  // an empty node has this heading, but no "db" line
     facts.databases.emplace();
     facts.replication.keys = 0;
   }
   const auto field = protocol::split_info_line(line);
-  if (!field) return true;
+  if (!field) return true;  // a heading or a blank line
   const auto [name, value] = *field;
   if (!is_valid_info_value(name, value)) return false;
   // Only digits may follow "db", because Redis 8 also has fields such as db0_distrib_strings_sizes.

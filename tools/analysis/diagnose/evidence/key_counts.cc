@@ -77,7 +77,7 @@ std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t dat
                                              bool hides_keys) {
   const Args scan_command = {"SCAN", "0", "COUNT", std::to_string(10 * kSmallDatabaseKeys)};
   const Reply scan = session.call(scan_command);
-  if (scan.items.size() != 2) return std::nullopt;
+  if (scan.items.size() != 2) return std::nullopt;  // the cursor and the keys
   std::set<Slot> slots;
   for (const Reply& key : scan.items[1].items) slots.insert(protocol::key_slot(key.text));
   std::vector<Args> commands = make_count_commands(slots);
@@ -118,7 +118,8 @@ void query_key_counts(Session& session, NodeFacts& facts) {
   const auto dialect = protocol::find_dialect(find_nearest_dialect(facts.version));
   const bool hides_keys = !dialect || dialect->has(protocol::Rule::unowned_keys_hidden);
   const Reply keyspace = session.call({"INFO", "keyspace"});
-  if (keyspace.is_error()) {  // keep the counts of database 0 before parse_keyspace() throws
+  // If INFO is refused, parse_keyspace() throws below. First store what can be read: database 0.
+  if (keyspace.is_error()) {
     std::vector<Reply> replies = session.call_all(make_count_commands(kAllSlots));
     replies.back() = Reply::bulk("# Keyspace");  // an empty section replaces the error
     for (const auto& [slot, count] : parse_counts(kAllSlots, replies, /*database=*/0).by_slot)

@@ -155,9 +155,9 @@ void query_status(Session& session, const View& view, NodeFacts& facts) {
   const ServerRelease release = parse_release(facts.version);
   const bool reports_shards = release.product == "valkey" || release.is_at_least(8, 0);
   if (lists_failing_master && view.self()->master && reports_shards) {
-    facts.shard = query_shard(session, view.self()->id);
+    facts.shard = query_shard(session, view.self()->id);  // shows whether it replaced that master
   }
-  if (facts.good_replicas) {
+  if (facts.good_replicas) {  // INFO has this field only if min-replicas-to-write is set
     facts.required_replicas =
         read_number<std::uint64_t>(query_parameter(session, "min-replicas-to-write"));
   }
@@ -180,10 +180,10 @@ void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFac
   const ServerRelease release = parse_release(facts.version);
   const bool info_reports_pause = release.product == "valkey" && release.is_at_least(9, 0);
   if (self.slots.empty() || info_reports_pause) return;
-  const protocol::SlotRange owned = std::ranges::max(
+  const protocol::SlotRange widest = std::ranges::max(
       self.slots, {}, [](const protocol::SlotRange& range) { return range.last - range.first; });
   int tag = 0;  // must hash to an owned slot, so that the node does not redirect
-  while (!contains_slot(protocol::SlotRanges{owned}, protocol::key_slot(std::to_string(tag))))
+  while (!contains_slot(protocol::SlotRanges{widest}, protocol::key_slot(std::to_string(tag))))
     ++tag;
   try {
     session.call({"PFCOUNT", "slotlab-pause-probe{" + std::to_string(tag) + "}"});
@@ -201,10 +201,10 @@ std::uint16_t query_peer_port(Session& session, const protocol::NodeLine& self,
   const std::string tls_cluster = query_parameter(session, "tls-cluster");
   if (tls_cluster.empty()) return infer_peer_port(session, self);
   if ((tls_cluster == "yes") == session_uses_tls) return 0;
-  const Args parameters =
+  const Args by_precedence =
       tls_cluster == "yes" ? Args{"cluster-announce-tls-port", "cluster-announce-port", "tls-port"}
                            : Args{"cluster-announce-port", "port"};
-  for (const std::string& name : parameters) {
+  for (const std::string& name : by_precedence) {
     const auto port = read_number<std::uint16_t>(query_parameter(session, name));
     if (port && *port != 0) return *port;
   }

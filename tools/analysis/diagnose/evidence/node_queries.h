@@ -27,7 +27,6 @@ void query_cluster_state(Session& session, View& view, NodeFacts& facts);
 void query_status(Session& session, const View& view, NodeFacts& facts);
 // Sends INFO commandstats. Error replies are ignored.
 void query_statistics(Session& session, NodeFacts& facts);
-// Sends INFO.
 ReplicationState query_replication(Session& session);
 
 // Returns the port to which other nodes must send MIGRATE, or 0 if it is the one in `self`. They

@@ -1,4 +1,3 @@
-// Splits each file into views. protocol::parse_nodes_text() parses the lines.
 #include "tools/analysis/diagnose/evidence/saved_views.h"
 
 #include <algorithm>
@@ -36,7 +35,7 @@ bool is_command_line(const std::vector<std::string_view>& words) {
   const auto is_prompt = [](std::string_view word) {
     return word.ends_with('$') || word.ends_with('#') || word.ends_with('>');
   };
-  // A later prompt follows output that lacks its final newline, so that line must not be skipped.
+  // The prompt must start the line. A later one follows a node line that lacks its newline.
   constexpr std::size_t kMaxPromptWords = 3;  // "(venv) [root@host data]#"
   const auto start = std::span(words).first(std::min(count, kMaxPromptWords));
   return words.front().ends_with("-cli") || std::ranges::any_of(start, is_prompt);
@@ -66,7 +65,7 @@ class SavedFileParser {
   void parse(std::string_view text) {
     const std::size_t earlier_views = views_.size();
     for (const std::string_view line : split(text, '\n')) {
-      ++number_;
+      ++line_number_;
       read_line(line);
     }
     finish_view();
@@ -83,7 +82,7 @@ class SavedFileParser {
     } else if (is_command_line(words)) {
       finish_view();
       require_output();
-      command_line_ = number_;
+      command_line_ = line_number_;
     } else if (words.front() == "vars" && !view_.table.nodes.empty()) {
       read_epochs(words);
       finish_view();
@@ -92,16 +91,16 @@ class SavedFileParser {
     } else if (line.starts_with("Warning: Using a password") && words.back() == "safe.") {
       // This is the warning of redis-cli about its -a option.
     } else {
-      reject_input(file_, number_, "this line is neither CLUSTER NODES output nor nodes.conf");
+      reject_input(file_, line_number_, "this line is neither CLUSTER NODES output nor nodes.conf");
     }
   }
 
   protocol::NodeLine parse_node(std::string_view line) const try {
     protocol::NodeLine node = protocol::parse_nodes_text(line, file_).nodes.front();
-    node.line = number_;
+    node.line = line_number_;
     return node;
   } catch (const InputError& error) {
-    reject_input(file_, number_, error.message());
+    reject_input(file_, line_number_, error.message());
   }
 
   // "vars currentEpoch 3 lastVoteEpoch 0"
@@ -111,14 +110,14 @@ class SavedFileParser {
       view_.table.last_vote_epoch = read_number<std::uint32_t>(words[4]);
     }
     if (!view_.table.current_epoch || !view_.table.last_vote_epoch)
-      reject_input(file_, number_, "expected 'vars currentEpoch N lastVoteEpoch N'");
+      reject_input(file_, line_number_, "expected 'vars currentEpoch N lastVoteEpoch N'");
   }
 
   // Without a separator, a repeated id or a second `myself` line starts the next view.
   void add_node(protocol::NodeLine node) {
     if (lists_node(view_, node.id) || (node.myself && view_.self() != nullptr)) finish_view();
     if (view_.table.nodes.size() == kMaxClusterNodes)
-      reject_input(file_, number_, "this output has too many nodes");
+      reject_input(file_, line_number_, "this output has too many nodes");
     view_.table.nodes.push_back(std::move(node));
     command_line_.reset();
   }
@@ -142,8 +141,8 @@ class SavedFileParser {
 
   const std::string& file_;
   std::vector<View>& views_;
-  View view_;                                // the one that is being read
-  std::size_t number_ = 0;                   // the number of the current line
+  View view_;  // the one that is being read
+  std::size_t line_number_ = 0;
   std::optional<std::size_t> command_line_;  // the line of a command that has no output yet
 };
 

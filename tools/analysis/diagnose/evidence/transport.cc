@@ -89,7 +89,8 @@ class SocketTransport final : public Transport {
   std::optional<cluster::TlsOptions> make_tls_options(const Address& announced,
                                                       const Address& target) const {
     std::optional<cluster::TlsOptions> tls = options_.tls;
-    if (!tls || !tls->server_names.empty()) return tls;  // default: accept any name of the node
+    if (!tls || !tls->server_names.empty()) return tls;
+    // The user has named no server, so accept a certificate for any name of the node.
     if (!announced.hostname.empty()) tls->server_names.push_back(announced.hostname);
     tls->server_names.push_back(announced.host);
     if (target.host != announced.host) tls->server_names.push_back(target.host);

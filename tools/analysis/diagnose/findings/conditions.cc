@@ -1,5 +1,3 @@
-// The table of conditions, and the checks of the nodes' health. Each check reads only the evidence,
-// so their order does not matter.
 #include "tools/analysis/diagnose/findings/conditions.h"
 
 #include <fmt/format.h>
@@ -77,7 +75,7 @@ class NodeCheck {
     check_split_brain();
     for (const auto& [name, member] : topology_.members) {
       check_flags(member);
-      if (member.is_down()) continue;
+      if (member.is_down()) continue;  // flagged and silent, which check_flags() has reported
       check_reply(member);
       if (!member.unknown_to.empty())
         add(Condition::known_to_all, member, "is unknown to " + format_names(member.unknown_to));
@@ -117,7 +115,7 @@ class NodeCheck {
                       fmt::format("and {} both claim {} ({}) and cannot reach each other", name,
                                   format_count(disputed.count(), "slot"),
                                   format_slot_list(list_slots(disputed))));
-        break;
+        break;  // one report for each member
       }
       claims.emplace_back(&member, slots);
     }
@@ -176,7 +174,7 @@ class NodeCheck {
     } else if (facts.paused) {
       add_temporary(Condition::accepts_writes, master,
                     "has paused writes, because of CLIENT PAUSE, a failover or a slot handover");
-    } else if (facts.cluster_down && master.unserved == 0) {
+    } else if (facts.cluster_down && master.unserved == 0) {  // no unserved slot explains it
       add_temporary(Condition::accepts_writes, master,
                     "reports cluster_state:fail, although it lists an owner for every slot");
     } else if (facts.reports_replica) {  // its role changed between two queries
@@ -204,7 +202,8 @@ class NodeCheck {
     const ReplicationState expected = facts.master_replication.value_or(master.facts.replication);
     const std::string of_master = "its master " + master.name;
     // During an atomic slot migration, master and replica count its keys at different times.
-    const bool comparable = evidence_.jobs.empty() && master.facts.uncounted == 0;
+    const bool do_slot_counts_add_up = master.facts.uncounted == 0;
+    const bool comparable = evidence_.jobs.empty() && do_slot_counts_add_up;
     const std::uint64_t missing = comparable ? count_missing_keys(own, expected) : 0;
     // Valkey replicates SETSLOT, which can fail on a replica without an effect on its keys.
     const bool has_rejected = facts.statistics.rejected > facts.statistics.failed_setslots;
@@ -249,7 +248,7 @@ std::vector<UnmetCondition> check_nodes(const Evidence& evidence, const Topology
 std::string describe_disagreement(const Topology& topology) {
   std::map<protocol::Epoch, std::string> owners;
   for (const auto& [name, member] : topology.members) {
-    if (!member.flags.empty()) continue;
+    if (!member.flags.empty()) continue;  // Condition::not_flagged covers a failing node
     const protocol::Epoch epoch = member.line.epoch;
     if (member.is_owner() && owners.contains(epoch))
       return fmt::format("{} and {} have the same config epoch, {}", owners[epoch], name, epoch);

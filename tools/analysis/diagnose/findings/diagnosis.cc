@@ -14,7 +14,7 @@ namespace {
 // copies, so they are removed from its facts; otherwise they would be reported as orphaned.
 void add_atomic_migration(const MigrationJob& job, Diagnosis& out) {
   Topology& topology = out.topology;
-  protocol::NodeLine migrated;
+  protocol::NodeLine migrated;  // only to convert the ranges: make_slot_set() takes a line
   migrated.slots = job.slots;
   Finding finding{.kind = FindingKind::atomic_migration,
                   .slots = list_slots(make_slot_set(migrated))};
@@ -31,7 +31,7 @@ void add_atomic_migration(const MigrationJob& job, Diagnosis& out) {
   if (topology.members.contains(target)) {
     NodeFacts& facts = topology.members.at(target).facts;
     for (const protocol::Slot slot : finding.slots) facts.keys.slots.erase(slot);
-    facts.uncounted = 0;
+    facts.uncounted = 0;  // keys that only INFO keyspace shows may be such copies too
   }
   out.findings.push_back(std::move(finding));
 }
@@ -51,10 +51,10 @@ void add_hidden_keys(const Member& master, Diagnosis& out) {
        .keys = {{master.name, count}}});
 }
 
-// Like SlotStatus::is_reachable(), but assumes that a target whose view was not read is importing.
+// Whether clients can reach every key, assuming that a target whose view was not read is importing.
 bool is_presumably_reachable(const Topology& topology, SlotStatus status) {
   for (const auto& [source, target] : status.migrating) {
-    if (target.empty()) continue;
+    if (target.empty()) continue;  // no view lists it
     const Member& member = topology.at(target);
     if (!member.replied && !member.is_down()) status.importing.emplace(target, source);
   }

@@ -20,9 +20,9 @@ class SlotClassifier {
       boundaries_ |= member.slots ^ (member.slots << 1);  // where its ranges start and end
       add_view(member);
       for (const auto& open : member.line.migrating)
-        open_[open.slot].migrating[name] = find_name(open);
+        open_[open.slot].migrating[name] = find_peer_name(open);
       for (const auto& open : member.line.importing)
-        open_[open.slot].importing[name] = find_name(open);
+        open_[open.slot].importing[name] = find_peer_name(open);
       for (const auto& [slot, keys] : member.facts.keys.slots) {
         if (keys.count > 0) holders_[slot].push_back(&member);
       }
@@ -58,7 +58,7 @@ class SlotClassifier {
  private:
   using SlotOwners = std::vector<const std::string*>;  // names by slot; null if unassigned
 
-  std::string find_name(const protocol::OpenSlot& open) const {
+  std::string find_peer_name(const protocol::OpenSlot& open) const {
     const Member* peer = topology_.find_by_id(open.id);
     return peer == nullptr ? "" : peer->name;
   }
@@ -111,7 +111,7 @@ class SlotClassifier {
   std::map<std::string, SlotOwners> owners_by_viewer_;  // the view of each master
   SlotSet boundaries_;  // slots whose ownership can differ from that of the previous slot
   std::map<protocol::Slot, SlotStatus> open_;  // only `migrating` and `importing` are set
-  std::vector<std::vector<const Member*>> holders_{protocol::kSlots};
+  std::vector<std::vector<const Member*>> holders_{protocol::kSlots};  // by slot: masters with keys
 };
 
 // If a migration from `source` is open at both ends, removes it and the target's keys from
@@ -148,7 +148,7 @@ Names SlotStatus::list_nodes() const {
   for (const auto* open_states : {&migrating, &importing}) {
     for (const auto& [node, peer] : *open_states) nodes.insert({node, peer});
   }
-  nodes.erase("");
+  nodes.erase("");  // an unknown peer
   return nodes;
 }
 

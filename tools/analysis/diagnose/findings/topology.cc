@@ -72,7 +72,7 @@ class ViewMerger {
     });
     for (Member& member : members) add_member(std::move(member));
     for (const View& view : evidence_.views) add_view(view);
-    for (auto& [name, member] : out_.members) link_member(member);
+    for (auto& [name, member] : out_.members) set_master_and_unknown_to(member);
     assign_slots();
     return std::move(out_);
   }
@@ -134,7 +134,7 @@ class ViewMerger {
     out_.views[viewer] = std::move(view);
   }
 
-  void link_member(Member& member) const {
+  void set_master_and_unknown_to(Member& member) const {
     const Member* master = out_.find_by_id(member.line.master_id);
     if (member.line.replica && master != nullptr) member.master = master->name;
     for (const auto& [viewer, view] : out_.views) {
@@ -166,7 +166,7 @@ class ViewMerger {
     out_.unowned = ~taken;
   }
 
-  Names list_successors(const Member& master) const {
+  Names list_successors(const Member& master) const {  // "fail?" alone starts no failover
     if (!master.flags.contains("fail") && !master.flags.contains("noaddr")) return {};
     Names successors;
     for (const auto& [name, other] : out_.members) {

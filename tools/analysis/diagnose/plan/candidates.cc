@@ -54,18 +54,17 @@ class PlanBuilder {
   Candidate update_views(bool bump) {
     if (bump) bump_epoch();
     for (const auto& [viewer, listed] : context_.status.views) {
-      if (listed == owner_) continue;
-      set_owner(viewer);
+      if (listed != owner_) set_owner(viewer);
     }
     return finish("correct the masters that do not list " + owner_ + " as the owner", Goal::agreed);
   }
 
   Candidate keep_at_owner() {
     close(owner_);
-    const bool collects = expected_.holders.size() > expected_.holders.count(owner_);
+    const bool has_orphans = expected_.holders.size() > expected_.holders.count(owner_);
     collect_orphans(owner_);
     const char* summary =
-        collects ? "move the orphaned keys to the owner, " : "close the slot and leave it on ";
+        has_orphans ? "move the orphaned keys to the owner, " : "close the slot and leave it on ";
     return finish(summary + owner_, Goal::closed);
   }
 
@@ -77,7 +76,7 @@ class PlanBuilder {
       set_slot(source, "MIGRATING", owner_);
       expected_.migrating[source] = owner_;
     }
-    move_keys(source, OnDuplicate::keep_source);
+    move_keys(source, OnDuplicate::keep_source);  // clients read the source's copy of a duplicate
     take_slot();
     close_former_owner(source);
     return finish("finish the migration to " + owner_, Goal::closed);
@@ -91,14 +90,15 @@ class PlanBuilder {
   oper::Condition make_owner_condition(const std::string& node) const {
     const std::string listed = find_or_empty(expected_.views, node);
     oper::Condition condition = make_slot_condition(Test::owner, listed);
-    // Gossip can correct a wrong view at any time.
+    // Gossip can correct a wrong view at any time, so also accept the true owner.
     if (listed != owner_ && expected_.claimants.contains(owner_)) condition.nodes.push_back(owner_);
     return condition;
   }
 
   void check_view(const std::string& node) {
     oper::Step step = make_identity_check(context_.topology.at(node));
-    if (node == owner_ && epoch_changed_) step.expect.pop_back();  // the test of the epoch
+    // The step's last test is for the diagnosed epoch, which no longer holds after a bump.
+    if (node == owner_ && epoch_changed_) step.expect.pop_back();
     step.expect.insert(
         step.expect.end(),
         {make_owner_condition(node),
@@ -255,13 +255,13 @@ std::string choose_owner(const SlotContext& context) {
   for (const std::string& node : holders) {
     if (context.topology.is_running_master(node)) return node;
   }
-  for (const auto& [node, source] : status.importing) {
+  for (const auto& [node, source] : status.importing) {  // no node has keys
     if (context.topology.is_running_master(node)) return node;
   }
   for (const auto& [viewer, listed] : status.views) {
     if (context.topology.is_running_master(listed)) return listed;
   }
-  const std::vector<std::string> voters = context.list_voters();
+  const std::vector<std::string> voters = context.list_voters();  // running masters with slots
   return voters.empty() ? "" : voters.front();  // it has the highest epoch, so it needs no new one
 }
 
@@ -293,7 +293,7 @@ std::vector<Candidate> generate_closures(const SlotContext& context,
   const bool has_peer_started = status.importing.contains(peer) || status.holders.contains(peer);
   if (peer != source && has_peer_started) return {migrate_to(peer)};
   const auto keep = [&] { return PlanBuilder(context, options, source).keep_at_owner(); };
-  for (const std::string& node : context.list_involved()) {
+  for (const std::string& node : context.list_involved()) {  // find a node with orphaned keys
     if (node == source || !status.holders.contains(node)) continue;
     if (!peer.empty()) return {migrate_to(node)};  // the target has failed over to this node
     return {keep(), migrate_to(node)};
@@ -342,7 +342,7 @@ Candidate make_locate_repair(const Member& node, const std::string& peer, protoc
                  expect_reply(open, "QUEUED"), expect_reply(make_count_step(name, slot), "QUEUED"),
                  expect_reply(oper::make_setslot_step(name, slot, "STABLE"), "QUEUED")});
   const std::string exec_label = append_step(plan, oper::make_command_step(name, {"EXEC"}));
-  const oper::Condition has_counted_keys{.test = Test::is_not, .text = "OK 0 OK"};
+  const oper::Condition has_counted_keys{.test = Test::is_not, .text = "OK 0 OK"};  // EXEC's reply
   open.only_if = {{exec_label}, has_counted_keys};
   append_step(plan, std::move(open));
   return {.summary = "find the slots of the hidden keys, and make the keys visible",

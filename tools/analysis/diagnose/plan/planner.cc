@@ -86,13 +86,13 @@ class FindingPlanner {
   void plan_locating() {
     const auto dialect = protocol::find_dialect(context_.evidence.dialect);
     if (!dialect->has(protocol::Rule::unowned_keys_hidden)) {
-      repair_.waits = true;
+      repair_.waits = true;  // the next diagnosis counts the keys again
       return give_no_plan("this server version should not hide keys");
     }
     const Member& node = topology_.at(*finding_.nodes.begin());
     SlotSet healthy = ~node.slots;
     for (const Finding& other : diagnosis_.findings) healthy &= ~make_slot_set(other.slots);
-    for (const std::string& owner : context_.list_voters()) {
+    for (const std::string& owner : context_.list_voters()) {  // the running masters with slots
       const std::vector<Slot> slots = list_slots(topology_.at(owner).slots & healthy);
       if (slots.empty()) continue;
       context_.slot = slots.front();
@@ -129,7 +129,7 @@ class FindingPlanner {
   // find such a dependency, because the model has only one slot.
   std::string describe_dependency(const Candidate& candidate) const {
     for (const oper::Step& step : candidate.plan) {
-      if (!step.move || !context_.status.holders.contains(step.to.value)) continue;
+      if (!step.move || !context_.status.holders.contains(step.move->from.value)) continue;
       for (const std::string& node : {step.move->from.value, step.move->to.value}) {
         if (!topology_.at(node).facts.cluster_down) continue;
         return "MIGRATE fails while the cluster is down on " + node +
@@ -153,7 +153,7 @@ class FindingPlanner {
     PlanVerification result = verify_repair(context_, *best);
     states_ += result.states();
     for (const Candidate& other : std::span(candidates).subspan(1)) {
-      if (result.fault_free.passed() && result.risk() == 0) break;
+      if (result.fault_free.passed() && result.risk() == 0) break;  // a crash does no lasting harm
       if (!describe_dependency(other).empty()) continue;
       PlanVerification alternative = verify_repair(context_, other);
       states_ += alternative.states();
@@ -178,11 +178,11 @@ class FindingPlanner {
 
 std::vector<scenario::Assumption> list_assumptions(const Evidence& evidence,
                                                    const Topology& topology) {
-  const Names volatile_masters = list_volatile_masters(topology);
+  const Names without_aof = list_masters_without_aof(topology);
   std::string persistence = "keys survive a restart";
-  if (!volatile_masters.empty()) {
-    persistence = "a crash loses the node's keys (no append-only file on " +
-                  format_names(volatile_masters) + ")";
+  if (!without_aof.empty()) {
+    persistence =
+        "a crash loses the node's keys (no append-only file on " + format_names(without_aof) + ")";
   }
   std::vector<scenario::Assumption> assumptions = {
       {"one-slot",

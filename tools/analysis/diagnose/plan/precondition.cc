@@ -1,4 +1,3 @@
-// Checks the conditions that a repair needs in addition to healthy nodes (Diagnosis::unhealthy).
 #include "tools/analysis/diagnose/plan/precondition.h"
 
 #include <algorithm>
@@ -43,8 +42,7 @@ class PreconditionCheck {
   }
 
  private:
-  // Extends `involved_` and `receivers_`. The slots of hidden keys are unknown, so such a finding
-  // involves every node. The source of a migration receives no keys.
+  // Hidden keys may be in any slot, so they involve every node. A migration's source gets no keys.
   void add_involved(const Finding& finding) {
     if (finding.kind == FindingKind::hidden_keys) {
       for (const auto& [name, member] : topology_.members) involved_.insert(name);
@@ -63,14 +61,14 @@ class PreconditionCheck {
     if (unmet.condition != Condition::not_flagged && unmet.condition != Condition::replies)
       return false;
     const Member& member = topology_.at(unmet.node);
-    if (!member.line.replica) return !member.successors.empty();
+    if (!member.line.replica) return !member.successors.empty();  // its promoted replicas
     const bool unreachable = !member.replied || unmet.condition == Condition::replies;
     return unreachable && !member.master.empty() && !involved_.contains(member.master) &&
            topology_.at(member.master).is_running_master();
   }
 
-  bool has_rule(protocol::Rule rule) const {
-    return protocol::find_dialect(evidence_.dialect)->has(rule);
+  bool importer_takes_released_slot() const {
+    return protocol::find_dialect(evidence_.dialect)->has(protocol::Rule::auto_finalise_import);
   }
 
   // A target or replica with an older version can reject migrated keys (docs/findings.md, 2).
@@ -118,7 +116,8 @@ class PreconditionCheck {
     const bool was_target = refers_to(status.migrating, failed.name) || was_released_to_it;
     const auto has_inherited = [&](const std::string& successor) {
       if (status.migrating.contains(successor)) return false;  // it is the source, not the target
-      return topology_.at(successor).facts.shard || status.holders.contains(successor) ||
+      const bool reports_shard = topology_.at(successor).facts.shard.has_value();
+      return reports_shard || status.holders.contains(successor) ||
              status.claimants.contains(successor);
     };
     return was_target && std::ranges::none_of(failed.successors, has_inherited);
@@ -130,8 +129,7 @@ class PreconditionCheck {
     const auto may_take_slot = [&](const std::string& successor) {
       return finding.nodes.contains(successor) && !finding.status.claimants.contains(successor);
     };
-    return has_rule(protocol::Rule::auto_finalise_import) &&
-           std::ranges::any_of(failed.successors, may_take_slot);
+    return importer_takes_released_slot() && std::ranges::any_of(failed.successors, may_take_slot);
   }
 
   // After CLUSTER FORGET, the slots of a master look like slots that were never assigned.
@@ -147,7 +145,7 @@ class PreconditionCheck {
   // On Valkey, an importing node takes a slot with a new epoch as soon as a heartbeat shows that
   // its source has released it.
   void check_released_slot(const SlotStatus& status) {
-    if (!status.claimants.empty() || !has_rule(protocol::Rule::auto_finalise_import)) return;
+    if (!status.claimants.empty() || !importer_takes_released_slot()) return;
     for (const auto& [node, source] : status.importing) {
       const auto view = status.views.find(node);
       const bool lists_source = view != status.views.end() && view->second == source;

@@ -47,7 +47,7 @@ class SlotScenarioBuilder {
     if (plan.empty()) return out;
     scenario::OperatorSpec& op = out.operators.emplace_back();
     op.name.value = "operator";
-    op.fair = true;
+    op.fair = true;  // it does not idle forever between two commands
     for (const oper::Step& step : plan) {
       if (nodes_.contains(step.to.value)) op.steps.push_back(restrict_step(step));
     }
@@ -73,7 +73,7 @@ class SlotScenarioBuilder {
       nodes_.insert(viewer);
     }
     const auto is_voter = [&](const std::string& name) { return topology_.at(name).slots.any(); };
-    for (const std::string& name : context_.list_voters()) {
+    for (const std::string& name : context_.list_voters()) {  // always adds the highest epoch
       nodes_.insert(name);
       if (static_cast<std::size_t>(std::ranges::count_if(nodes_, is_voter)) >= kMinVoters) break;
     }
@@ -81,7 +81,7 @@ class SlotScenarioBuilder {
 
   // Adds one running replica of each selected master, if possible one without the nofailover flag.
   void select_replicas() {
-    for (const std::string& name : Names(nodes_)) {
+    for (const std::string& name : Names(nodes_)) {  // a copy, because the loop inserts
       const auto replicas = topology_.list_running_replicas(topology_.at(name));
       const auto cannot_be_elected = [](const Member* each) { return each->line.no_failover; };
       if (!replicas.empty()) nodes_.insert(std::ranges::min(replicas, {}, cannot_be_elected)->name);
@@ -142,7 +142,7 @@ class SlotScenarioBuilder {
     };
     if (is_other_master(owner_)) return owner_;
     const auto other = std::ranges::find_if(nodes_, is_other_master);
-    return other == nodes_.end() ? viewer : *other;
+    return other == nodes_.end() ? viewer : *other;  // itself, if there is no other master
   }
 
   void add_open_slot(const Member& member, const std::vector<protocol::OpenSlot>& open_slots,
@@ -169,7 +169,7 @@ class SlotScenarioBuilder {
       if (make_slot_set(seen->second)[context_.slot]) seen_owner = name;
     }
     if (status_.claimants.contains(member.name)) seen_owner = member.name;
-    if (seen_owner != owner_ || seen_owner.empty())
+    if (seen_owner != owner_ || seen_owner.empty())  // only a view can name an unowned slot
       view.owners.push_back({slot_range(), seen_owner});
     // Omit an open slot that only a replica has: no plan can close it, and it matters only after
     // a promotion.
@@ -184,7 +184,8 @@ class SlotScenarioBuilder {
   // Drops the conditions on omitted nodes, and applies map_owner() or map_peer() to the rest.
   oper::Step restrict_step(oper::Step step) const {
     std::erase_if(step.expect, [&](const oper::Condition& each) {
-      return each.tests_view() && !each.tests_slot() && !nodes_.contains(each.nodes.front());
+      const bool tests_one_node = each.tests_view() && !each.tests_slot();  // such as its epoch
+      return tests_one_node && !nodes_.contains(each.nodes.front());
     });
     for (oper::Condition& condition : step.expect) {
       if (!condition.tests_slot()) continue;
@@ -225,7 +226,7 @@ scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& 
   return SlotScenarioBuilder(context, with_replicas).build(plan);
 }
 
-Names list_volatile_masters(const Topology& topology) {
+Names list_masters_without_aof(const Topology& topology) {
   Names masters;
   for (const auto& [name, member] : topology.members) {
     if (!member.line.replica && member.facts.append_only == false) masters.insert(name);

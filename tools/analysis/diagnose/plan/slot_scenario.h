@@ -34,7 +34,6 @@ struct SlotContext {
 scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& plan,
                                   bool with_replicas);
 
-// Returns the masters that are known to run without an append-only file.
-Names list_volatile_masters(const Topology& topology);
+Names list_masters_without_aof(const Topology& topology);  // omits those whose INFO was not read
 
 }  // namespace slotlab::repair

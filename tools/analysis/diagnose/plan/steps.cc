@@ -47,7 +47,7 @@ bool is_check(const oper::Step& step) {
 Names list_plan_nodes(const oper::Plan& plan) {
   Names nodes;
   for (const oper::Step& step : plan) {
-    nodes.insert(step.to.value);
+    nodes.insert(step.to.value);  // the recipient of `move` (a MIGRATE loop) or `send` (a command)
     for (const auto& arg : step.move ? oper::make_migrate_args(*step.move, {}) : step.send->args) {
       if (arg.is_node()) nodes.insert(arg.text);
     }
@@ -55,7 +55,7 @@ Names list_plan_nodes(const oper::Plan& plan) {
       nodes.insert(condition.nodes.begin(), condition.nodes.end());
     }
   }
-  nodes.erase("");
+  nodes.erase("");  // in a condition, it means "no node"
   return nodes;
 }
 
@@ -93,7 +93,7 @@ oper::Binding bind_plan(const Topology& topology, const oper::Plan& plan) {
 
 std::string describe_condition(const oper::Step& check, const oper::Condition& condition) {
   if (is_cluster_command(check, "COUNTKEYSINSLOT")) return "has no keys in the slot";
-  if (!condition.tests_view()) return oper::format_condition(condition);
+  if (!condition.tests_view()) return oper::format_condition(condition);  // not on CLUSTER NODES
   std::string nodes;
   for (const std::string& node : condition.nodes) {
     nodes += (nodes.empty() ? "" : " or ") + (node.empty() ? "no node" : node);

@@ -18,9 +18,10 @@ using scenario::Scenario;
 using sim::Modality;
 using sim::Verdict;
 
+// A delay is a deviation from prompt message delivery. A bound on delays makes a search smaller.
 constexpr std::uint64_t kMaxExhaustiveStates = 30'000;
-constexpr std::uint64_t kMaxLevelOneStates = 60'000;    // with a delay bound of 1
-constexpr std::uint64_t kMaxLevelZeroStates = 400'000;  // with a delay bound of 0
+constexpr std::uint64_t kMaxOneDelayStates = 60'000;
+constexpr std::uint64_t kMaxZeroDelayStates = 400'000;
 
 // Returns a higher number for a property whose violation does more damage, and 0 for unlisted ones.
 unsigned rank_damage(const PlanViolation& violation) {
@@ -65,13 +66,13 @@ std::vector<std::string> list_postconditions(Goal goal) {
 SearchOptions make_search_options(const SlotContext& context, std::optional<std::uint32_t> delays) {
   SearchOptions options;
   options.max_states = kMaxExhaustiveStates;
-  if (delays) options.max_states = *delays == 0 ? kMaxLevelZeroStates : kMaxLevelOneStates;
+  if (delays) options.max_states = *delays == 0 ? kMaxZeroDelayStates : kMaxOneDelayStates;
   options.allow_bounded = delays.has_value();
   options.budget = context.budget;
   return options;
 }
 
-// Searches with the given delay bound, or exhaustively if it is unset, and updates `out`.
+// Searches out.scenario with the given delay bound, or exhaustively, and fills in `out`.
 void search(const SlotContext& context, std::optional<std::uint32_t> delays,
             VerificationResult& out) try {
   if (!out.error.empty() || context.budget.exhausted()) return;
@@ -111,7 +112,7 @@ VerificationResult search_within_budget(const SlotContext& context, Verification
   return out;
 }
 
-VerificationResult run_verification(const SlotContext& context, const VerificationResult& check) {
+VerificationResult search_with_cache(const SlotContext& context, const VerificationResult& check) {
   if (context.cache == nullptr || !check.error.empty()) return search_within_budget(context, check);
   auto& entries = context.cache->entries;
   for (const auto& [setup, result] : entries) {
@@ -156,12 +157,12 @@ VerificationResult check_cluster_fix(const SlotContext& context, const std::stri
   }
   add_check(setup, Modality::always, properties::kLinearizable);
   // Do not attribute a violation to the tool if it also occurs without it.
-  if (setup.clients.sessions.empty() || !run_verification(context, check).violations.empty()) {
+  if (setup.clients.sessions.empty() || !search_with_cache(context, check).violations.empty()) {
     return {.verdict = Verdict::holds};
   }
   scenario::OperatorSpec& op = setup.operators.emplace_back();
   op.name.value = "operator";
-  op.fair = true;
+  op.fair = true;                               // it does not idle forever between two commands
   op.tool.emplace().slot.value = context.slot;  // the default tool is fix
   search(context, /*delays=*/0, check);
   return check;
@@ -183,21 +184,23 @@ VerificationResult verify_self_healing(const SlotContext& context) {
   VerificationResult check = prepare(context, "no intervention", {}, /*with_replicas=*/true);
   add_invariants(check.scenario, context.status);
   add_check(check.scenario, Modality::eventually_always, properties::kViewsAgree);
-  return run_verification(context, check);
+  return search_with_cache(context, check);
 }
 
 PlanVerification verify_repair(const SlotContext& context, const Candidate& candidate) {
   VerificationResult check = prepare(context, "a repair", candidate.plan, /*with_replicas=*/true);
   add_invariants(check.scenario, context.status);
   add_postconditions(check.scenario, list_postconditions(candidate.goal));
-  add_check(check.scenario, Modality::sometimes, properties::kProcedureDone);
+  add_check(check.scenario, Modality::sometimes, properties::kProcedureDone);  // it can complete
   VerificationResult with_crash = check;
+  // A crash would turn failure detection on by default. Keep it off unless there are replicas.
   with_crash.scenario.servers.failure_detection = scenario::has_failure_detection(check.scenario);
   with_crash.scenario.faults.emplace_back().any = true;  // the default kind is a crash
-  with_crash.scenario.servers.persist_keys = list_volatile_masters(context.topology).empty();
+  with_crash.scenario.servers.persist_keys = list_masters_without_aof(context.topology).empty();
+  // Added after the copy, so that the plan must end only if there is no crash.
   add_check(check.scenario, Modality::eventually_always, properties::kProcedureTerminates);
-  PlanVerification out{run_verification(context, check)};
-  if (out.fault_free.passed()) out.with_crash = run_verification(context, with_crash);
+  PlanVerification out{search_with_cache(context, check)};
+  if (out.fault_free.passed()) out.with_crash = search_with_cache(context, with_crash);
   return out;
 }
 
@@ -207,7 +210,7 @@ VerificationResult check_unsafe_action(const SlotContext& context, const UnsafeC
       prepare(context, "an unsafe action", action.plan, /*with_replicas=*/false);
   add_invariants(check.scenario, context.status);
   add_postconditions(check.scenario, {properties::kViewsAgree, properties::kNoOrphanedKeys});
-  check = run_verification(context, check);
+  check = search_with_cache(context, check);
   if (!check.violations.empty()) {
     PlanViolation& worst = check.violations.front();
     worst.certain = is_certain(context, check.scenario, worst.property);

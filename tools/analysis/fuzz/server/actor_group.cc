@@ -18,12 +18,12 @@ std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& 
 }  // namespace
 
 ActorGroup::ActorGroup(RunContext& context, Members members, sim::Random random,
-                       sim::Duration max_pause, std::function<void()> on_reply)
+                       sim::Duration max_pause, std::function<void()> after_reply)
     : context_(context),
       members_(std::move(members)),
       random_(random),
       max_pause_(max_pause),
-      on_reply_(std::move(on_reply)),
+      after_reply_(std::move(after_reply)),
       driver_(*this, list_processes(members_)) {}
 
 ActorGroup::Member& ActorGroup::find_member(const std::string& name) {
@@ -50,7 +50,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
   Member& member = members_.at(id);
   const std::string name = context_.cluster.endpoints()[sim::index(node)].name;
   std::uint32_t& connection = member.connections[command.connection];
-  if (connection == 0) connection = context_.loop.allocate_connection();
+  if (connection == 0) connection = context_.loop.allocate_connection();  // on first use
   const auto on_result = [this, &member, name, on_reply](const auto& reply) {
     const bool is_lost = member.replies_to_drop > 0 || context_.is_partitioned(member.name, name);
     if (member.replies_to_drop > 0) --member.replies_to_drop;
@@ -59,7 +59,7 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
                       member.name + " does not receive this reply");
     }
     on_reply(is_lost ? std::nullopt : reply);
-    on_reply_();
+    after_reply_();
   };
   context_.call(member.name, name, command.args, connection, on_result);
 }

@@ -15,15 +15,15 @@ class ActorGroup final : private cluster::ActorHost {
     std::string name;
     std::unique_ptr<sim::Actor> actor;
     std::map<std::uint32_t, std::uint32_t> connections = {};  // actor's ID -> event loop's ID
-    std::uint32_t phase = 0;                                  // Actor::phase() at the last step
+    std::uint32_t phase = 0;                                  // its last position in its plan
     std::uint64_t steps_in_phase = 0;  // a high count means that the actor is polling
     unsigned replies_to_drop = 0;      // injected fault: the actor misses this many replies
   };
   using Members = std::map<sim::ActorId, Member>;
 
-  // `on_reply` is called after an actor has processed a reply or a failed call.
+  // `after_reply` is called after an actor has processed a reply or a failed call.
   ActorGroup(RunContext& context, Members members, sim::Random random, sim::Duration max_pause,
-             std::function<void()> on_reply);
+             std::function<void()> after_reply);
 
   // Schedules the enabled steps. Call it at the start, and when reachability or an actor changes.
   void update() { driver_.schedule_enabled_steps(); }
@@ -33,6 +33,7 @@ class ActorGroup final : private cluster::ActorHost {
   Member& find_member(const std::string& name);  // REQUIRES: it exists
 
  private:
+  // `driver_` runs the actors, and calls these three for their timing and their network.
   void schedule_step(sim::ActorId id, const sim::EnabledStep& step,
                      std::function<void()> take) override;
   void send_command(sim::ActorId id, sim::ActorId node, const protocol::Command& command,
@@ -43,7 +44,7 @@ class ActorGroup final : private cluster::ActorHost {
   Members members_;
   sim::Random random_;
   sim::Duration max_pause_;
-  std::function<void()> on_reply_;
+  std::function<void()> after_reply_;
   cluster::ActorDriver driver_;
 };
 

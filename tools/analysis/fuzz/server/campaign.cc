@@ -129,7 +129,7 @@ class Campaign {
   scenario::Scenario make_scenario(std::uint64_t seed) const {
     return options_.scenario ? *options_.scenario : generate_scenario(seed, options_.binaries);
   }
-  RunRequest make_request(std::uint64_t seed) const {
+  RunRequest make_request(std::uint64_t seed) const {  // transient violations need mid-run samples
     return {.seed = seed, .samples_every_run = options_.fail_on == sim::Severity::transient};
   }
   bool is_reportable(const FailingRun& failure) const {
@@ -140,8 +140,8 @@ class Campaign {
   std::string find_coverage_gap() const {
     if (has_unknown_origin_) return "a failure is too rare to tell whether it is new";
     const bool is_generated = !is_from_file();
-    const std::string ignored = is_generated ? "" : describe_unhonoured(*options_.scenario);
-    if (!ignored.empty()) return ignored;
+    const std::string ignored_part = is_generated ? "" : describe_unhonoured(*options_.scenario);
+    if (!ignored_part.empty()) return ignored_part;
     for (const auto& goal : list_coverage_goals(make_scenario(options_.seed), is_generated)) {
       if (!covered_.contains(goal)) return "no run " + goal;
     }
@@ -190,14 +190,15 @@ class Campaign {
       result_.server += (name.empty() ? "" : ", " + name + " = ") + binary.description();
     }
     const scenario::Scenario scenario = make_scenario(options_.seed);
-    cluster::require_bound_binaries(scenario, options_.binaries);  // a run would skip the restart
+    // Reject an unknown binary name now: a run would silently skip a restart with that binary.
+    cluster::require_bound_binaries(scenario, options_.binaries);
     result_.checks = list_checks(scenario, /*is_generated=*/!is_from_file());
     result_.assumptions = list_assumptions(options_);
   }
 
   // A failure without a known defect or cause is identified by the kinds of operation in its run.
   Signature make_signature(const RunViolation& violation, const RunOutcome& outcome) const {
-    const std::string defect = format_defect(violation);
+    const std::string defect = format_defect(violation);  // such as a failed assertion, or ""
     Signature signature{violation.property, violation.severity, defect, {}};
     if (violation.severity < options_.fail_on) return signature;  // it is only counted
     signature.detail = describe_failure(violation, is_from_file());
@@ -249,7 +250,7 @@ class Campaign {
       summary.operations.insert(summary.operations.end(), count, kind);
     }
     summary.has_verdict = outcome.has_final_state || !outcome.violations.empty();
-    if (is_from_file()) {
+    if (is_from_file()) {  // the steps of a generated scenario need not succeed
       summary.errors.assign(outcome.errors.begin(), outcome.errors.end());
       for (const auto& [index, text] : outcome.ignored_errors) {
         summary.ignored_errors.push_back({index, text});
@@ -308,7 +309,7 @@ class Campaign {
       has_unknown_origin_ = true;
       result_.unchecked["whether the old binary also violates " + signature.check].add(seed);
     } else {
-      result_.tolerated[signature].add(seed);
+      result_.tolerated[signature].add(seed);  // milder than fail_on
       result_.tolerated_outcomes.try_emplace(signature, failure.violation);
       properties::Violation& example = result_.tolerated_outcomes.at(signature);
       if (failure.violation.is_documented_loss() && !example.is_documented_loss())
@@ -316,8 +317,7 @@ class Campaign {
     }
   }
 
-  // Runs the seeds in batches. A worker's task is one group.
-  void search() {
+  void search() {  // a worker's task is one group
     const std::uint64_t first_group = options_.seed / kSeedsPerGroup;
     const std::uint64_t groups = last_seed() / kSeedsPerGroup - first_group + 1;
     const std::uint64_t workers = workers_.count();
@@ -408,7 +408,7 @@ class Campaign {
     std::vector<const FailingRun*> round;  // the simplest failure of each violation
     for (const auto& entry : failures_) {
       const FailingRun& failure = entry.second.examples.front();
-      if (find_explanation(failure.signature)) continue;
+      if (find_explaining_run(failure.signature)) continue;
       // failures_ is sorted by signature, so failures with the same violation are adjacent.
       if (round.empty() || !round.back()->violation.is_like(failure.violation)) {
         round.push_back(&failure);
@@ -428,8 +428,7 @@ class Campaign {
     return true;
   }
 
-  // Returns the index of the first shrunk run that explains the failure.
-  std::optional<std::size_t> find_explanation(const Signature& signature) const {
+  std::optional<std::size_t> find_explaining_run(const Signature& signature) const {
     for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
       if (shrunk_runs_[i].signature.explains(signature)) return i;
     }
@@ -445,7 +444,7 @@ class Campaign {
                         each.signature.check, each.signature.operations.size());
     });
     for (ShrunkRun& each : std::exchange(shrunk_runs_, {})) {
-      if (!find_explanation(each.signature)) shrunk_runs_.push_back(std::move(each));
+      if (!find_explaining_run(each.signature)) shrunk_runs_.push_back(std::move(each));
     }
   }
 
@@ -491,7 +490,7 @@ class Campaign {
       return record_finding(shrunk_runs_[i]);
     });
     for (const auto& [signature, failure] : failures_) {
-      std::optional<std::size_t> position = find_explanation(signature);
+      std::optional<std::size_t> position = find_explaining_run(signature);
       for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
         if (shrunk_runs_[i].original.signature == signature) position = i;
       }

@@ -20,7 +20,7 @@ constexpr std::size_t kMaxContinuedEvents = 300;  // the events replayed after a
 
 struct CounterexampleTest {
   Status status = Status::passed;  // failed: a binary has the violation
-  std::string text = {};           // what was done, as a sentence; empty if nothing
+  std::string text = {};           // what was replayed, for the report; may be empty
   Finding finding = {};            // set only if `status` is failed
 };
 
@@ -38,7 +38,7 @@ bool can_replay(const scenario::Scenario& scenario) {
 CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::Run& run,
                                          const cluster::ServerBinaries& binaries,
                                          const std::atomic<bool>* interrupt) {
-  Continuation continuation(target);
+  Continuation continuation(target);  // executes the model, and can choose its next events
   std::vector<sim::Action> actions = run.actions;
   for (const sim::Action action : actions) continuation.take(action);
   while (actions.size() < run.actions.size() + kMaxContinuedEvents) {
@@ -47,7 +47,7 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
     continuation.take(actions.emplace_back(*next));
   }
   replay::ReplayResult result;
-  os::run_pinned_workers(1, [&](unsigned) {
+  os::run_pinned_workers(1, [&](unsigned) {  // simulated servers are much faster on one core
     result = replay::replay_on_servers(*target.scenario, continuation.space().system(), actions,
                                        binaries.at(""),
                                        {.named_binaries = binaries, .interrupt = interrupt});
@@ -119,7 +119,7 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
   const std::atomic<bool>* interrupt = options.budget.interrupt;
   context.on_progress("measuring the rules of " + binary.description());
   CheckTarget target = make_target(scenario, replay::measure_dialect(binary, interrupt).name);
-  prune_bystanders(target);
+  prune_bystanders(target);  // lets the search omit uninvolved nodes
   SearchOptions search;
   search.threads = options.threads;
   search.budget = options.budget;
@@ -132,14 +132,14 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
                           target.dialect, sim::severity_name(options.fail_on))};
   for (std::size_t i = 0; i < checked.search.properties.size(); ++i) {
     const sim::PropertyResult& property = checked.search.properties[i];
-    if (property.modality == sim::Modality::sometimes) continue;
+    if (property.modality == sim::Modality::sometimes) continue;  // a goal has no counterexample
     if (property.verdict == sim::Verdict::inconclusive) {
       test = {Status::inconclusive, "the model does not decide " + property.name};
     }
     const sim::Severity severity = property.severity.value_or(sim::Severity::permanent);
     if (property.verdict != sim::Verdict::violated || severity < options.fail_on) continue;
-    CounterexampleTest replayed = replay_counterexample(find_run_target(target, checked, i),
-                                                        *property.run, binaries, interrupt);
+    const CheckTarget& origin = find_run_target(target, checked, i);  // with the run's epochs, IDs
+    CounterexampleTest replayed = replay_counterexample(origin, *property.run, binaries, interrupt);
     if (replayed.status == Status::passed && test.status == Status::inconclusive) continue;
     test = std::move(replayed);
     if (test.status != Status::failed) continue;

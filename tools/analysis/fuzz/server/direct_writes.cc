@@ -27,8 +27,8 @@ bool may_write_any_key(const protocol::Args& args) {
   return command == "EXEC" || command.starts_with("EVAL") || command.starts_with("FCALL");
 }
 
-// After another command, a key that has left the node may have been written and then migrated.
-bool may_remove_copy(const protocol::Args& args) {
+// Whether the command explains why a key has left the node. If not, it may have been migrated.
+bool may_delete_key(const protocol::Args& args) {
   const std::string command = to_upper(args[0]);
   return command == "DEL" || command == "UNLINK" || command == "GETDEL" || may_write_any_key(args);
 }
@@ -87,16 +87,16 @@ std::vector<cluster::Exchange> DirectWrites::read_as_client(const protocol::Args
 cluster::Judgement DirectWrites::check_value(const std::string& node, const std::string& key) {
   const cluster::Judgement unknown{
       .unchecked = {{kNoLostWrites, "the value of " + printable(key) + " before a write"}}};
-  const bool needs_value =
-      !values_.registers.at(key).possible_values().contains(cluster::kKeyExists);
+  const bool is_any_value_valid =
+      values_.registers.at(key).possible_values().contains(cluster::kKeyExists);
   const std::vector<cluster::Exchange> reads = read_as_client({"EXISTS", key});
   if (reads.empty()) return unknown;
   const auto own = std::ranges::find(reads, node, &cluster::Exchange::node);
   const cluster::Exchange& exists = own != reads.end() ? *own : reads.front();
-  if (!needs_value && exists.reply->number == 1) return {};
+  if (is_any_value_valid && exists.reply->number == 1) return {};
   const cluster::Exchange get = read_on(exists.node, {"GET", key});
   if (!get.succeeded()) return unknown;
-  history_.record_reply(get);
+  history_.record_reply(get);  // a wrong value is rated by the last read of its key
   const auto violation = values_.check_read(key, *get.reply, /*is_final=*/false);
   if (!violation) return {};
   if (pending_writes_[key] > 0) return unknown;  // another command may have just changed it
@@ -125,7 +125,7 @@ void DirectWrites::check_ttl(const std::string& key) {
   }
 }
 
-void DirectWrites::check_databases(const std::string& node) {
+void DirectWrites::note_unchecked_databases(const std::string& node) {
   const std::optional<protocol::Reply> reply = cluster_.query(node, {"INFO", "keyspace"});
   if (!reply) return;
   for (const std::string_view line : split(reply->text, '\n')) {  // "db1:keys=2,..."
@@ -177,7 +177,7 @@ void DirectWrites::record_change(const cluster::Exchange& exchange, const std::s
     const std::vector<cluster::Exchange> reads = read_as_client({"EXISTS", key});
     const bool is_served =
         std::ranges::any_of(reads, [](const auto& read) { return read.reply->number == 1; });
-    const bool may_have_migrated = (is_served || reads.empty()) && !may_remove_copy(exchange.args);
+    const bool may_have_migrated = (is_served || reads.empty()) && !may_delete_key(exchange.args);
     if (!may_have_migrated) {
       // The key stays required if it is an initial one, or if only a second copy was deleted.
       if (!initial_keys_.contains(key) && !is_served) reset_key(key);
@@ -188,7 +188,7 @@ void DirectWrites::record_change(const cluster::Exchange& exchange, const std::s
   values_.registers.erase(key);  // the value is unknown, but the key must still exist
   if (exchange.reply) values_.registers.try_emplace(key, cluster::kKeyExists);
   if (exchange.reply && !unknown_values_.contains(key)) written_.push_back(key);
-  if (initial_keys_.contains(key)) values_.ttl_suspects.insert(key);
+  if (initial_keys_.contains(key)) values_.ttl_suspects.insert(key);  // must end without a TTL
   unknown_values_[key] = to_upper(exchange.args[0]);
 }
 
@@ -198,7 +198,7 @@ void DirectWrites::update_expiry(const cluster::Exchange& exchange, const std::s
   static const std::set<std::string> kFieldExpiries = {"HEXPIRE",    "HEXPIREAT", "HPEXPIRE",
                                                        "HPEXPIREAT", "HGETEX",    "HSETEX"};
   if (kFieldExpiries.contains(to_upper(exchange.args[0]))) expiring_hashes_.insert(key);
-  if (!exists && may_remove_copy(exchange.args)) return;
+  if (!exists && may_delete_key(exchange.args)) return;
   // Prefer the copy that clients see: the key may have migrated since the command.
   std::vector<cluster::Exchange> reads = read_as_client({"PTTL", key});
   if (reads.empty()) unknown_ttls_.insert(key);
@@ -234,7 +234,7 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
                                                     const KeysBefore& before) {
   const auto& [node, args, reply] = exchange;
   for (const auto& [key, digest] : before.digests) --pending_writes_[key];
-  check_databases(node);
+  note_unchecked_databases(node);
   Session& session = sessions_[{node, connection}];
   if (equals_ignore_case(args[0], "SELECT")) session.has_selected = true;
   if (reply && reply->text == "QUEUED") {
@@ -243,6 +243,7 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     return {};
   }
   const std::vector<protocol::Args> queued = std::exchange(session.queued, {});
+  // A refused command has written nothing, but a Lua script may fail after a write.
   if (reply && reply->is_error() && !may_write_any_key(args)) return {};
   // Keep the keys whose digest has changed. Without a reply, keep all: the command may still run.
   const Digests after = read_digests(node, args);
@@ -263,6 +264,7 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     const bool may_set_ttl = unknown_values_.contains(key) || !queued.empty();
     if (may_set_ttl) update_expiry(exchange, key, !digest.empty());
   }
+  // The check before the write counts only if the final read can no longer show the old value.
   for (const auto& [key, found] : before.judgements) {
     const bool may_hide_loss = !reply && !found.violations.empty();
     if (replaced_.contains(key) || may_hide_loss) judgement_.merge(found);
@@ -272,7 +274,7 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
 }
 
 cluster::Judgement DirectWrites::finish() {
-  pending_writes_.clear();  // the replies of another cluster are not recorded
+  pending_writes_.clear();  // commands to nodes outside the cluster never get record_reply()
   for (const std::string& key : known_keys_) {
     if (client_keys_.contains(key) || !values_.registers.contains(key)) continue;
     check_ttl(key);

@@ -55,7 +55,7 @@ class DirectWrites {
   std::vector<cluster::Exchange> read_as_client(const protocol::Args& args) const;
   cluster::Judgement check_value(const std::string& node, const std::string& key);
   void check_ttl(const std::string& key);
-  void check_databases(const std::string& node);
+  void note_unchecked_databases(const std::string& node);
   // Records a SET or MSET, and removes its keys from `changed`. With `needs_proof`, a value counts
   // only if a GET finds it in database 0: it may have gone to another one, or been overwritten.
   void record_values(const cluster::Exchange& exchange, bool needs_proof, Digests& changed);
@@ -64,20 +64,20 @@ class DirectWrites {
   void reset_key(const std::string& key);
 
   cluster::Cluster& cluster_;
-  cluster::Values& values_;
-  cluster::History& history_;
-  cluster::Judgement judgement_;
+  cluster::Values& values_;    // `registers` has, for each checked key, the values that it may have
+  cluster::History& history_;  // tells whether a fault excuses a loss
+  cluster::Judgement judgement_;               // the violations, and the checks without a result
   std::map<std::string, int> pending_writes_;  // by key, the commands that await their reply
   std::set<std::string> client_keys_;          // their own histories check them
   std::set<std::string> initial_keys_;
-  std::set<std::string> known_keys_;  // and the arguments of queued commands
+  std::set<std::string> known_keys_;  // includes any argument queued in a MULTI
   std::map<std::pair<std::string, std::uint32_t>, Session> sessions_;  // by node and connection
   std::map<std::string, std::string> unknown_values_;
   std::map<std::string, sim::Instant> expiries_;  // of the keys that have been given a TTL
   std::set<std::string> unknown_ttls_;            // no node served them after their last write
-  std::set<std::string> expiring_hashes_;  // their fields have TTLs, and they end with the last
-  std::vector<std::string> written_;       // by the current command
-  std::set<std::string> replaced_;         // the keys whose expected value it has replaced
+  std::set<std::string> expiring_hashes_;         // have field TTLs, so they may vanish at any time
+  std::vector<std::string> written_;              // by the current command
+  std::set<std::string> replaced_;                // keys whose expected value that command replaced
 };
 
 }  // namespace slotlab::fuzz::server

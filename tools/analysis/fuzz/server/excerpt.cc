@@ -13,7 +13,7 @@ bool is_relevant_node(const std::string& node, const std::string& view, oper::Co
   using Test = oper::Condition::Test;
   if (!condition.tests_slot()) return std::ranges::count(condition.nodes, node) > 0;
   if (condition.test != Test::owner) condition.test = Test::myself;
-  condition.nodes = {node};
+  condition.nodes = {node};  // now it asks: is `node` the owner, or the `myself` line?
   return oper::matches({oper::StepResult::Status::ok, view}, condition);
 }
 
@@ -32,7 +32,7 @@ std::size_t find_similar_text(std::string_view text, std::string_view pattern) {
   constexpr std::size_t kMinLength = 4, kMaxLength = 64, kMaxTextBytes = 1 << 16;
   if (const std::size_t position = text.find(pattern); position != text.npos) return position;
   const std::size_t tail_start = text.size() > kMaxTextBytes ? text.size() - kMaxTextBytes : 0;
-  pattern = pattern.substr(0, kMaxLength);
+  pattern = pattern.substr(0, kMaxLength);  // this and `tail_start` bound the cost of the loops
   for (std::size_t length = pattern.size(); length >= kMinLength; --length) {
     for (std::size_t start = 0; start + length <= pattern.size(); ++start) {
       const std::size_t position = text.find(pattern.substr(start, length), tail_start);
@@ -46,7 +46,7 @@ std::size_t find_similar_text(std::string_view text, std::string_view pattern) {
 
 std::string select_excerpt(const std::string& text, const oper::Condition& condition) {
   constexpr std::size_t kContextBytes = 60;
-  if (condition.tests_view()) {
+  if (condition.tests_view()) {  // `text` is a reply to CLUSTER NODES
     const std::string lines = select_view_lines(text, condition);
     return lines.empty() ? text : lines;
   }

@@ -80,7 +80,7 @@ std::vector<scenario::NodeSpec> generate_nodes(sim::Random& random) {
   if (masters > 1 && random.bernoulli(1, 8)) {
     nodes.emplace_back().name.value = kForeignMaster;
     nodes.back().joined = false;
-    nodes.back().epoch = Sourced<protocol::Epoch>{20};
+    nodes.back().epoch = Sourced<protocol::Epoch>{20};  // above the members' initial epochs
   }
   return nodes;
 }
@@ -112,13 +112,13 @@ class ScriptGenerator {
     const std::vector<Maker> makers = sample_makers();
     const std::uint64_t long_waits_in_8 = random_.between(1, 4);
     scenario::Script script;
-    if (scenario_.node(kForeignMaster) != nullptr) {
+    if (scenario_.node(kForeignMaster) != nullptr) {  // a merge counts only if both claim a slot
       script.steps.push_back(
           {make_send({kForeignMaster}, {"CLUSTER", "ADDSLOTS", oper::slot_arg(0)})});
     }
     for (std::uint64_t left = random_.between(8, 40); left > 0; --left) {
       const sim::Duration wait = sample_wait(long_waits_in_8);
-      const Action action = (this->*sample(random_, makers))();
+      const Action action = (this->*sample(random_, makers))();  // calls a random make_*()
       const bool ignores_errors = std::holds_alternative<scenario::SendAction>(action) ||
                                   std::holds_alternative<scenario::MigrateAction>(action) ||
                                   std::holds_alternative<scenario::CliAction>(action);
@@ -177,7 +177,7 @@ class ScriptGenerator {
       add(&ScriptGenerator::make_new_identity, has_replicas, 6, 1);
       add(&ScriptGenerator::make_partition, true, can_migrate ? 40 : 70, 2);
       add(&ScriptGenerator::make_slowdown, true, can_migrate ? 25 : 50, 2);
-      add(&ScriptGenerator::make_reset, true, 20, 2);
+      add(&ScriptGenerator::make_tcp_reset, true, 20, 2);
       add(&ScriptGenerator::make_membership_change, true, can_migrate ? 15 : 30, 2);
       add(&ScriptGenerator::make_command, true, 20, 2);
       add(&ScriptGenerator::make_workload, true, can_migrate ? 50 : 20, 2);
@@ -228,7 +228,7 @@ class ScriptGenerator {
   Action make_migration() { return sample_migration(); }
   Action make_partial_migration() {
     scenario::MigrateAction migrate = sample_migration();
-    migrate.last_step = static_cast<std::uint8_t>(random_.between(1, 5));
+    migrate.last_step = static_cast<std::uint8_t>(random_.between(1, 5));  // of the 6 steps
     return migrate;
   }
   Action make_atomic_migration() {
@@ -269,7 +269,7 @@ class ScriptGenerator {
     while (shard->size() == 1) shard = &sample_shard();
     std::vector<oper::CommandArg> args = {"CLUSTER", "FAILOVER"};
     if (random_.bernoulli(1, 3)) args.emplace_back(random_.bernoulli(1, 2) ? "FORCE" : "TAKEOVER");
-    std::ranges::rotate(*shard, shard->begin() + 1);
+    std::ranges::rotate(*shard, shard->begin() + 1);  // the first replica becomes the master
     return make_send({shard->back(), shard->front()}, args);
   }
 
@@ -288,12 +288,12 @@ class ScriptGenerator {
   Action make_address_reuse() {
     if (random_.bernoulli(1, 2)) return make_new_address();
     scenario::FaultAction restart = sample_restart(kForeignMaster);
-    restart.address = moving_node_;
+    restart.address = moving_node_;  // the foreign master takes that node's first address
     return restart;
   }
   // Restarts a node without its files, once per script. A later membership change may re-add it.
   Action make_new_identity() {
-    if (std::exchange(has_lost_disk_, true)) return make_reset();
+    if (std::exchange(has_lost_disk_, true)) return make_tcp_reset();
     const Shard* shard = &sample_shard();
     while (shard->size() == 1) shard = &sample_shard();
     has_changed_members_ = true;
@@ -321,7 +321,9 @@ class ScriptGenerator {
     }
     return scenario::FaultAction{fault, sample_fault_duration()};
   }
-  Action make_reset() { return scenario::FaultAction{sample_network_fault(sim::FaultKind::reset)}; }
+  Action make_tcp_reset() {
+    return scenario::FaultAction{sample_network_fault(sim::FaultKind::reset)};
+  }
 
   // If the chosen node owns slots, the server refuses REPLICATE and redis-cli refuses del-node.
   Action make_membership_change() {
@@ -404,7 +406,7 @@ scenario::Scenario generate_scenario(std::uint64_t seed, const cluster::ServerBi
     const auto choice = static_cast<std::ptrdiff_t>(random.below(binaries.size()));
     node.binary.value = std::next(binaries.begin(), choice)->first;
   }
-  scenario::separate_unjoined_nodes(scenario);
+  scenario::separate_unjoined_nodes(scenario);  // keeps kForeignMaster out of the members' views
   scenario.script = std::make_shared<const scenario::Script>(
       ScriptGenerator(scenario, binary, sim::Random(seed).stream("script")).generate());
   scenario::add_default_script_checks(scenario);

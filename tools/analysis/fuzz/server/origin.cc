@@ -7,7 +7,7 @@ namespace slotlab::fuzz::server {
 
 bool has_violation(const RunOutcome& outcome, const RunViolation& violation, bool is_from_file) {
   for (const RunViolation& each : outcome.violations) {
-    if (!each.is_like(violation)) continue;
+    if (!each.is_like(violation)) continue;  // compares property, severity and defect, not keys
     if (!is_from_file) return true;
     const auto is_listed = [&](const std::string& check) {
       return std::ranges::count(each.other_checks, check) > 0;
@@ -20,7 +20,7 @@ bool has_violation(const RunOutcome& outcome, const RunViolation& violation, boo
 
 Origin OriginTest::find_origin(const scenario::Scenario& scenario, RunRequest request,
                                const RunViolation& violation, const Signature& signature) {
-  constexpr std::uint64_t kGroups = 8;  // of kSeedsPerGroup seeds each, 256 in total
+  constexpr std::uint64_t kGroups = 8;  // a group is 32 seeds that share one Runner's servers
   constexpr int kRecurrences = 14;
   if (old_failures.contains({signature, violation.damaged_keys})) return Origin::old_binary;
   const std::uint64_t first_seed = request.seed;

@@ -14,8 +14,8 @@ enum class Origin : std::uint8_t {
   unknown,     // the failure is too rare to tell
 };
 
-// Whether the run has this violation. For a scenario from a file, it must also have all its
-// `other_checks` and `damaged_keys`: an old binary that loses k1 does not excuse the loss of k2.
+// Whether the run has this violation. For a scenario from a file, it must also fail the same other
+// checks and damage the same keys: an old binary that loses k1 does not excuse the loss of k2.
 bool has_violation(const RunOutcome& outcome, const RunViolation& violation, bool is_from_file);
 
 struct OriginTest {

@@ -28,7 +28,7 @@ class ActorView final : public sim::SystemView {
     for (const cluster::Endpoint& node : context.cluster.endpoints()) {
       environment_.status.push_back(context.cluster.status(node.name));
     }
-    environment_.status.resize(system_.spec().actors.size(), sim::Status::up);
+    environment_.status.resize(system_.spec().actors.size(), sim::Status::up);  // the non-nodes
     for (const std::string& from : system_.spec().names) {
       for (const std::string& to : system_.spec().names) {
         environment_.link_status.push_back(context.is_partitioned(from, to)
@@ -55,9 +55,10 @@ const client::Clients& get_clients(const properties::ActorRoles& roles, const Ac
 // The violation with the greatest rank is reported. At equal severity, a leftover state such as an
 // open slot ranks below the others, unless a tool has left the slot open and reported success.
 std::pair<sim::Severity, bool> rank_violation(const Violation& violation) {
-  const bool is_leftover_state = violation.row() == properties::kNoOpenSlots ||
-                                 violation.row() == properties::kReplicasHaveMaster ||
-                                 violation.row() == properties::kSlotsMoved;
+  const std::string& found_by = violation.row();  // a property; it may be reported as another
+  const bool is_leftover_state = found_by == properties::kNoOpenSlots ||
+                                 found_by == properties::kReplicasHaveMaster ||
+                                 found_by == properties::kSlotsMoved;
   return {violation.severity,
           !is_leftover_state || violation.kind == Violation::Kind::left_open_by_tool};
 }
@@ -73,7 +74,7 @@ PropertyChecks::PropertyChecks(RunContext& context, const ActorGroup& actors)
   for (const std::string& key : scenario::list_client_keys(context.scenario)) {
     monitor_.values().registers.try_emplace(key);
   }
-  rate_wrong_reads();
+  rate_wrong_reads();  // there are none yet, but this initializes valid_values_
 }
 
 // Returns the slots for which a member has ever listed an owner, or all slots if the cluster is
@@ -127,7 +128,7 @@ bool PropertyChecks::delays_messages() const {
 
 properties::SnapshotResult PropertyChecks::evaluate(const properties::PropertyInfo& property,
                                                     const ClusterSnapshot& members) const {
-  if (property.input != properties::Input::actors) {
+  if (property.input != properties::Input::actors) {  // a goal on the nodes' views
     return properties::evaluate_reachability(property.name, members, roles_);
   }
   if (const auto violation = property.find_violation(roles_, ActorView(context_, actors_))) {
@@ -136,7 +137,7 @@ properties::SnapshotResult PropertyChecks::evaluate(const properties::PropertyIn
   if (property.describe_approximation != nullptr && roles_.clients != sim::kNoActor) {
     const std::string approximation =
         property.describe_approximation(actors_.actor(roles_.clients));
-    if (!approximation.empty()) return {.unknown = approximation};
+    if (!approximation.empty()) return {.unknown = approximation};  // the check was inexact
   }
   return {Verdict::holds};
 }
@@ -178,13 +179,12 @@ void PropertyChecks::sample_invariants() {
   if (context_.request.samples_every_run) sample(properties::kStateOk);
 }
 
-// Rates the first wrong read of each key, against the values that were valid just before it.
 void PropertyChecks::rate_wrong_reads() {
   if (roles_.clients == sim::kNoActor) return;
   std::map<std::string, Violation>& wrong_reads = monitor_.values().wrong_reads;
   for (const auto& [key, history] : get_clients(roles_, actors_).state().registers) {
     if (!history.has_invalid_read()) {
-      valid_values_[key] = history.possible_values();
+      valid_values_[key] = history.possible_values();  // to rate a later wrong read against
     } else if (!wrong_reads.contains(key)) {
       wrong_reads[key] = monitor_.evaluate(properties::kLinearizable, {}).violation;
       wrong_reads[key].rate(
@@ -214,7 +214,7 @@ std::optional<properties::Rating> PropertyChecks::rate(const std::string& proper
   const std::map<std::string, Violation>& reads = monitor_.values().wrong_reads;
   const auto worst =
       std::ranges::max_element(reads, {}, [](const auto& entry) { return entry.second.severity; });
-  if (worst == reads.end()) return properties::Rating{};
+  if (worst == reads.end()) return properties::Rating{};  // permanent
   return properties::Rating{worst->second.severity, worst->second.excuse};
 }
 
@@ -262,11 +262,10 @@ void PropertyChecks::add_own_checks(const ClusterSnapshot& members, cluster::Jud
   }
 }
 
-// Marks each check that has reached a verdict as covered. sample_goals() covers `sometimes` checks.
 void PropertyChecks::record_coverage(const cluster::FinalJudgement& result) {
   std::vector<std::string> completed = properties::list_default_checks(properties::kServerFuzz);
   completed.emplace_back(properties::kWorkloadValues);
-  for (const scenario::CheckSpec& check : monitor_.checks()) {
+  for (const scenario::CheckSpec& check : monitor_.checks()) {  // sample_goals() covers `sometimes`
     if (check.modality != sim::Modality::sometimes) completed.push_back(check.name());
   }
   const bool has_damage = std::ranges::any_of(result.violations, [](const Violation& each) {
@@ -307,7 +306,7 @@ void PropertyChecks::report_worst(const cluster::FinalJudgement& result) {
   violations.insert(violations.end(), result.violations.begin(), result.violations.end());
   if (violations.empty()) return;
   RunViolation worst{*std::ranges::max_element(violations, {}, rank_violation)};
-  std::set<std::string> damaged_keys;
+  std::set<std::string> damaged_keys;  // with `other_checks`, for the comparison with an old binary
   for (const Violation& other : violations) {
     if (other.severity == sim::Severity::permanent && !other.key.empty())
       damaged_keys.insert(other.key);
@@ -355,6 +354,7 @@ void PropertyChecks::check_end_state() {
   record_coverage(result);
   record_unchecked(result);
   report_worst(result);
+  // Wrong CLUSTER SLOTS replies and failure flags are reported too, so that the worst hides none.
   for (const Violation& defect : result.defects) context_.report({defect});
 }
 

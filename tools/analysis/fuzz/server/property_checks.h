@@ -52,7 +52,7 @@ class PropertyChecks final : private cluster::Participants {
   RunContext& context_;
   cluster::Monitor& monitor_;
   const ActorGroup& actors_;
-  const properties::ActorRoles& roles_;
+  const properties::ActorRoles& roles_;  // the scenario's slots, and the IDs of its actors
   std::optional<cluster::RoutingClient> reader_;
   // By key, the values that a client could correctly read. Frozen at the first wrong read.
   std::map<std::string, std::set<cluster::KeyContent>> valid_values_;

@@ -34,7 +34,7 @@ std::vector<std::string> list_targets(const scenario::Scenario& scenario,
                                       const scenario::FaultSpec& rule) {
   std::vector<std::string> names;
   for (const auto& actor : rule.actors) names.push_back(actor.value);
-  if (!rule.any) return names;
+  if (!rule.any) return names;  // otherwise the rule applies to every possible target
   if (!scenario::fault_syntax(rule.kind).targets_operators()) return scenario.node_names();
   for (const scenario::OperatorSpec& spec : scenario.operators) names.push_back(spec.name.value);
   return names;
@@ -73,7 +73,7 @@ void RandomFaults::plan(const scenario::FaultSpec& rule, sim::Random random) {
   if (rule.window) injection.window = resolve_window(context_.scenario, *rule.window);
   const std::uint64_t last =
       rule.window ? injection.window.last : estimate_step_count(context_.scenario);
-  if (injection.window.first > last) return;
+  if (injection.window.first > last) return;  // the window is empty
   injection.trigger = injection.random.between(injection.window.first, last);
   injections_.push_back(std::move(injection));
 }
@@ -126,10 +126,10 @@ std::vector<sim::Fault> RandomFaults::choose_faults(Injection& injection) const 
                    .power_loss = rule.power_loss,
                    .binary = rule.restart_binary.value};
   const scenario::FaultSyntax& syntax = scenario::fault_syntax(rule.kind);
-  if (syntax.targets_pairs() || syntax.has_delay()) {
+  if (syntax.targets_pairs() || syntax.has_delay()) {  // only a delay fault uses the value
     fault.delay = sample_duration(injection.random, sim::milliseconds(1), rule.max_delay);
   }
-  if (!syntax.targets_pairs()) return {fault};
+  if (!syntax.targets_pairs()) return {fault};  // not a fault of a link
   if (rule.any) {
     std::erase(targets, fault.actor);
     if (targets.empty()) return {};
@@ -151,7 +151,7 @@ bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
   ActorGroup::Member& member = actors_.find_member(fault.actor);
   if (fault.kind == sim::FaultKind::drop_reply) {
     std::vector<sim::EnabledStep> steps;
-    member.actor->enabled_steps(steps);
+    member.actor->enabled_steps(steps);  // without one, it has no command to send
     if (!steps.empty()) ++member.replies_to_drop;
     return !steps.empty();
   }
@@ -164,7 +164,7 @@ bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
 
 void RandomFaults::inject(Injection& injection) {
   const scenario::FaultSpec& rule = injection.rule;
-  if (rule.window && !injection.window.contains(get_phase(injection))) return;
+  if (rule.window && !injection.window.contains(get_phase(injection))) return;  // too late or early
   const bool targets_actor = scenario::fault_syntax(rule.kind).targets_operators();
   // Half of the faults last long enough for a failover.
   const sim::Duration timeout = context_.node_timeout();
@@ -175,7 +175,7 @@ void RandomFaults::inject(Injection& injection) {
     if (!is_injected) continue;
     context_.outcome.covered.insert(make_fault_goal(rule));
     ++context_.outcome.operations[scenario::fault_keyword(fault)];
-    if (targets_actor) continue;
+    if (targets_actor) continue;  // an abort or a lost reply has no recovery
     if (rule.recovers) {
       schedule(duration, [this, fault] { context_.recover(fault); });
     } else {

@@ -54,8 +54,7 @@ class Reducer {
     next->after = std::min(next->after + wait, scenario::kMaxScriptDuration);
   }
 
-  // Runs the candidate, and makes it the best one if it still fails.
-  bool try_candidate(const Reduction& candidate) {
+  bool adopt_if_failing(const Reduction& candidate) {
     if (!has_budget()) return false;
     ++runs_;
     if (!fails_(apply_reduction(scenario_, candidate), candidate.seed)) return false;
@@ -63,12 +62,12 @@ class Reducer {
     return true;
   }
 
-  // Tries the other seeds of the group that have the same latency profile.
+  // Tries the seeds that share the started servers (the group) and the latency range (the profile).
   void try_other_seeds(Reduction candidate) {
     const std::uint64_t group_start = best_.seed / kSeedsPerGroup * kSeedsPerGroup;
     for (auto offset = kProfilesPerGroup; offset < kSeedsPerGroup; offset += kProfilesPerGroup) {
       candidate.seed = group_start + (best_.seed + offset) % kSeedsPerGroup;
-      if (try_candidate(candidate)) return;
+      if (adopt_if_failing(candidate)) return;
     }
   }
 
@@ -81,7 +80,7 @@ class Reducer {
       if (changes_seed) {
         try_other_seeds(candidate);
       } else {
-        try_candidate(candidate);
+        adopt_if_failing(candidate);
       }
     }
     return removable() < before;
@@ -93,7 +92,7 @@ class Reducer {
       if (best_.operations[i].after <= sim::seconds(1)) continue;
       Reduction candidate = best_;
       candidate.operations[i].after = sim::milliseconds(200);
-      try_candidate(candidate);
+      adopt_if_failing(candidate);
     }
   }
 
@@ -103,7 +102,7 @@ class Reducer {
         Reduction candidate = best_;
         remove_operation(candidate, second);
         remove_operation(candidate, first);
-        if (try_candidate(candidate)) return true;
+        if (adopt_if_failing(candidate)) return true;
       }
     }
     return false;
@@ -137,7 +136,7 @@ scenario::Scenario apply_reduction(scenario::Scenario scenario, const Reduction&
     if (index < steps.size()) {
       script->steps.emplace_back(steps[index]).after = after;
       if (auto* log = std::get_if<scenario::LogAction>(&script->steps.back().action)) {
-        // `since` is a 1-based step number. It now names the last remaining step up to that one.
+        // It searches the log from step `since` (1-based). Renumber that for the remaining steps.
         const auto precedes = [&](const auto& each) { return each.index < log->since; };
         log->since = std::size_t(std::ranges::count_if(reduction.operations, precedes));
       }

@@ -40,7 +40,7 @@ scenario::Scenario make_initial_state(scenario::Scenario scenario) {
 
 std::string make_operator_goal(const std::string& name) { return "finished the steps of " + name; }
 
-// Returns the goal of an operator's step that can silently do nothing (procedure_goals.h), or "".
+// Returns the goal of a step that can silently do nothing (a slot move under `if`, a MEET), or "".
 std::string make_effect_goal(const oper::Step& step) {
   if (!find_conditional_destination(step).empty())
     return "moved the slot in step " + step.label.value;
@@ -49,9 +49,9 @@ std::string make_effect_goal(const oper::Step& step) {
 }
 
 bool has_reached_effect_goal(const RunContext& context, const oper::Step& step) {
-  const Timeline& timeline = context.timeline;
+  const Timeline& timeline = context.timeline;  // the observed changes of all nodes
   const Timeline::Node* const destination = timeline.find_node(find_conditional_destination(step));
-  if (destination == nullptr) {
+  if (destination == nullptr) {  // the step is a MEET
     const protocol::Args args = context.binding.resolve(step.send->args);
     return is_call_of(args, "CLUSTER MEET", 2) && timeline.has_met(step.to.value, args);
   }
@@ -60,7 +60,7 @@ bool has_reached_effect_goal(const RunContext& context, const oper::Step& step) 
     return change.takes_slot(slot) &&
            (change.node == destination->name || change.shard == destination->shard);
   };
-  const bool is_rollback = cause::is_claimed(destination->first_view, slot);
+  const bool is_rollback = cause::is_claimed(destination->first_view, slot);  // it was the owner
   return is_rollback || std::ranges::any_of(timeline.changes(), is_move);
 }
 
@@ -90,13 +90,14 @@ bool may_migrate_replica(const scenario::Scenario& scenario) {
   return std::ranges::any_of(scenario.nodes, is_orphan) && std::ranges::any_of(masters, has_spare);
 }
 
+// Whether gossip leaves the initial state alone: no special view, replica migration or epoch clash.
 bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& cluster) {
   return scenario.views.empty() && !may_migrate_replica(scenario) &&
          properties::evaluate_property(properties::kUniqueEpochs, cluster.snapshot()).verdict ==
              sim::Verdict::holds;
 }
 
-ActorGroup::Members clone_actors(const scenario::CompiledScenario& compiled) {
+ActorGroup::Members clone_operators_and_clients(const scenario::CompiledScenario& compiled) {
   const sim::SystemSpec& spec = compiled.system->spec();
   ActorGroup::Members members;
   for (std::size_t i = compiled.roles->nodes.size(); i < spec.actors.size(); ++i) {
@@ -105,13 +106,12 @@ ActorGroup::Members clone_actors(const scenario::CompiledScenario& compiled) {
   return members;
 }
 
-// Drives one run. `max_pause` bounds the random delay before each step of an operator or client.
 class Execution {
  public:
-  Execution(RunContext& context, sim::Duration max_pause)
+  Execution(RunContext& context, sim::Duration max_actor_pause)
       : context_(context),
-        actors_(context, clone_actors(context.compiled), context.make_random("pauses"), max_pause,
-                [this] { on_step(); }),
+        actors_(context, clone_operators_and_clients(context.compiled),
+                context.make_random("pauses"), max_actor_pause, [this] { on_step(); }),
         script_(context),
         faults_(context, actors_),
         properties_(context, actors_) {
@@ -137,16 +137,17 @@ class Execution {
         context_.recover(fault);
       }
     }
-    script_.await_operations();
+    script_.await_operations();  // atomic migrations and manual failovers outlast their steps
     if (context_.must_stop()) return;
     properties_.check_end_state();
-    script_.check_effects();
-    context_.note_merged_keys();
+    script_.check_effects();      // fails a step whose accepted command never took effect
+    context_.note_merged_keys();  // keys that a node had before it joined are unchecked
     note_finished_operators();
   }
 
  private:
-  // A failed assertion is a verdict already, and the remaining steps might have ended a fault.
+  // After a script has stopped at an error, the final state is not checked if there is a verdict
+  // already, or an active fault, which the remaining steps might have ended.
   bool can_judge_stopped_script() const {
     return context_.outcome.violations.empty() && context_.active_faults().empty();
   }
@@ -223,7 +224,7 @@ std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario,
     if (scenario.script || scenario::has_default_checks(scenario))
       std::ranges::transform(spec.steps, std::back_inserter(goals), make_effect_goal);
   }
-  std::erase(goals, "");
+  std::erase(goals, "");  // the steps without an effect goal
   for (const auto& rule : list_fault_rules(scenario)) goals.push_back(make_fault_goal(rule));
   for (const scenario::CheckSpec& check : scenario.checks) {
     goals.push_back(make_check_goal(check.name()));
@@ -269,11 +270,9 @@ Runner::Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries
                 .simulation = {.seed = group, .debuggable = debuggable, .interrupt = interrupt},
                 .config = {{"protected-mode", "no"}},  // a node may get another address
                 .starts_without_files = forms_cluster(scenario)}) {
-  // Vary the age of the heartbeats, unless gossip would change the initial state.
-  if (has_stable_start(scenario, cluster_)) {
-    cluster_.advance({sim::Random(group).stream("age").below(sim::seconds(4).us)});
-    may_idle_ = true;
-  }
+  may_idle_ = has_stable_start(scenario, cluster_);
+  // Vary the age of the heartbeats.
+  if (may_idle_) cluster_.advance({sim::Random(group).stream("age").below(sim::seconds(4).us)});
   start_ = cluster_.save();
 }
 

@@ -1,5 +1,3 @@
-// Applies each command and fault to the servers, and tells the monitor (which judges), the timeline
-// (which explains) and the trace about it, all in the same order.
 #include "tools/analysis/fuzz/server/run_context.h"
 
 #include <fmt/format.h>
@@ -106,12 +104,13 @@ void RunContext::observe() {
   timeline.update();
   while (recorded_changes_ < timeline.changes().size()) {
     const Change& change = timeline.changes()[recorded_changes_++];
-    if (change.kind == Change::Kind::start) update_id(change.node);
+    if (change.kind == Change::Kind::start) update_id(change.node);  // its ID may be new
     if (change.kind == Change::Kind::gain || change.kind == Change::Kind::promotion) {
-      observe_terminating_nodes();
+      observe_terminating_nodes();  // one of them may have gained slots, and so keys to lose
     }
     const std::string text = request.records ? describe_change(change) : "";
     if (!text.empty()) record({sim::EventKind::step, change.node}, summarize(text));
+    // A node has accepted a peer from another cluster, although no command requested that.
     if (change.kind == Change::Kind::merge && change.reason != Change::Reason::command) {
       report({{.property = properties::kNoAccidentalMerge, .nodes = {change.node, change.peer}}});
     }
@@ -121,7 +120,7 @@ void RunContext::observe() {
 void RunContext::explain_violations() {
   observe();
   for (RunViolation& violation : outcome.violations) {
-    if (!violation.key.empty()) timeline.record_other_databases(violation.key);
+    if (!violation.key.empty()) timeline.record_other_databases(violation.key);  // a possible cause
     violation.cause = find_server_cause(timeline, violation);
     if (violation.cause.text.empty()) blame_shut_down_owner(*this, violation);
     violation.cause.text = printable(binding.replace_ids_with_names(violation.cause.text));
@@ -147,7 +146,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
   // their state now: their digests, or on a node outside the tested cluster only their number.
   const DirectWrites::KeysBefore before = direct_writes.record_request(node, args);
   const bool may_write = scenario::may_write_keys(args[0]);
-  const std::int64_t keys_before =
+  const std::int64_t count_before =
       may_write && loop.foreign_nodes.contains(node) ? count_keys(node) : 0;
   const bool is_shutdown = equals_ignore_case(args[0], "SHUTDOWN") && is_up(node);
   const auto on_result = [=, this](const std::optional<protocol::Reply>& reply) {
@@ -158,9 +157,9 @@ void RunContext::call(const std::string& caller, const std::string& node,
     }
     const bool is_refused = reply && reply->is_error();  // without a reply, it may have executed
     if (!is_refused) observe_command(node, args);
-    if (is_shutdown && !reply) monitor.history().record_shutdown(node);
+    if (is_shutdown && !reply) monitor.history().record_shutdown(node);  // success has no reply
     timeline.record_reply(node, args, is_refused);
-    if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();
+    if (equals_ignore_case(args[0], "MIGRATE")) observe_terminating_nodes();  // keys have moved
     observe_reply({node, args, reply});
     if (may_write && is_member(node)) {
       for (const auto& key : direct_writes.record_reply({node, args, reply}, connection, before)) {
@@ -168,7 +167,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
         timeline.record_write(node, key, /*element=*/"");
       }
     } else if (may_write) {
-      observe_foreign_write(node, keys_before, reply.has_value());
+      observe_foreign_write(node, count_before, reply.has_value());
     }
     on_reply(reply);
   };
@@ -183,11 +182,11 @@ void RunContext::call(const std::string& caller, const std::string& node,
 }
 
 // On a foreign node, it only matters whether a write has left keys; see note_merged_keys().
-void RunContext::observe_foreign_write(const std::string& node, std::int64_t keys_before,
+void RunContext::observe_foreign_write(const std::string& node, std::int64_t count_before,
                                        bool has_reply) {
-  const std::int64_t keys_after = count_keys(node);
-  if (keys_after > keys_before) foreign_writers_.insert(node);
-  if (has_reply && keys_after == 0) foreign_writers_.erase(node);
+  const std::int64_t count_after = count_keys(node);
+  if (count_after > count_before) foreign_writers_.insert(node);
+  if (has_reply && count_after == 0) foreign_writers_.erase(node);
 }
 
 std::int64_t RunContext::count_keys(const std::string& node) {
@@ -211,7 +210,7 @@ bool RunContext::is_member(const std::string& node) {
 
 void RunContext::observe_reply(const cluster::Exchange& exchange) {
   if (const auto violation = monitor.record_reply(exchange)) report({*violation});
-  const auto write = cluster::parse_element_write(exchange.args);
+  const auto write = cluster::parse_element_write(exchange.args);  // set only for a workload
   if (write && exchange.succeeded()) {
     timeline.record_write(exchange.node, exchange.args[1], write->element);
   }

@@ -97,12 +97,12 @@ class RunContext {
  private:
   std::int64_t count_keys(const std::string& node);  // 0 if it does not reply
   bool is_member(const std::string& node);           // false while it is outside the tested cluster
-  void observe_foreign_write(const std::string& node, std::int64_t keys_before, bool has_reply);
+  void observe_foreign_write(const std::string& node, std::int64_t count_before, bool has_reply);
   void observe_command(const std::string& node, const protocol::Args& args);
   void observe_option(const std::string& name, const std::string& value);
   void update_id(const std::string& node);
   void observe_terminating_nodes();
-  bool apply(const sim::Fault& fault);
+  bool apply(const sim::Fault& fault);  // inject() for one peer, without recording an event
 
   sim::Instant start_;
   sim::Duration node_timeout_;

@@ -13,11 +13,11 @@ namespace slotlab::fuzz::server {
 Cause find_server_cause(const cause::History& history, const properties::Violation& violation) {
   const cause::Explanation explanation = cause::explain(history, violation);
   if (!explanation.mechanism) return {};
-  Cause found{resolve_mentions(explanation.text), explanation.mechanism->name};
-  const int entry = explanation.mechanism->entry;
+  Cause found{resolve_mentions(explanation.text), explanation.mechanism->name};  // plain node names
+  const int entry = explanation.mechanism->entry;  // where it is documented; 0: nowhere
   if (entry == cause::kCampaign) found.entry = "docs/campaign.md";
   if (entry > 0) found.entry = fmt::format("docs/findings.md, finding {}", entry);
-  std::set<std::string> edited;
+  std::set<std::string> edited;  // the nodes whose nodes.conf the script has changed
   for (const cause::Change& change : history.changes()) {
     if (change.kind == cause::Change::Kind::edit) edited.insert(change.node);
   }
@@ -28,6 +28,7 @@ Cause find_server_cause(const cause::History& history, const properties::Violati
 }
 
 std::string describe_failure(const RunViolation& violation, bool is_from_file) {
+  // The defect is, for example, the text of a failed assertion. Most violations have none.
   std::vector<std::string> parts = {format_defect(violation), violation.cause.signature};
   if (is_from_file && !violation.other_checks.empty()) {
     parts.push_back(fmt::format("also violates {}", fmt::join(violation.other_checks, ", ")));

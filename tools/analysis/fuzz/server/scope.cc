@@ -14,7 +14,6 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-// Adds the assumptions that apply only to a scenario from a file.
 void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::Assumption>& list) {
   list.push_back(
       {"model-settings-ignored", "the model's rules and bounds do not apply to random runs"});
@@ -34,7 +33,7 @@ void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::
   if (options.scenario->clients.sessions.empty() && has(properties::kLinearizable)) {
     list.push_back({"no-clients", "no clients exist"});
   }
-  const auto used =
+  const auto used =  // a node with a dialect runs the binary of that name
       scenario::list_binary_names(scenario::replace_dialects_with_binaries(*options.scenario));
   for (const auto& [name, binary] : options.binaries) {
     if (name.empty() || std::ranges::count(used, name, &Sourced<std::string>::value)) continue;
@@ -57,7 +56,7 @@ std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is
     const bool is_log = std::holds_alternative<scenario::LogAction>(step.action);
     if (is_log || (send != nullptr && send->assertion)) checks.insert(properties::kScriptAssertion);
     if (is_generated || std::holds_alternative<scenario::CliAction>(step.action)) {
-      checks.insert(properties::kNoOpenSlots);
+      checks.insert(properties::kNoOpenSlots);  // a tool must close the slots that it opens
     }
     if (is_generated || std::holds_alternative<scenario::WorkloadAction>(step.action)) {
       checks.insert(properties::kWorkloadValues);
@@ -78,14 +77,14 @@ std::string describe_unhonoured(const scenario::Scenario& scenario) {
 }
 
 std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& options) {
-  const std::string sampled = options.fail_on == sim::Severity::transient
-                                  ? "every run"
-                                  : fmt::format("1 of {} runs", kSeedsPerGroup);
+  const std::string runs = options.fail_on == sim::Severity::transient
+                               ? "every run"
+                               : fmt::format("1 of {} runs", kSeedsPerGroup);
   std::vector<scenario::Assumption> list = {
       {"sampled-runs", "sampled runs (not exhaustive)"},
       {"simulated-host", "simulated network and disk, no thread races, computing takes no time"},
       {"sampled-states",
-       "properties evaluated in the final state, invariants also after each step of " + sampled}};
+       "properties evaluated in the final state, invariants also after each step of " + runs}};
   if (options.fail_on != sim::Severity::transient) {
     list.push_back(
         {"outages-ignored", "an outage that ends is reported only with --fail-on transient"});

@@ -37,7 +37,7 @@ bool lacks_old_id(const std::string& expanded) { return contains_any(expanded, {
 
 void ScriptRunner::execute(Task& task, const scenario::SendAction& send) {
   count(classify_command(send.command));
-  task.open_parts = send.nodes.size();
+  task.open_parts = send.nodes.size();  // one call of finish_part() per node
   for (const std::string& node : send.nodes) send_to(task, send, node);
 }
 
@@ -58,13 +58,14 @@ void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const s
 void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
                             const std::optional<protocol::Reply>& reply) {
   using Status = oper::StepResult::Status;
-  oper::StepResult result;
+  oper::StepResult result;  // by default, that of a missing reply
   if (reply) {
     result = {reply->is_error() ? Status::error : Status::ok,
               context_.binding.replace_ids_with_names(oper::flatten_reply(*reply))};
   }
   const std::string outcome = node + (reply ? " replied " + result.text : " did not reply");
-  oper::record_reported_epoch(result.text, epochs_);
+  oper::record_reported_epoch(result.text, epochs_);  // ignores all but CLUSTER NODES
+  // One accepted command shows that the script has done something, even if its step then fails.
   if (result.status == Status::ok) context_.outcome.covered.insert(kAnyStepGoal);
   if (!send.assertion) return finish_part(task, result.status == Status::ok ? "" : outcome);
   oper::Condition condition = *send.assertion;
@@ -94,8 +95,7 @@ void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const 
 }
 
 void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
-  // There is no pattern if the text names a previous ID, such as "B.old", that does not exist.
-  if (list_patterns(log.assertion.text).empty()) return skip(task, kNoOldId);
+  if (list_patterns(log.assertion.text).empty()) return skip(task, kNoOldId);  // as in "B.old"
   for (const std::string& node : log.nodes) {
     const bool expects_absence = log.assertion.test == oper::Condition::Test::lacks;
     if (expects_absence && context_.monitor.has_incomplete_log(node)) {
@@ -109,8 +109,7 @@ void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
   }
 }
 
-// Tests the log from byte `start` on; earlier polls have found no match before byte `next`. The
-// assertion `contains` polls for up to `log.within`, and `lacks` is decided at once.
+// The assertion `contains` polls for up to `log.within`, and `lacks` is decided at once.
 void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const std::string& node,
                               std::size_t start, std::size_t next) {
   const std::string& text = context_.cluster.log(node);
@@ -195,7 +194,7 @@ std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) co
       for (const std::string& form : forms) patterns.push_back(prefix + form);
     }
   }
-  patterns.push_back(literal);
+  patterns.push_back(literal);  // a word may only look like a node's name
   return patterns;
 }
 

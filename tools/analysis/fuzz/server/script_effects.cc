@@ -21,8 +21,8 @@ constexpr sim::Duration kOperationTimeout = sim::seconds(70);
 void ScriptRunner::note_accepted_command(const Task& task, const std::string& node,
                                          const protocol::Args& args) {
   if (is_call_of(args, "CLUSTER FAILOVER")) operations_.push_back({&task, node});
-  if (is_call_of(args, "CLUSTER MEET", 2) && !node.empty())
-    meetings_.push_back({&task, node, args});
+  if (is_call_of(args, "CLUSTER MEET", /*min_operands=*/2) && !node.empty())
+    meetings_.push_back({&task, node, args});  // no `node`: `--cluster call` sent it to all
   if (is_call_of(args, "CLUSTER MIGRATESLOTS", 2) ||
       is_call_of(args, "CLUSTER MIGRATION IMPORT", 1)) {
     if (const auto slot = protocol::parse_slot(args[3])) operations_.push_back({&task, node, slot});
@@ -44,7 +44,7 @@ void ScriptRunner::await_operations() {
     if (step.background && step.ignores_errors) continue;  // nothing depends on its end
     while (!context_.must_stop() && is_pending(operation)) {
       if (context_.cluster.now() >= deadline) {
-        context_.outcome.covered.erase(kScriptGoal);
+        context_.outcome.covered.erase(kScriptGoal);  // schedule_step() added it at the end
         break;
       }
       context_.advance(kMigrationPollInterval);
@@ -70,8 +70,9 @@ void ScriptRunner::check_effects() {
       if (slot) context_.outcome.covered.insert(make_operation_goal("atomic-migration"));
       continue;
     }
-    std::string error = "the failover was accepted, but did not happen";
+    std::string error = "the failover was accepted, but did not happen";  // unless it has a slot
     if (slot) {
+      // A cancellation is no failure. Valkey and Redis spell the state differently.
       if (find_migration(*slot, "cancelled") || find_migration(*slot, "canceled")) continue;
       error = "the migration was accepted, but did not complete" +
               find_migration(*slot, "failed").value_or("");
@@ -79,7 +80,7 @@ void ScriptRunner::check_effects() {
     for (const Change& change : context_.timeline.changes()) {
       if (change.kind != Change::Kind::logged_error || change.time < task->start) continue;
       error += "; " + printable(context_.binding.replace_ids_with_names(describe_change(change)));
-      break;
+      break;  // the first error that any server has logged since is a hint at the reason
     }
     note_error(*task, error);
   }
@@ -95,7 +96,6 @@ bool ScriptRunner::has_taken_effect(const Operation& operation) const {
   });
 }
 
-// Another shard may own the slot in the end only if a later operation has moved it there.
 void ScriptRunner::check_assignment(protocol::Slot slot, const Assignment& assignment) {
   const auto is_later_move = [&](const Change& change) {
     return change.time >= assignment.task->start && change.kind == Change::Kind::gain &&
@@ -128,7 +128,7 @@ std::optional<std::string> ScriptRunner::find_migration(protocol::Slot slot,
     if (!errors) errors = "";
     const auto job = std::ranges::find_if(reply->items, has_state);
     if (job == reply->items.end()) continue;
-    for (const char* field : {"message", "last_error"}) {
+    for (const char* field : {"message", "last_error"}) {  // Valkey's name, and Redis's
       const std::string& value = cluster::find_map_value(*job, field).text;
       if (!value.empty())
         *errors += fmt::format("; {} reports: {}", node, context_.summarize(value));

@@ -10,6 +10,7 @@ namespace {
 
 // Shorter than the 60 s of redis-cli, because simulating a blocked node takes CPU time.
 constexpr std::uint32_t kMigrateTimeoutMs = 12'000;
+constexpr sim::Duration kMaxCommandPause = sim::microseconds(200);
 
 std::string find_node_name(const RunContext& context, const std::string& id) {
   const protocol::NodeId node = context.binding.nodes.by_id(id);
@@ -67,7 +68,7 @@ bool is_slot_open(const protocol::NodeLine& node, protocol::Slot slot) {
 oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction& migrate) {
   std::string to = migrate.to;
   std::optional<properties::LocalView> view = query_view(context, to);
-  if (view && view->myself().replica) {
+  if (view && view->myself().replica) {  // after a failover, the slots go to its new master
     to = find_node_name(context, view->myself().master_id);
     view = query_view(context, to);
   }
@@ -98,7 +99,8 @@ oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction
 void ScriptRunner::execute(Task& task, const scenario::MigrateAction& migrate) {
   // Two tools that move the same slot key by key would lose it through no fault of the servers.
   for (const Task& other : tasks_) {
-    if (migrate.atomic || !other.procedure || other.open_parts == 0) continue;
+    const bool is_migrating = other.procedure && other.open_parts > 0;
+    if (migrate.atomic || !is_migrating) continue;
     const auto& running = std::get<scenario::MigrateAction>(steps_[other.index].action);
     if (!running.atomic && running.slots == migrate.slots) {
       return skip(task, other.name + " is migrating the slot");
@@ -115,12 +117,12 @@ void ScriptRunner::execute(Task& task, const scenario::MigrateAction& migrate) {
     finish_part(task, actor->is_aborted() ? "a node did not reply" : actor->format_error());
   };
   ActorGroup::Members members;
-  members[sim::kNoActor] = {task.name, std::move(owned)};
+  members[sim::kNoActor] = {task.name, std::move(owned)};  // it is not one of the scenario's actors
   // The name of the random stream omits the step number, which shrinking a script changes.
   const std::string stream = fmt::format("{} {}", migrate.slots.first, migrate.to);
   task.procedure = std::make_unique<ActorGroup>(
-      context_, std::move(members), context_.make_random(stream), sim::microseconds(200), on_step);
-  task.procedure->update();
+      context_, std::move(members), context_.make_random(stream), kMaxCommandPause, on_step);
+  task.procedure->update();  // schedules the first command
 }
 
 void ScriptRunner::note_migration_end(const Task& task, const scenario::MigrateAction& migrate) {
@@ -130,7 +132,7 @@ void ScriptRunner::note_migration_end(const Task& task, const scenario::MigrateA
   }
   constexpr unsigned kClosingStep = 5;  // SETSLOT NODE on the source
   const bool has_closed_slot = task.error.empty() && migrate.last_step >= kClosingStep;
-  if (!has_closed_slot) context_.interrupted_slots.push_back(migrate.slots);
+  if (!has_closed_slot) context_.interrupted_slots.push_back(migrate.slots);  // it may stay open
   if (task.error.empty()) context_.outcome.covered.insert(make_operation_goal("migration"));
 }
 

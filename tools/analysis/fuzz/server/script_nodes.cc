@@ -26,7 +26,7 @@ void ScriptRunner::execute(Task& task, const scenario::FaultAction& action) {
   if (!is_done) {
     return skip(task, fmt::format("cannot {} {} in its current state", action.key(), fault.actor));
   }
-  if (!fault.recovery) count(action.key());
+  if (!fault.recovery) count(action.key());  // its keyword in the script, such as "crash"
   if (action.is_graceful) return wait_for_exit(task, action);
   schedule_recovery(task, action);
 }
@@ -42,6 +42,7 @@ void ScriptRunner::wait_for_exit(Task& task, const scenario::FaultAction& action
                                   [this, &task, &action] { wait_for_exit(task, action); });
   }
   context_.record_exit(action.fault.actor);
+  // A permanent shutdown is not a fault, so the node's absence must not excuse a violation.
   if (!action.duration) context_.monitor.history().record_shutdown(action.fault.actor);
   schedule_recovery(task, action);
 }
@@ -49,7 +50,7 @@ void ScriptRunner::wait_for_exit(Task& task, const scenario::FaultAction& action
 // If the fault has a duration, schedules its end. A node that will return with a new address
 // releases its old one at once, as a Kubernetes pod does.
 void ScriptRunner::schedule_recovery(Task& task, const scenario::FaultAction& action) {
-  const std::string id =
+  const std::string id =  // before the restart
       context_.is_node(action.fault.actor) ? context_.binding.find_node(action.fault.actor).id : "";
   if (!action.duration) return wait_for_new_id(task, action, id, context_.cluster.now());
   if (action.address == scenario::kNewAddress) context_.move_node(action.fault.actor, "");
@@ -79,9 +80,9 @@ std::string ScriptRunner::prepare_restart(const scenario::FaultAction& action) {
   if (action.fault.kind != sim::FaultKind::crash || !context_.is_down(node)) return "";
   if (action.address == scenario::kNewAddress) {
     // With a duration, schedule_recovery() has already moved the node.
-    if (!action.duration) context_.move_node(node, "");
+    if (!action.duration) context_.move_node(node, "");  // "": to an unused address
     count("new-address");
-  } else if (!action.address.empty()) {
+  } else if (!action.address.empty()) {  // it names the node whose address this one takes
     if (!context_.move_node(node, action.address)) {
       return fmt::format("a running node has the address of {}", action.address);
     }
@@ -108,7 +109,7 @@ void ScriptRunner::execute(Task& task, const scenario::EditAction& edit) {
   count("edit");
   record(task, "edits nodes.conf of " + edit.node);
   context_.timeline.record_file_change(edit.node, /*is_power_loss=*/false);
-  context_.observe();
+  context_.observe();  // copies the timeline's new changes to the trace
   finish_part(task);
 }
 

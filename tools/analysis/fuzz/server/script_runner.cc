@@ -25,7 +25,7 @@ ScriptRunner::ScriptRunner(RunContext& context)
       connection_(context.loop.allocate_connection()) {}
 
 void ScriptRunner::start() {
-  log_positions_[0] = measure_logs();
+  log_positions_[0] = measure_logs();  // for `log` steps without `since`
   schedule_step(0);
 }
 
@@ -50,12 +50,11 @@ void ScriptRunner::start_step(std::size_t index) {
   if (step.background) schedule_step(index + 1);
 }
 
-// After the last part, records the coverage goals and the error, and continues the script.
 void ScriptRunner::finish_part(Task& task, const std::string& error) {
   if (task.error.empty()) task.error = error;
   if (--task.open_parts > 0) return;
   --active_steps_;
-  context_.on_step();
+  context_.on_step();  // lets the run evaluate its invariants
   const scenario::ScriptStep& step = steps_[task.index];
   const auto* migrate = std::get_if<scenario::MigrateAction>(&step.action);
   if (migrate != nullptr && task.procedure) note_migration_end(task, *migrate);
@@ -77,7 +76,7 @@ void ScriptRunner::finish_part(Task& task, const std::string& error) {
   if (!step.background) schedule_step(task.index + 1);
 }
 
-// Records the failure of a step after which the script continues.
+// check_effects() also calls this, for steps that finish_part() has already counted as completed.
 void ScriptRunner::note_error(const Task& task, const std::string& error) {
   context_.outcome.covered.erase(make_step_goal(task.index));
   if (steps_[task.index].ignores_errors) {
@@ -108,6 +107,7 @@ std::string ScriptRunner::expand_placeholders(std::string text) const {
 void ScriptRunner::execute(Task& task, const scenario::WorkloadAction& spec) {
   count("workload");
   const auto observer = std::bind_front(&RunContext::observe_reply, &context_);
+  // The duration names the random stream: unlike a number, it survives the removal of other steps.
   cluster::Workload& workload = context_.workloads.emplace_back(
       context_.loop, spec, std::to_string(context_.workloads.size() + 1),
       context_.make_random(fmt::format("workload {}", spec.duration.us)), observer);

@@ -9,13 +9,13 @@
 
 namespace slotlab::fuzz::server {
 
-inline constexpr const char* kScriptGoal = "completed the script";
+inline constexpr const char* kScriptGoal = "completed the script";  // for RunOutcome::covered
 
 class ScriptRunner {
  public:
   explicit ScriptRunner(RunContext& context);
 
-  void start();
+  void start();  // schedules the first step; the caller then advances the context's time
   bool is_idle() const { return active_steps_ == 0; }  // no step runs, even in the background
   bool has_stopped() const { return has_stopped_; }    // at an error; see RunOutcome::errors
   // Advances time until the atomic migrations and manual failovers of the steps have ended. If one
@@ -32,8 +32,8 @@ class ScriptRunner {
     std::string name;  // "step 3"
     std::uint32_t connection = 0;
     sim::Instant start;
-    std::size_t open_parts = 1;
-    std::string error = {};
+    std::size_t open_parts = 1;                  // 0 once the step has ended
+    std::string error = {};                      // of the first part that has failed
     std::unique_ptr<ActorGroup> procedure = {};  // the operator of a `migrate` step
     // The remaining members are for a step that runs a tool: `redis-cli --cluster`.
     std::string subcommand = {};                 // such as "reshard"
@@ -60,14 +60,14 @@ class ScriptRunner {
     unsigned shard = 0;  // of the node that it names; see Change::shard
   };
 
-  void schedule_step(std::size_t index);
+  void schedule_step(std::size_t index);  // starts it after its delay, or ends the script
   void start_step(std::size_t index);
+  // After the last part, records the goals and the error, and continues or stops the script.
   void finish_part(Task& task, const std::string& error = {});
-  void note_migration_end(const Task& task, const scenario::MigrateAction& migrate);
-  void note_error(const Task& task, const std::string& error);
-  std::string expand_placeholders(std::string text) const;  // such as "<A.id>"
-  void record(const Task& task, const std::string& text);   // adds the event "step 3 TEXT"
-  void skip(Task& task, const std::string& reason);
+  void note_error(const Task& task, const std::string& error);  // fails the step, not the script
+  std::string expand_placeholders(std::string text) const;      // such as "<A.id>"
+  void record(const Task& task, const std::string& text);       // adds the event "step 3 TEXT"
+  void skip(Task& task, const std::string& reason);  // fails a part that cannot be executed
   void count(const std::string& operation) { ++context_.outcome.operations[operation]; }
 
   void execute(Task& task, const scenario::SleepAction&) { finish_part(task); }
@@ -78,6 +78,9 @@ class ScriptRunner {
   void execute(Task& task, const scenario::WorkloadAction& spec);
   void execute(Task& task, const scenario::LogAction& log);
   void execute(Task& task, const scenario::EditAction& edit);
+
+  // script_migrations.cc. Notes what remains: a running atomic migration, or a slot left open.
+  void note_migration_end(const Task& task, const scenario::MigrateAction& migrate);
 
   // script_nodes.cc
   void wait_for_exit(Task& task, const scenario::FaultAction& action);
@@ -90,6 +93,7 @@ class ScriptRunner {
 
   // script_commands.cc
   std::map<std::string, std::size_t> measure_logs() const;  // their lengths, by node
+  // Tests the log from byte `start` on. Earlier polls have found no match before byte `next`.
   void search_log(Task& task, const scenario::LogAction& log, const std::string& node,
                   std::size_t start, std::size_t next);
   void fail_assertion(Task& task, const std::string& assertion, const std::string& outcome);
@@ -100,11 +104,12 @@ class ScriptRunner {
   // "to <ID>", "to IP:PORT" and "to IP PORT". Returns nothing for "B.old" if B has no previous ID.
   std::vector<std::string> list_patterns(const std::string& text) const;
 
-  // script_effects.cc
+  // script_effects.cc. An accepted command is noted as an Operation, Meeting or Assignment.
   void note_accepted_command(const Task& task, const std::string& node, const protocol::Args& args);
   bool has_taken_effect(const Operation& operation) const;
+  // Fails the step if another shard owns the slot, unless a later operation has moved it there.
   void check_assignment(protocol::Slot slot, const Assignment& assignment);
-  bool is_pending(const Operation& operation) const;
+  bool is_pending(const Operation& operation) const;  // it may still take effect
   // Returns nullopt if no node lists the slot's newest atomic migration in `state`. Otherwise,
   // returns "; A reports: ERROR" for each node that lists an error, or "" if none does.
   std::optional<std::string> find_migration(protocol::Slot slot, const char* state) const;
@@ -112,16 +117,17 @@ class ScriptRunner {
   // script_tools.cc
   // Notes the MEET or the migration that `--cluster call` sends to every node.
   void note_call(Task& task, const protocol::Args& command);
-  void wait_for_tool(Task& task);
+  void wait_for_tool(Task& task);  // polls until it exits or times out, and finishes the step
+  // Infers from its exit status and output how a tool has changed the membership and the slots.
   void record_tool_effects(const Task& task, const cluster::ToolStatus& status);
-  void note_concurrent_tools(Task& task);
+  void note_concurrent_tools(Task& task);                         // sets Task::has_concurrent_tool
   std::vector<RunContext::LeftOpenSlot> list_open_slots() const;  // of the masters
-  void note_left_open_slots(const Task& task, const std::string& output);
+  void note_left_open_slots(const Task& task, const std::string& output);  // to blame the tool
 
   RunContext& context_;
   const std::vector<scenario::ScriptStep>& steps_;
   std::uint32_t connection_;  // shared by the steps in the foreground
-  std::list<Task> tasks_;
+  std::list<Task> tasks_;     // all that have started; a list, because callbacks refer to them
   // Where a `log` step with `since: N` starts to search, by N and node: the length of the log at
   // the start of step N or, if that step found a line itself, the end of that line.
   std::map<std::size_t, std::map<std::string, std::size_t>> log_positions_;

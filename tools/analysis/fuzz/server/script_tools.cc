@@ -27,7 +27,7 @@ std::string find_last_line(const std::string& output) {
 
 void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   std::vector<std::string> args = {"--cluster"};
-  for (const std::string& arg : cli.args) {
+  for (const std::string& arg : cli.args) {  // a node's name becomes its address
     args.push_back(expand_placeholders(
         context_.is_node(arg) ? fmt::format("<{0}.host>:<{0}.port>", arg) : arg));
   }
@@ -52,7 +52,7 @@ void ScriptRunner::execute(Task& task, const scenario::CliAction& cli) {
   if (subcommand == "call" && args.size() > 3) note_call(task, {args.begin() + 3, args.end()});
   context_.timeline.record_tool_start(task.name, subcommand, task.nodes);
   args.emplace_back("--cluster-yes");
-  count(subcommand.ends_with("-node") ? "membership" : subcommand);
+  count(subcommand.ends_with("-node") ? "membership" : subcommand);  // add-node, del-node
   context_.record({.kind = sim::EventKind::step, .actor = task.name, .args = args},
                   task.name + " starts --cluster " + join_with_spaces(cli.args));
   // `fix` prompts despite --cluster-yes, once for each of three kinds of uncovered slot.
@@ -72,11 +72,11 @@ void ScriptRunner::note_call(Task& task, const protocol::Args& command) {
   note_accepted_command(task, /*node=*/"", command);
   if (!is_call_of(command, "CLUSTER MEET", /*min_operands=*/2)) return;
   const std::string peer = context_.cluster.find_name(command[2] + ":" + command[3]);
-  if (!peer.empty()) task.nodes.push_back(peer);
+  if (!peer.empty()) task.nodes.push_back(peer);  // so that its joining counts as requested
 }
 
 void ScriptRunner::wait_for_tool(Task& task) {
-  const bool is_running = context_.is_up(task.name);
+  const bool is_running = context_.is_up(task.name);  // the tool's process has the step's name
   const bool has_timed_out = is_running && context_.cluster.now() >= task.start + kToolTimeout;
   if (is_running && !has_timed_out) {
     return context_.loop.schedule(kToolPollInterval, [this, &task] { wait_for_tool(task); });
@@ -88,7 +88,7 @@ void ScriptRunner::wait_for_tool(Task& task) {
                   context_.summarize(find_last_line(status.output)));
   const std::string outcome = has_timed_out ? "the tool timed out" : exit_text;
   record(task, "ends, " + outcome);
-  if (context_.request.records) {
+  if (context_.request.records) {  // this run keeps its events and logs
     context_.outcome.logs[fmt::format("step.{}", task.index + 1)] = status.output;
   }
   record_tool_effects(task, status);
@@ -98,7 +98,6 @@ void ScriptRunner::wait_for_tool(Task& task) {
   finish_part(task, has_failed ? outcome : "");
 }
 
-// Infers from the exit status and the output how the tool has changed the membership and the slots.
 void ScriptRunner::record_tool_effects(const Task& task, const cluster::ToolStatus& status) {
   const std::string& subcommand = task.subcommand;
   const bool has_given_up = status.exit_status == 1;  // as opposed to success or being killed
@@ -117,7 +116,7 @@ void ScriptRunner::record_tool_effects(const Task& task, const cluster::ToolStat
     return;
   }
   const bool joins = subcommand == "create" || subcommand == "add-node" || subcommand == "call";
-  if (joins) context_.monitor.record_link(task.nodes);
+  if (joins) context_.monitor.record_link(task.nodes);  // the checks now cover all these nodes
   note_left_open_slots(task, status.output);
 }
 

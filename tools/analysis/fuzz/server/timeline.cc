@@ -25,6 +25,7 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
       handshake_timeout_(sim::milliseconds(std::max(scenario.servers.node_timeout_ms, 1000U))) {
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const std::string& name = spec.name.value;
+    // Shards and clusters are numbered by `next_group_`. The nodes that start joined are cluster 0.
     Node& node = nodes_.emplace_back(
         Node{.name = name, .shard = next_group_++, .cluster = spec.joined ? 0 : next_group_++});
     servers_.push_back({.host = cluster.host(name),
@@ -38,7 +39,7 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
     const scenario::NodeSpec& master =
         spec.replica_of ? *scenario.node(spec.replica_of->value) : spec;
     Node& node = *find_mutable_node(spec.name.value);
-    node.shard = find_node(master.name.value)->shard;
+    node.shard = find_node(master.name.value)->shard;  // a replica shares its shard and keys
     for (const scenario::KeysInSlot& slot : master.keys) {
       for (const auto& key : slot.names) node.keys.insert(key.value);
     }
@@ -100,9 +101,9 @@ void Timeline::update(Node& node) {
 void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
   Node& node = *find_mutable_node(name);
   if (is_power_loss) {
-    node.reason = Change::Reason::power_loss;
+    node.reason = Change::Reason::power_loss;  // for the changes that compare_views() finds
   } else {
-    get_server(node).is_being_edited = true;
+    get_server(node).is_being_edited = true;  // a peer that the edit adds is no accidental merge
     add(node, {.kind = Change::Kind::edit});
   }
   compare_views(node);
@@ -154,7 +155,7 @@ void Timeline::record_tool_end(const std::string& tool, const std::string& subco
                                bool has_sent_meet) {
   end_meeting(tool, /*is_refused=*/!has_sent_meet);
   if (subcommand != "fix") return;
-  for (Node& node : nodes_) update(node);
+  for (Node& node : nodes_) update(node);  // during `fix`, update() may have skipped some
   --running_fixes_;
 }
 
@@ -185,14 +186,14 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     add(node, {.kind = kind, .epoch = epoch, .text = std::string(line)});
   };
   if (has("Ready to accept connections")) {
-    server.failover = election;
+    server.failover = election;  // the default: an automatic failover
     server.has_candidacy = false;
     update_address(node);
     record_start(node);
   } else if (has("sync: Finished with success") || has("Successful partial resync")) {
     node.sync = Change::Sync::done;
     add(node, {.kind = has("partial") ? Change::Kind::partial_sync : Change::Kind::full_sync});
-    observe_keys(node, protocol::kEverySlot);
+    observe_keys(node, protocol::kEverySlot);  // a sync may change any key
   } else if (has("failover") && has(" request accepted")) {
     server.failover = has("Forced") ? forced : manual;
   } else if (has("Manual failover timed out")) {
@@ -228,7 +229,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     add_line(Change::Kind::unprompted_claim);
   } else if (has("as failing (quorum") || has("Sending MEET") || has("Ignore stale message") ||
              has("Address updated for node") || has("User requested shutdown")) {
-    add_line(Change::Kind::log_line);
+    add_line(Change::Kind::log_line);  // shown in the trace
   }
 }
 
@@ -247,7 +248,6 @@ cause::SharedView Timeline::read_view(Node& node) {
   }
 }
 
-// Reads the node's nodes.conf, and records how it differs from the previous one.
 void Timeline::compare_views(Node& node) {
   const cause::SharedView view = read_view(node);
   if (!view) return;

@@ -35,14 +35,12 @@ class Timeline : public cause::History {
   // Like the functions of the same name in History, but these also record MEET and MIGRATE.
   void record_request(const std::string& node, const protocol::Args& args);
   void record_reply(const std::string& node, const protocol::Args& args, bool is_error);
-  // Call when a tool starts, with the nodes that it is given, and when it ends. `tool` identifies
-  // the process.
+  // `tool` names a process of `redis-cli --cluster`, and `nodes` are those in its arguments.
   void record_tool_start(const std::string& tool, const std::string& subcommand,
                          const std::vector<std::string>& nodes);
   void record_tool_end(const std::string& tool, const std::string& subcommand, bool has_sent_meet);
 
-  // Whether `node` has known a peer at the address in `CLUSTER MEET host port`, at `since` or
-  // later.
+  // Whether `node` has known a peer at the address in `CLUSTER MEET host port` after `since`.
   bool has_met(const std::string& node, const protocol::Args& meet, sim::Instant since = {}) const;
 
   // False, because the files are only sampled: a change that is undone at once can be missed.
@@ -70,18 +68,18 @@ class Timeline : public cause::History {
   sim::Instant now() const override { return cluster_.now(); }
   std::optional<std::set<std::string>> read_keys(const Node& node,
                                                  const std::vector<std::string>& keys) override;
-  void catch_up(Node& node) override;
+  void catch_up(Node& node) override;  // reads the changes that update() has put off
 
   Server& get_server(const Node& node);
   void update(Node& node);
   bool read_log(Node& node);  // false if it has no new line
   void read_log_line(Node& node, std::string_view line);
   cause::SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
-  void compare_views(Node& node);
+  void compare_views(Node& node);  // reads its nodes.conf, and records how that has changed
   void record_moved_keys(Node& source, const protocol::Args& migrate);
 
-  // timeline_merges.cc
-  void join_clusters(const Node& a, const Node& b);
+  // timeline_merges.cc. A meeting is an unanswered MEET, or a running tool that may send one.
+  void join_clusters(const Node& a, const Node& b);  // gives both sides one Node::cluster
   void update_address(Node& node);
   void end_meeting(const std::string& request, bool is_refused);
   bool is_merge_requested(const Node& a, const Node& b);

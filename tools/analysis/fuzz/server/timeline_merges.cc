@@ -21,7 +21,6 @@ bool has_common_owner(const properties::LocalView& view, const properties::Local
   });
 }
 
-// Returns the slots that the two views assign to different nodes.
 protocol::SlotRanges list_contested_slots(const properties::LocalView& view,
                                           const properties::LocalView& peer) {
   protocol::SlotRanges slots;
@@ -52,7 +51,7 @@ void Timeline::add_merges(Node& node, const cause::SharedView& before) {
                               (get_server(*peer).has_new_id && !has_owners(*peer->view));
     join_clusters(node, *peer);
     const unsigned from = get_server(node).component, to = get_server(*peer).component;
-    for (Server& server : servers_) {
+    for (Server& server : servers_) {  // the two sides have now really met
       if (server.component == from) server.component = to;
     }
     if (is_requested && !has_conflict) continue;

@@ -101,7 +101,8 @@ class TranscriptRunner {
     // Valkey 9.1 needs longer than one delay before it listens.
     for (int polls = 0; polls < kMaxRestartPolls; ++polls) {
       cluster_.advance(kRestartDelay);
-      if (cluster_.query(fault.actor, {"PING"})) break;
+      const bool is_model = dynamic_cast<cluster::ProcessCluster*>(&cluster_) == nullptr;
+      if (is_model || cluster_.query(fault.actor, {"PING"})) break;
     }
     update_id(fault.actor);
     return nullptr;

@@ -148,6 +148,7 @@ bool is_certain(const SlotContext& context, const Scenario& setup, const std::st
 // Runs the fix command of redis-cli 7.0 while clients read one key of each node.
 VerificationResult check_cluster_fix(const SlotContext& context, const std::string& title) {
   VerificationResult check = prepare(context, title, {}, /*with_replicas=*/false);
+  if (!check.error.empty()) return check;
   Scenario& setup = check.scenario;
   for (const scenario::NodeSpec& node : setup.nodes) {
     if (node.keys.empty()) continue;

@@ -56,10 +56,11 @@ struct SlotState {
   bool has_orphans = false;   // the shard has keys from another assignment, which the owner lacks
   bool is_promised = false;   // the destination keeps importing until it has a newer record
   bool is_confirmed = false;  // on either side: every member of the destination has that promise
+  bool is_cancelled = false;  // STABLE has given up `target`
   NodeId informed = kNoNode;  // a master of `target` that has announced `record`
   auto members() const {
     return std::tie(record, target, source, is_atomic, has_orphans, is_promised, is_confirmed,
-                    informed);
+                    is_cancelled, informed);
   }
   bool operator==(const SlotState&) const = default;
 };

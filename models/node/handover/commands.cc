@@ -11,6 +11,7 @@ namespace slotlab::node::handover {
 namespace {
 
 constexpr std::size_t kMigrationArgs = 6;  // the five numbers of the record, and the target
+constexpr int kMaxJobs = 200;              // their IDs would repeat at 256
 
 // Returns the reason for which a SETSLOT that names a node of `shard` is refused, or "".
 std::string_view check_setslot(Context& context, const SetslotRequest& request, ShardId shard) {
@@ -29,9 +30,7 @@ std::string_view check_setslot(Context& context, const SetslotRequest& request, 
   }
   if (slot.is_promised) return "The source is handing the slot over; complete the migration";
   if (shard == slot.target || slot.target == kNoShard) return "";
-  const bool is_target_lost =
-      is_forgotten(context.state, slot.target) && !stays(context.state, slot);
-  if (request.action == stable && is_target_lost) return "";
+  if (request.action == stable && is_forgotten(context.state, slot.target)) return "";
   return "The slot is migrating; complete that migration first";
 }
 
@@ -46,8 +45,8 @@ Reply block_caller(Context& context, Purpose purpose, const SlotSet& slots,
 Reply reassign_slots(Context& context, const SlotSet& slots) {
   if (context.in_exec) return err("ADDSLOTS cannot wait for the other nodes in a transaction");
   for (const auto& [shard, term] : own(context).terms) {
-    if (term.is_dissolved || context.find(term.master) || is_forgotten(context.state, shard))
-      continue;
+    const bool is_known = context.find(term.master) && !context.find(term.master)->handshake;
+    if (is_known || term.is_dissolved || is_forgotten(context.state, shard)) continue;
     return err("Meet or forget the master " + context.settings.directory[term.master].id +
                " first");
   }
@@ -164,7 +163,8 @@ void append_migration(const NodeState& state, SlotClass slot, Args& args) {
   const SlotState& mine = state.config.handover->slots[slot];
   const auto& [version, is_handover, shard, origin] = mine.record;
   const std::size_t numbers[kMigrationArgs] = {
-      version, is_handover, index(shard), origin.version, index(origin.shard), index(mine.target)};
+      version,        is_handover,         index(shard),
+      origin.version, index(origin.shard), index(stays(state, mine) ? kNoShard : mine.target)};
   for (const std::size_t number : numbers) args.push_back(std::to_string(number));
 }
 
@@ -204,6 +204,9 @@ std::optional<Reply> intercept(Context& context, std::string_view subcommand, co
   }
   if (subcommand == "cluster|setslot" && !is_master(context.state)) {
     return err("This node is not the master of its shard");  // redis-cli ignores the usual error
+  }
+  if (subcommand == "cluster|migrateslots" && context.state.jobs.started_count >= kMaxJobs) {
+    return unmodelled_err("further migrations of this node are not modelled");
   }
   if (subcommand == "cluster|forget") {
     return forget_member(context, context.settings.directory.by_id(args[2]));

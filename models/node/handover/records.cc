@@ -87,6 +87,7 @@ void exchange_promises(Context& context, const HandoverGossip& gossip) {
   for (const auto& [slot, target] : gossip.offers) {
     SlotState& mine = own(context).slots[slot];
     if (target != own(context).shard || mine.record != gossip.records[slot]) continue;
+    context.todo.broadcast |= mine.is_confirmed;  // the source has a new master
     if (mine.is_confirmed || is_waiting(context.state, Purpose::promise, slot)) continue;
     end_outdated_job(context, slot);
     mine.source = mine.record.shard;
@@ -131,7 +132,8 @@ bool keeps_keys(const NodeState& state, SlotClass slot) {
 }
 
 bool stays(const NodeState& state, const SlotState& slot) {
-  return slot.target == state.config.handover->shard || is_dissolved(state, slot.target);
+  return slot.is_cancelled || slot.target == state.config.handover->shard ||
+         is_dissolved(state, slot.target);
 }
 
 bool lacks_promise(const NodeState& state, SlotClass slot) {
@@ -267,12 +269,9 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
       if (next.has_orphans || mine.has_orphans) mine = next;
       continue;
     }
-    mine.source = state.source;
-    mine.is_atomic = state.is_atomic;
-    mine.has_orphans = state.has_orphans;
-    mine.is_promised = state.is_promised;
-    mine.is_confirmed = state.is_confirmed;
-    if (is_new_member || is_ours(context, slot)) mine.target = state.target;
+    const ShardId target = is_new_member || is_ours(context, slot) ? state.target : mine.target;
+    mine = state;
+    mine.target = target;
     if (!is_ours(context, slot)) continue;
     if (state.is_atomic && !stays(context.state, state)) delete_keys_in_slot(context, slot);
   }

@@ -76,14 +76,14 @@ bool needs_promise(Context& context, const SlotSet& slots) {
 }
 
 // Every member knows that the slots are empty and where they go, so none can create another record.
-// If the destination has left, a handover to this shard itself cancels the migration.
+// A cancelled migration ends with the same record, whether its destination has left or is lost.
 void hand_over(Context& context, const PendingSetslot& pending) {
   bool has_left = false;
   for (const SlotClass slot : to_list(pending.slots)) {
-    const ShardId target = own(context).slots[slot].target;
-    if (target == kNoShard) continue;
-    has_left = is_dissolved(context.state, target);
-    create_record(context, slot, has_left ? own(context).shard : target);
+    const SlotState mine = own(context).slots[slot];
+    if (mine.target == kNoShard) continue;
+    has_left = mine.is_cancelled || is_dissolved(context.state, mine.target);
+    has_left ? create_assignment(context, slot) : create_record(context, slot, mine.target);
   }
   if (!has_left || pending.caller == sim::kNoActor) return reply_once_replicated(context, pending);
   send_reply(context, get_caller(pending), err("The destination has left its shard"));
@@ -93,13 +93,19 @@ void hand_over(Context& context, const PendingSetslot& pending) {
 void finish_reassignment(Context& context, const PendingSetslot& pending) {
   const auto is_lost = [&](SlotClass slot) {
     const SlotState& mine = own(context).slots[slot];
-    if (is_ours(context, slot)) return is_gone(context.state, mine.target);
-    return is_gone(context.state, mine.record.shard) ||
-           is_dissolved(context.state, mine.record.shard);
+    const ShardId shard = is_ours(context, slot) ? mine.target : mine.record.shard;
+    return is_gone(context.state, shard) || is_dissolved(context.state, shard);
   };
   const std::vector<SlotClass> slots = to_list(pending.slots);
   if (slots.empty() || !std::ranges::all_of(slots, is_lost)) return fail_wait(context, pending);
-  for (const SlotClass slot : slots) create_assignment(context, slot);
+  if (is_ours(context, slots.front())) {  // STABLE: no successor may continue the migration
+    own(context).slots[slots.front()].is_cancelled = true;
+    replicate(context, pending.slots);
+    restart_waits(context);
+    wait_for_shard(context, Purpose::hand_over, pending.slots);
+  } else {
+    for (const SlotClass slot : slots) create_assignment(context, slot);
+  }
   reply_once_replicated(context, pending);
 }
 
@@ -161,7 +167,7 @@ void start_background_waits(Context& context) {
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
     const SlotState& mine = own(context).slots[slot];
     if (!is_ours(context, slot)) continue;
-    const bool is_automatic = mine.is_atomic || is_dissolved(context.state, mine.target);
+    const bool is_automatic = mine.is_atomic || stays(context.state, mine);
     if (is_automatic && !needs_promise(context, make_set(slot))) due.add(slot);
   }
   bool needs_admission = std::ranges::any_of(

@@ -23,13 +23,13 @@ def forget(node, receivers):
 def play(slotlab, tmp_path):
     """Runs commands, requires that nothing is lost, and returns the output of the last one."""
 
-    def run(commands, heartbeats="merged", **nodes):
+    def run(commands, heartbeats="merged", servers="", **nodes):
         cluster = "".join(f"  {name}: {{{node}}}\n" for name, node in (MASTERS | nodes).items())
         path = tmp_path / "scenario.yaml"
         path.write_text(
             f"title: handover\ndialect: handover\ncluster:\n{cluster}check:\n"
             "  eventually-always: [no-key-loss, no-lost-writes, slot-has-owner, views-agree]\n"
-            f"network: {{heartbeats: {heartbeats}, max-messages-in-flight: 64}}\n"
+            f"network: {{heartbeats: {heartbeats}, max-messages-in-flight: 64}}\n{servers}"
         )
         result = slotlab.run("step", path, "--do", f"{commands}; settle; check")
         assert result.returncode == 0, result.stderr
@@ -729,4 +729,40 @@ def test_a_reset_node_must_meet_the_others_before_addslots(play):
         f"B> CLUSTER MEET A; advance 9s; C> CLUSTER ADDSLOTS 6; advance 9s; C> GET {KEY_OF_6}",
         **D_WITH_SLOT_6,
         B="slots: []",
+    )
+
+
+def test_stable_and_a_departure_close_a_migration_by_the_same_record(play):
+    reply = play(
+        "A> CLUSTER SETSLOT 7 MIGRATING B; advance 1s; partition B A; partition B A1;"
+        "partition B A2; partition B C; partition B D; B> CLUSTER RESET SOFT; advance 25s;"
+        "A> CLUSTER FORGET B; A1> CLUSTER FORGET B; A2> CLUSTER FORGET B; C> CLUSTER FORGET B;"
+        "D> CLUSTER FORGET B; advance 3s; hold C A; A> CLUSTER SETSLOT 7 STABLE; advance 2s;"
+        "partition A A1; partition A A2; partition A D; partition C A1; partition C A2;"
+        "partition C D; release C A; advance 2s; crash A; A1> CLUSTER FAILOVER TAKEOVER;"
+        "advance 70s; A1> CLUSTER FORGET A; A2> CLUSTER FORGET A; D> CLUSTER FORGET A;"
+        "advance 1s; hold A2 A1; heal B D; B> CLUSTER MEET D; advance 5s; hold A1 A2;"
+        "partition A2 D; release A2 A1; advance 2s; crash A1; partition A1 A2;"
+        "A2> CLUSTER FAILOVER TAKEOVER; heal C A2; advance 25s; A2> CLUSTER FORGET A1;"
+        "advance 7s; C> CLUSTER SETSLOT 7 IMPORTING A2; A2> CLUSTER SETSLOT 7 MIGRATING C;"
+        'A2> MIGRATE C "" 0 5000 REPLACE KEYS k1{41432}; advance 1s; hold C A2; heal A2 D;'
+        "advance 3s; release C A2; heal C D; heal B A2; heal B C; A2> GET k1{41432}",
+        servers="servers: {require-full-coverage: false}",
+        A="slots: [7, 6], keys: {7: 1}",
+        A1="replica-of: A",
+        A2="replica-of: A",
+        B="slots: []",
+        D="slots: [anchor]",
+    )
+    assert "ASK 7" in reply or '"v0"' in reply
+
+
+def test_the_offer_of_a_successor_is_answered_at_once(play):
+    assert "(nil)" in play(
+        "hold A A1; A> CLUSTER SETSLOT 6 MIGRATING B; A> CLUSTER SETSLOT 6 NODE B; advance 20ms;"
+        "A1> CLUSTER FAILOVER TAKEOVER; release A A1; advance 60s;"
+        "A1> CLUSTER SETSLOT 6 MIGRATING B; advance 100ms; A1> CLUSTER SETSLOT 6 NODE B;"
+        f"advance 50ms; B> GET {KEY_OF_6}",
+        "ping-pong",
+        A1="replica-of: A",
     )

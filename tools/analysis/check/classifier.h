@@ -15,7 +15,7 @@
 namespace slotlab {
 
 // The std::size_t members are positions: N is the state after the first N of `actions`. Damage is a
-// lost key or slot, differing views or an undone failover, whichever property is violated.
+// lost key or slot, differing views or an undone failover, regardless of the property.
 struct Classification {
   bool is_violation = false;  // If false, only `actions` and `milestones` are valid.
   sim::Severity severity = sim::Severity::permanent;
@@ -39,7 +39,7 @@ struct Classification {
 std::string format_outcome(const Classification& run);
 properties::Scope find_scope(const sim::Property& property);  // the kind of state that it reads
 
-class Continuation;
+class Continuation;  // extends a run without faults until it is quiescent
 
 // Not thread-safe, because it caches transitions. Results do not depend on earlier calls.
 class Classifier {
@@ -49,8 +49,8 @@ class Classifier {
   ~Classifier();
 
   // Classifies `run` and its continuation for target.properties[property]. If an invariant becomes
-  // true again and stays so, the next fault is unrelated to the violation, and `run` is cut there.
-  // REQUIRES: `run` is a path of the unreduced system, and a counterexample if it ends in a cycle.
+  // true again for the rest of `run`, the next fault is unrelated, and `run` is cut before it.
+  // REQUIRES: `run` is a path of the unreduced system. If it has a cycle, it violates the property.
   // The property is not a `sometimes` property.
   Classification evaluate(std::size_t property, const sim::Run& run);
 

@@ -163,6 +163,7 @@ class ClusterServer {
   std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
   void execute_or_intercept(ConnectionId id, Client& client, Args args);
   void execute(ConnectionId id, Client& client, Args args);
+  // Fires the `midway` triggers once key_count() exceeds `keys`: MIGRATE has then copied a key.
   void run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway, std::size_t keys);
   std::size_t key_count() const;  // summed over all nodes
   void deliver_output();          // passes the nodes' replies, pushes and closures to the clients

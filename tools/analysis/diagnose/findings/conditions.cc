@@ -52,7 +52,7 @@ bool is_cut_off(const Member& master, const Member& viewer) {
 
 bool are_partitioned(const Member& a, const Member& b) {
   if (a.replied && b.replied) return is_cut_off(a, b) || is_cut_off(b, a);
-  return !a.flags.empty() && !b.flags.empty();  // each side flags the other's master
+  return !a.flags.empty() && !b.flags.empty();  // some node flags each as PFAIL or FAIL
 }
 
 // Returns a lower bound on the keys that a replica lacks: the difference in key counts, minus the
@@ -164,7 +164,7 @@ class NodeCheck {
   void check_writes(const Member& master) {
     const NodeFacts& facts = master.facts;
     const bool replicas_may_be_too_few =
-        facts.good_replicas && !facts.required_replicas &&
+        facts.good_replicas.has_value() && !facts.required_replicas.has_value() &&
         *facts.good_replicas < topology_.list_replicas(master).size();
     if (const std::string cause = facts.describe_write_errors(); !cause.empty()) {
       add(Condition::accepts_writes, master, cause);

@@ -51,7 +51,7 @@ std::string make_effect_goal(const oper::Step& step) {
 bool has_reached_effect_goal(const RunContext& context, const oper::Step& step) {
   const Timeline& timeline = context.timeline;  // the observed changes of all nodes
   const Timeline::Node* const destination = timeline.find_node(find_conditional_destination(step));
-  if (destination == nullptr) {  // the step is a MEET
+  if (destination == nullptr) {  // the only such step without a destination is MEET
     const protocol::Args args = context.binding.resolve(step.send->args);
     return is_call_of(args, "CLUSTER MEET", 2) && timeline.has_met(step.to.value, args);
   }
@@ -60,7 +60,8 @@ bool has_reached_effect_goal(const RunContext& context, const oper::Step& step) 
     return change.takes_slot(slot) &&
            (change.node == destination->name || change.shard == destination->shard);
   };
-  const bool is_rollback = cause::is_claimed(destination->first_view, slot);  // it was the owner
+  // A step that returns the slot to its first owner needs no change.
+  const bool is_rollback = cause::is_claimed(destination->first_view, slot);
   return is_rollback || std::ranges::any_of(timeline.changes(), is_move);
 }
 
@@ -117,7 +118,7 @@ class Execution {
         properties_(context, actors_) {
     context.on_step = [this] { on_step(); };
     context.on_fault = [this] {
-      properties_.sample_premises();
+      properties_.sample_premises();  // the P of each check "P leads to Q"
       actors_.update();
     };
   }
@@ -154,7 +155,7 @@ class Execution {
 
   void on_step() {
     faults_.on_step();
-    properties_.rate_wrong_reads();
+    properties_.rate_wrong_reads();  // sets their severity before a later fault can excuse them
     properties_.sample_premises();
     const RunRequest& request = context_.request;
     const bool is_sampled_seed = request.seed % kSeedsPerGroup == 1;  // one in each group

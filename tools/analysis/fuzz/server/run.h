@@ -22,8 +22,8 @@ namespace slotlab::fuzz::server {
 // Consecutive seeds form a group, whose runs branch from one snapshot of the started servers. The
 // group of a seed is seed / kSeedsPerGroup.
 inline constexpr std::uint64_t kSeedsPerGroup = 32;
-// A profile is the range of a run's latencies, and its start time. Seeds 1, 9, 17 and 25 share one,
-// and draw different latencies from it. Shrinking uses them to retry a race in similar conditions.
+// Seeds of a group with equal `seed % kProfilesPerGroup` have the same range of latencies and the
+// same start time. Shrinking uses them to retry a race in similar conditions.
 inline constexpr std::uint64_t kProfilesPerGroup = 8;
 
 // Pauses a run once it has recorded an event, so that a debugger can attach to the servers.
@@ -39,7 +39,7 @@ struct RunRequest {
   bool samples_every_run = false;
   bool records = false;                       // fill RunOutcome::events and logs
   std::optional<sim::Duration> horizon = {};  // abandon the run after this time
-  // Speeds up shrinking: wait only briefly for a recovery, which may overrate a violation.
+  // Speeds up shrinking: wait only briefly for a recovery, so a slow one seems permanent.
   bool is_provisional = false;
   std::optional<Breakpoint> breakpoint = {};  // REQUIRES: `records`
 };

@@ -229,11 +229,15 @@ DirectWrites::KeysBefore DirectWrites::record_request(const std::string& node,
   return before;
 }
 
+void DirectWrites::end_request(const KeysBefore& before) {
+  for (const auto& [key, digest] : before.digests) --pending_writes_[key];
+}
+
 std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exchange,
                                                     std::uint32_t connection,
                                                     const KeysBefore& before) {
   const auto& [node, args, reply] = exchange;
-  for (const auto& [key, digest] : before.digests) --pending_writes_[key];
+  end_request(before);
   note_unchecked_databases(node);
   Session& session = sessions_[{node, connection}];
   if (equals_ignore_case(args[0], "SELECT")) session.has_selected = true;

@@ -37,6 +37,7 @@ class DirectWrites {
   // Returns the keys that the command has written.
   std::vector<std::string> record_reply(const cluster::Exchange& exchange, std::uint32_t connection,
                                         const KeysBefore& before);
+  void end_request(const KeysBefore& before);  // instead, if the node is outside the cluster
   // Checks the final TTLs. Returns all that the final reads of the values cannot show.
   cluster::Judgement finish();
 

@@ -167,6 +167,7 @@ void RunContext::call(const std::string& caller, const std::string& node,
         timeline.record_write(node, key, /*element=*/"");
       }
     } else if (may_write) {
+      direct_writes.end_request(before);
       observe_foreign_write(node, count_before, reply.has_value());
     }
     on_reply(reply);

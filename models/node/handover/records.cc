@@ -138,6 +138,7 @@ bool stays(const NodeState& state, const SlotState& slot) {
 
 bool lacks_promise(const NodeState& state, SlotClass slot) {
   const SlotState& mine = state.config.handover->slots[slot];
+  if (mine.record.shard != state.config.handover->shard) return false;
   return mine.target != kNoShard && !mine.is_confirmed && !stays(state, mine);
 }
 
@@ -281,7 +282,9 @@ void apply_update(Context& context, const protocol::ShardUpdate& update) {
 void derive_slot_table(Context& context) {
   DurableState& config = context.config();
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
-    const SlotState& state = own(context).slots[slot];
+    SlotState& state = own(context).slots[slot];
+    // An import ends the previous export, since both use the same flags.
+    if (state.source != kNoShard) state.target = kNoShard;
     const ShardId target = stays(context.state, state) ? kNoShard : state.target;
     config.migrating_to[slot] = find_master(context.state, target);
     config.importing_from[slot] = find_master(context.state, state.source);

@@ -29,7 +29,7 @@ struct StreamMessage final : sim::Message {
   void encode(sim::Encoder& out) const override { sim::encode(out, std::tie(history, body)); }
 };
 
-// True if the sender of a heartbeat has this node's attempts, terms and records of `slots`, and
+// True if the sender of a heartbeat has this node's terms and records of `slots`, and
 // knows no other node that could tell it newer ones.
 bool has_same_view(Context& context, const protocol::Packet& packet, const SlotSet& slots) {
   for (const SlotClass slot : to_list(slots)) {
@@ -38,8 +38,7 @@ bool has_same_view(Context& context, const protocol::Packet& packet, const SlotS
   const auto is_known = [&](const auto& entry) {
     return context.find(entry.node) != nullptr && !context.find(entry.node)->handshake;
   };
-  return packet.handover->attempts == own(context).attempts &&
-         packet.handover->terms == own(context).terms &&
+  return packet.handover->terms == own(context).terms &&
          std::ranges::all_of(packet.gossip, is_known);
 }
 
@@ -231,6 +230,7 @@ void restart_waits(Context& context) {
 void process_packet(Context& context, NodeId sender, const protocol::Packet& packet) {
   for (PendingSetslot& pending : context.memory().pending) {
     if (pending.purpose != Purpose::reassign || !is_heartbeat(packet.header.type)) continue;
+    if (packet.handover->attempts != own(context).attempts) continue;  // it predates the command
     pending.acknowledged.erase(sender);
     if (has_same_view(context, packet, pending.slots)) pending.acknowledged.insert(sender);
   }

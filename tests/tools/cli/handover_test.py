@@ -766,3 +766,26 @@ def test_the_offer_of_a_successor_is_answered_at_once(play):
         "ping-pong",
         A1="replica-of: A",
     )
+
+
+def test_a_former_source_does_not_offer_the_owner_its_own_slot(play):
+    assert "(nil)" in play(
+        "partition B A1; A> CLUSTER SETSLOT 6 MIGRATING B; A> CLUSTER SETSLOT 6 NODE B; advance 1s;"
+        "hold A1 A; B> CLUSTER MIGRATESLOTS SLOTSRANGE 6 6 NODE A; advance 20ms; hold A B;"
+        "B> CLUSTER CANCELSLOTMIGRATIONS; B> CLUSTER SETSLOT 6 MIGRATING D; hold B A1; heal B A1;"
+        "A1> CLUSTER FAILOVER TAKEOVER; release A1 A; release A B; advance 3s; release B A1;"
+        "advance 3s; D> CLUSTER REPLICATE C; B> CLUSTER SETSLOT 6 NODE D; advance 100s;"
+        f"B> GET {KEY_OF_6}",
+        A1="replica-of: A",
+        D="slots: []",
+    )
+
+
+def test_a_former_source_does_not_serve_the_copy_of_a_cancelled_import(play):
+    assert "MOVED 7" in play(
+        "partition B A1; A> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE B; advance 1s; hold A1 A;"
+        "B> CLUSTER MIGRATESLOTS SLOTSRANGE 7 7 NODE A; advance 20ms;"
+        "B> CLUSTER CANCELSLOTMIGRATIONS; A1> CLUSTER FAILOVER TAKEOVER; partition A B;"
+        f"release A1 A; advance 3s; heal A B; heal B A1; A1> SET {KEY} a",
+        A1="replica-of: A",
+    )

@@ -50,7 +50,7 @@ NodeId derive_owner(Context& context, const SlotState& slot) {
   return context.find(master)->shard == slot.record.shard ? master : kNoNode;
 }
 
-// True from CLUSTER RESET until a handshake completes. Such a node may be forgotten and rejoin. It
+// True from CLUSTER RESET until the node knows another. Such a node may be forgotten and rejoin. It
 // does not announce its shard, because a forgotten shard must never return.
 bool is_outside_cluster(const NodeState& state) {
   const HandoverState& mine = *state.config.handover;

@@ -80,7 +80,8 @@ std::optional<Reply> forget_member(Context& context, NodeId node) {
   if (!own(context).roster.contains(node)) {
     return err("Can't forget a master that has replicas, or is running and has slots or imports");
   }
-  if (record != nullptr && !is_failing(*record) && !record->no_addr) {
+  const bool is_former_id = context.actor_of(node) == context.actor_of(context.me());
+  if (record != nullptr && !is_failing(*record) && !record->no_addr && !is_former_id) {
     return err("Can't forget a running member of my shard; shut it down or reset it first");
   }
   remove_member(context, node);

@@ -90,6 +90,10 @@ std::string expand_message(const char* message, const Violation& violation,
 
 }  // namespace
 
+bool has_message(const Violation& violation) {
+  return !std::string_view(find_message(violation)).empty();
+}
+
 std::string format_violation(const Violation& violation) {
   return expand_message(find_message(violation), violation, format_defect(violation));
 }

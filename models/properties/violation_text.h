@@ -11,6 +11,7 @@ namespace slotlab::properties {
 
 // Returns "slot 7 has no owner", or "" if the property has no message.
 std::string format_violation(const Violation& violation);
+bool has_message(const Violation& violation);  // false if its property can give no details
 // Returns "B crashed and does not persist k", or "" for an empty excuse.
 std::string format_excuse(const Excuse& excuse);
 // Returns both: "the key k is lost, because B crashed and does not persist k".

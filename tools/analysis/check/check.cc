@@ -38,6 +38,7 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
                               const std::vector<sim::PropertyResult>& properties) {
   sim::Verdict verdict = sim::Verdict::holds;
   for (const sim::PropertyResult& property : properties) {
+    // A textbook model reports its unreachable states, but does not fail on them.
     if (!target.must_reach && property.modality == sim::Modality::sometimes) continue;
     if (property.verdict == sim::Verdict::violated) return sim::Verdict::violated;
     if (property.verdict == sim::Verdict::inconclusive || verdict == sim::Verdict::holds)
@@ -51,6 +52,7 @@ Status status_without_expectation(const CheckResult& result) {
   return result.verdict == sim::Verdict::inconclusive ? Status::inconclusive : Status::passed;
 }
 
+// A loss that was found is the answer even if the search is unfinished; the status shows that.
 Answer choose_answer(const CheckResult& result) {
   if (result.verdict == sim::Verdict::violated) return Answer::fail;
   for (const properties::Violation& each : result.tolerated) {
@@ -79,7 +81,6 @@ void compare_with_expected(const CheckTarget& target, CheckResult& result) {
     if (result.unexpected[i]) result.status = Status::failed;
     if (result.status == Status::passed) result.status = Status::inconclusive;
   }
-  result.as_expected = result.status == Status::passed;
 }
 
 std::optional<Timeline> make_property_timeline(const CheckTarget& target,
@@ -87,6 +88,7 @@ std::optional<Timeline> make_property_timeline(const CheckTarget& target,
   if (!property.run) return std::nullopt;
   if (!target.system) return make_timeline(*target.full_space(), *property.run);
   Timeline timeline = make_timeline(target.system, *property.run);
+  // The event that violates an invariant is never folded. A cycle has no such event, hence 0.
   const std::size_t deciding_event = timeline.cycle_start ? 0 : property.depth.value_or(0);
   mark_routine_events(target, /*keep=*/deciding_event, timeline);
   return timeline;
@@ -105,29 +107,28 @@ std::uint32_t count_events_to_violation(const CheckTarget& target, std::size_t p
 
 // Maps the run of property `index` from the reduced cluster to the full one. Returns false if it
 // does not reproduce there, which means that a pruned node affects the result.
-bool validate_reduced_run(const CheckTarget& target, std::size_t index,
-                          sim::PropertyResult& property) {
+bool map_run_to_full_cluster(const CheckTarget& target, std::size_t index,
+                             sim::PropertyResult& property) {
   const std::size_t events = property.run->actions.size();
   const Timeline timeline = *make_property_timeline(*target.reduced, property);
   property.run = validate_counterexample(target, timeline, index);
   if (!property.run) return false;
-  // Validation has inserted the operators' commands to the pruned nodes.
-  const std::size_t added_events = property.run->actions.size() - events;
-  if (property.depth) *property.depth += static_cast<std::uint32_t>(added_events);
+  // Validation has inserted the operators' commands to the pruned nodes, which changes the depth.
   if (property.modality == sim::Modality::always) {
     property.depth = count_events_to_violation(target, index, *property.run);
+  } else if (property.depth) {
+    *property.depth += static_cast<std::uint32_t>(property.run->actions.size() - events);
   }
   return true;
 }
 
 // Returns false if a run of the reduced cluster does not reproduce on the full one.
-bool add_timelines(const CheckTarget& target, CheckResult& result) {
+bool map_runs_to_full_cluster(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     const CheckTarget& ordered = find_run_target(target, result, i);  // with its epochs and IDs
-    if (property.run && ordered.reduced && !validate_reduced_run(ordered, i, property))
+    if (property.run && ordered.reduced && !map_run_to_full_cluster(ordered, i, property))
       return false;
-    result.timelines.push_back(make_property_timeline(ordered, property));
   }
   return true;
 }
@@ -135,16 +136,15 @@ bool add_timelines(const CheckTarget& target, CheckResult& result) {
 // Returns the target's assumptions, except those that have not restricted the search: the order of
 // epochs or IDs if all orders were searched, and limits (as on elections) that no run has reached.
 std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
-                                                     const CheckResult& check) {
-  const sim::ExploreResult& result = check.search;
+                                                     const CheckResult& result) {
   std::vector<scenario::Assumption> list = target.assumptions;
   if (!target.system) return list;
-  list.insert(list.end(), check.assumptions.begin(), check.assumptions.end());  // of the stages
+  list.insert(list.end(), result.assumptions.begin(), result.assumptions.end());  // of the stages
   std::erase_if(list, [&](const scenario::Assumption& each) {
-    return (check.varies_epochs && each.name == "initial-order") ||
-           (check.varies_ids && each.name == "node-ids");
+    return (result.varies_epochs && each.name == "initial-order") ||
+           (result.varies_ids && each.name == "node-ids");
   });
-  for (const sim::Bound& bound : result.bounds) {
+  for (const sim::Bound& bound : result.search.bounds) {
     const auto budget = scenario::describe_budget(bound.budget);  // its assumption, if any
     if (!budget || bound.hit) continue;
     std::erase_if(list, [&](const auto& each) { return each.name == budget->name; });
@@ -152,55 +152,71 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
   return list;
 }
 
-// Returns the restrictions that only the search reveals.
+// Returns the restrictions that only the search reveals. Call it before add_option_bounds().
 std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
-                                                    const CheckResult& check) {
-  const sim::ExploreResult& result = check.search;
+                                                    const CheckResult& result) {
   std::vector<scenario::Assumption> list;
   if (!target.system) return list;
-  // System::bounds() lists the link capacity last.
-  if (target.system->link_count() > 0 && !result.bounds.empty() && result.bounds.back().hit) {
-    list.push_back({"link-capacity", "at most " + result.bounds.back().name});
+  const auto& bounds = result.search.bounds;  // Those of a scenario end with the link capacity.
+  if (target.system->link_count() > 0 && !bounds.empty() && bounds.back().hit) {
+    list.push_back({"link-capacity", "at most " + bounds.back().name});
   }
-  if (!check.unreached_step.empty()) list.push_back({"unreached-steps", check.unreached_step});
+  if (!result.unreached_step.empty()) list.push_back({"unreached-steps", result.unreached_step});
   const auto is_bounded_liveness = [](const sim::PropertyResult& property) {
     return property.verdict == sim::Verdict::bounded && property.modality != sim::Modality::always;
   };
-  if (std::ranges::any_of(result.properties, is_bounded_liveness)) {
+  if (std::ranges::any_of(result.search.properties, is_bounded_liveness)) {
     list.push_back(
         {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
   }
   if (target.reduced) list.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
-  if (check.bounded && !result.complete &&
+  if (result.bounded && !result.search.complete &&
       !make_bounded_model(target.searched()).bystanders.empty()) {
     list.push_back({"bystanders", "routine gossip with uninvolved nodes is on time"});
   }
   return list;
 }
 
-// Moves non-permanent violations to `tolerated`, and gives their properties the verdict of the
-// search for a permanent one.
+// Returns the verdict on whether the property at `index` can be violated permanently.
+// REQUIRES: the search has found only a milder violation.
+sim::PropertyResult judge_permanent_violations(const CheckResult& result, std::size_t index) {
+  const sim::PropertyResult& found = result.search.properties[index];
+  const std::string gap =
+      result.bounded ? result.gaps[index] : "the search for a permanent violation is incomplete";
+  sim::PropertyResult judged = make_inconclusive(found.name, found.modality, gap);
+  if (!gap.empty()) return judged;
+  if (result.always_recovers) {
+    judged.verdict = sim::Verdict::holds;
+    judged.explanation = "apart from transient violations";
+  } else {
+    judged.verdict = sim::Verdict::bounded;
+    judged.explanation = "no permanent violation " + sim::format_delay_bound(*result.bounded);
+  }
+  return judged;
+}
+
+// Moves non-permanent violations to `tolerated`.
 void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
     const properties::Violation violation =
-        summarize_outcome(find_run_target(target, result, i).searched(), i, property);
+        select_outcome(find_run_target(target, result, i).searched(), i, *property.run);
     if (violation.severity == sim::Severity::permanent) continue;
     result.tolerated.push_back(violation);
-    property = {.name = property.name,
-                .modality = property.modality,
-                .depth = {},
-                .run = {},
-                .explanation = result.gaps[i]};
-    if (!result.bounded)
-      property.explanation = "the search for a permanent violation is incomplete";
-    if (!property.explanation.empty()) continue;  // The verdict stays inconclusive.
-    property.verdict = result.always_recovers ? sim::Verdict::holds : sim::Verdict::bounded;
-    property.explanation = result.always_recovers ? "apart from transient violations"
-                                                  : "no permanent violation " +
-                                                        sim::format_delay_bound(*result.bounded);
+    property = judge_permanent_violations(result, i);
   }
+}
+
+void draw_conclusions(const CheckTarget& target, CheckResult& result) {
+  result.verdict = combine_verdicts(target, result.search.properties);
+  result.answer = choose_answer(result);
+  result.status = status_without_expectation(result);
+  result.unexpected.assign(result.search.properties.size(), false);
+  if (target.has_expectations) compare_with_expected(target, result);
+  // Even an expected counterexample may depend on what the model has ignored.
+  if (!result.unhonoured.empty() && result.status == Status::passed)
+    result.status = Status::inconclusive;
 }
 
 CheckResult run_search(const CheckTarget& target, const SearchOptions& options,
@@ -220,6 +236,7 @@ CheckResult run_search(const CheckTarget& target, const SearchOptions& options,
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index) {
   sim::Verdict verdict = result.search.properties[index].verdict;
   if (verdict == sim::Verdict::bounded) verdict = sim::Verdict::holds;
+  // The expectation depends on the verdict, as an unlisted release may or may not have a bug.
   if (verdict != find_expected_verdict(target, index, verdict)) return false;
   if (!target.has_expectations || verdict != sim::Verdict::violated) return true;
   const std::optional<sim::Severity> severity = target.expected_severity[index];
@@ -233,27 +250,21 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   // Under MPI this step gets no budget, because the ranks would exhaust it at different points, and
   // then report different runs.
   summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
-  if (!add_timelines(target, result)) {
+  if (!map_runs_to_full_cluster(target, result)) {
     target.reduced = nullptr;  // the reduction is not valid here, so search the full cluster
     target.pruned_nodes.clear();
     return check_target(target, options, context);
   }
-  if (target.reduced) target.settings = target.reduced->settings;
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
+    result.timelines.push_back(
+        make_property_timeline(find_run_target(target, result, i), result.search.properties[i]));
+  }
+  if (target.reduced) target.settings = target.reduced->settings;  // Report what was searched.
   result.assumptions = select_assumptions(target.searched(), result);
   std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));
   add_option_bounds(options, choose_max_states(target, options), result.search);
   result.initial_states = target.space->initial().size();
-  const auto& properties = result.search.properties;
-  result.verdict = combine_verdicts(target, properties);
-  result.answer = choose_answer(result);
-  result.status = status_without_expectation(result);
-  result.unexpected.assign(properties.size(), false);
-  if (target.has_expectations) compare_with_expected(target, result);
-  // Even an expected counterexample may depend on what the model has ignored.
-  if (!result.unhonoured.empty() && result.status == Status::passed) {
-    result.status = Status::inconclusive;
-    if (result.as_expected) result.as_expected = false;
-  }
+  draw_conclusions(target, result);
   return result;
 }
 

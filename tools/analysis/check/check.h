@@ -1,5 +1,7 @@
 // Model-checks a target, combines the verdicts of its properties and compares them with the
 // scenario's expectations.
+//   delay               one deviation from the default schedule, such as a late message
+//   default properties  those of a scenario without a `check` key. Only permanent damage fails.
 #pragma once
 
 #include <optional>
@@ -15,7 +17,7 @@
 
 namespace slotlab {
 
-// The first line of a report, from best to worst. It does not depend on the expectations.
+// The first line of a report. It does not depend on the expectations.
 enum class Answer : std::uint8_t {
   pass,              // An exhaustive search has found no failure.
   no_failure_found,  // A bounded search or a sample has found none.
@@ -36,7 +38,7 @@ struct ViolationSummary {
   std::string headline = {};  // The outcome as a clause for a user: "slot 7 is left without ..."
   std::string cause = {};     // Sentences; empty unless removing a cause avoids the outcome.
   std::uint32_t line = 0;     // The line of the scenario file that has the cause, or 0.
-  std::vector<std::string> delays = {};  // The delays (see max_delays) that the outcome needs.
+  std::vector<std::string> delays = {};  // The delays that the outcome needs.
   std::vector<Change> changes = {};
   RunTable table = {};
   properties::Violation violation = {};  // The structured form of `outcome`.
@@ -48,8 +50,8 @@ struct ViolationSummary {
 struct RunOrigin {
   std::shared_ptr<const CheckTarget> target = {};  // The scenario with those epochs and IDs.
   std::string order = {};                          // "config epochs B 1, A 2; node IDs A1 < B"
-  std::uint32_t delays = 0;       // The fewest that so severe a run needs without more faults.
-  bool has_exact_delays = false;  // If false, `delays` is only a lower bound.
+  std::uint32_t delays = 0;                        // How many delays the run needs.
+  bool has_exact_delays = false;                   // If false, `delays` is only a lower bound.
 };
 
 // A run in which an operator gets no further, because of an error or a condition that stays false.
@@ -57,8 +59,8 @@ struct ProcedureStop {
   std::string step, reply;  // The label of the step, and the error; either can be empty.
   std::optional<properties::Violation> open_slot = {};  // The slot that it leaves open, if any.
   bool needs_fault = false, needs_delay = false;
-  bool is_endless = false;  // The operator waits forever, in a run without faults.
-  bool is_certain = false;  // No run was found in which the procedure finishes.
+  bool is_endless = false;       // The operator waits forever, in a run without faults.
+  bool is_in_every_run = false;  // No run was found in which the procedure finishes.
 };
 
 struct CheckResult {
@@ -66,30 +68,30 @@ struct CheckResult {
   sim::ExploreResult search;  // The verdicts, and the state counts of the search that finished.
   std::vector<RunOrigin> origins;     // Empty unless SearchOptions::allow_bounded is set.
   bool always_recovers = false;       // The exhaustive search has shown that every violation ends.
-  std::optional<ProcedureStop> stop;  // Searched only if the scenario has no `check` key.
+  std::optional<ProcedureStop> stop;  // Searched only with the default properties.
 
-  // How far the search went. A delay is one deviation from the default schedule.
+  // How far the search went.
   std::optional<std::uint32_t> max_delays;     // The bound that the user has requested.
   std::optional<sim::BoundedSummary> bounded;  // Set if a delay-bounded search has run.
   sim::WalkStatistics walks;                   // The random walks of that search.
   sim::SearchCoverage coverage;                // The faults and steps that some run has reached.
   bool varies_epochs = false, varies_ids = false;  // Whether all their orders were searched.
-  std::vector<std::string> gaps;  // Per property: why a violation may have been missed, or "".
-  std::string unhonoured;         // What the model ignores in the scenario, or ""; see unchecked().
-  std::string unreached_step;     // "no run completes step 2", or "".
+
+  // What the search has not covered, as text for the report, or "".
+  std::vector<std::string> gaps;  // Per property: why it cannot pass, though no run may violate it.
+  std::string unhonoured;         // What the model ignores in the scenario. Then nothing can pass.
+  std::string unreached_step;     // "no run completes step 2"; listed among the assumptions
 
   // The conclusions. An expected violation has the answer `fail`, but the status `passed`.
   sim::Verdict verdict = sim::Verdict::inconclusive;  // The worst verdict of any property.
   Answer answer = Answer::inconclusive;               // The first word of the report.
   Status status = Status::inconclusive;               // Determines the exit status.
-  std::optional<bool> as_expected;                    // nullopt if the target has no expectations.
   std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
 
   // The evidence for a report.
   std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
   std::vector<std::optional<ViolationSummary>> violations;  // Per property, if a run violates it.
-  // A scenario without a `check` key fails only on a permanent violation. Milder ones are listed
-  // here, and do not count in the verdicts of `search`.
+  // The violations of default properties that are not permanent. They count in no verdict.
   std::vector<properties::Violation> tolerated;
   std::vector<scenario::Assumption> assumptions;  // Those of the target, then those of the search.
   std::size_t initial_states = 1;
@@ -100,7 +102,7 @@ struct CheckResult {
     if (!bounded || bounded->level_states.empty()) return std::nullopt;
     return static_cast<std::uint32_t>(bounded->level_states.size() - 1);
   }
-  // Returns why even a complete search without a counterexample would prove nothing, or "".
+  // Returns what the model lacks: a part of the scenario, or a server rule that a run has needed.
   const std::string& unchecked() const { return unhonoured.empty() ? search.omission : unhonoured; }
 };
 

@@ -20,19 +20,18 @@ namespace {
 using properties::Damage;
 using properties::Violation;
 
-// Updates the positions in `result`, given whether the property holds after its last action.
-void record_truth(bool holds, Classification& result) {
-  const std::size_t position = result.actions.size();
-  const bool held_before = !result.is_violation || result.recovery;
-  if (holds == held_before) return;
-  if (holds) {
-    result.recovery = position;
-    return;
+// Sets the positions in `result`. truth[N] says whether the property holds after N actions.
+void locate_violations(const std::vector<bool>& truth, Classification& result) {
+  for (std::size_t position = 0; position < truth.size(); ++position) {
+    const bool held_before = position == 0 || truth[position - 1];
+    if (held_before && !truth[position]) {
+      if (!result.is_violation) result.first_violation = position;
+      result.is_violation = true;
+      result.onset = position;
+      result.recovery.reset();
+    }
+    if (!held_before && truth[position]) result.recovery = position;
   }
-  if (!result.is_violation) result.first_violation = position;
-  result.is_violation = true;
-  result.onset = position;
-  result.recovery.reset();
 }
 
 // Returns the violation of `property` that remains in `end`, the last state of `run`, if any.
@@ -46,7 +45,8 @@ std::optional<Violation> find_lasting_violation(const sim::Property& property,
     return properties::find_redirection_loop(roles, end);
   if (run.recovery) return std::nullopt;
   const std::optional<Violation> violation = properties::find_violation(property, end);
-  if (violation && !format_violation(*violation).empty()) return violation;
+  if (violation && has_message(*violation)) return violation;
+  // A property without details, such as procedure-done, gets a general message.
   return Violation{.property = property.name, .kind = Violation::Kind::still_violated};
 }
 
@@ -103,7 +103,8 @@ bool Classifier::holds(std::size_t property) const {
   const bool is_leads_to = target_.properties[property].modality == sim::Modality::leads_to;
   // There is one bit for the P of each property, and then one for each Q.
   const sim::PropertyBits bits = continuation_->space().check(continuation_->state().components);
-  return (bits >> (is_leads_to ? sim::kMaxProperties + property : property) & 1) != 0;
+  const std::size_t bit = is_leads_to ? sim::kMaxProperties + property : property;
+  return ((bits >> bit) & 1) != 0;
 }
 
 // Returns the length of the prefix of `run` to classify. For an invariant, the prefix ends before
@@ -123,7 +124,7 @@ std::size_t Classifier::count_related_events(std::size_t property, const sim::Ru
   return size;
 }
 
-// Returns the worst damage that the run has caused. `list` has the worst first.
+// Returns the worst damage that concerns `property` and is due to the run. `list` is worst first.
 std::optional<Damage> Classifier::select_damage(const sim::Property& property,
                                                 std::vector<Damage> list) const {
   const auto ignore = [&](Damage::Kind kind) {
@@ -156,22 +157,25 @@ void Classifier::set_outcome(const sim::Property& property,
     result.shown_at = result.first_violation;
     return;
   }
-  if (!lasting || (damage && supersedes_violation(*damage, property))) {
+  const bool reports_damage = damage && (!lasting || supersedes_violation(*damage, property));
+  if (reports_damage) {
     result.outcome = damage->violation;
     result.damage = damage->kind;
   } else {
     result.outcome = *lasting;
     // Set its severity. A violation about keys, or one with an excuse, keeps the one that it has.
-    const properties::PropertyInfo* const row = properties::find_row(property);  // null if custom
+    const properties::PropertyInfo* const built_in = properties::find_row(property);
     if (!is_data_property(property) && lasting->excuse.empty())
-      result.outcome.rate(monitor.rate_lasting_violation(row ? row->name : "", end));
+      result.outcome.rate(monitor.rate_lasting_violation(built_in ? built_in->name : "", end));
   }
 
-  result.shown_at = lasting ? result.onset : std::max(result.first_violation, damage->event);
-  // No single state shows that a failover is undone, so the run must include that event.
-  if (result.damage == Damage::Kind::undone_failover)
-    result.shown_at = std::max(result.shown_at, damage->event);
-  result.shown_at = std::max(result.shown_at, find_last_promotion(result, end));
+  // The reader must see the violation begin. The damage must be shown too if nothing else lasts, or
+  // if it is an undone failover, which no single state reveals.
+  const std::size_t violation_at = lasting ? result.onset : result.first_violation;
+  const bool shows_damage =
+      reports_damage && (!lasting || damage->kind == Damage::Kind::undone_failover);
+  result.shown_at =
+      std::max({violation_at, shows_damage ? damage->event : 0, find_last_promotion(result, end)});
 }
 
 Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
@@ -180,28 +184,31 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   Classification result;
   std::optional<properties::DamageMonitor> monitor;  // collects the damage and the milestones
   continuation_->visit([&](const sim::SystemView& view) { monitor.emplace(*target_.roles, view); });
-  record_truth(holds(property), result);
+  std::vector<bool> truth = {holds(property)};  // by position
   const auto take = [&](sim::Action action) {
     continuation_->take(action);
     result.actions.push_back(action);
     continuation_->visit([&](const sim::SystemView& view) { monitor->observe(view); });
-    record_truth(holds(property), result);
+    truth.push_back(holds(property));
   };
   for (std::size_t i = 0; i < related; ++i) take(run.actions[i]);
 
   const sim::Property& checked = target_.properties[property];
   const bool is_liveness = checked.modality != sim::Modality::always;
-  bool has_ended = is_liveness && run.cycle_start != SIZE_MAX;  // A cycle is not continued.
-  if (has_ended) result.recovery.reset();                       // The cycle repeats the violation.
-  while (!has_ended && result.actions.size() < related + kMaxContinuationEvents) {
+  const bool is_cycle = is_liveness && run.cycle_start != SIZE_MAX;  // A cycle is not continued.
+  bool is_quiescent = false;
+  while (!is_cycle && !is_quiescent && result.actions.size() < related + kMaxContinuationEvents) {
     const std::optional<sim::Action> action =
         continuation_->choose_action(/*is_fair_only=*/is_liveness);
     if (action) take(*action);
-    has_ended = !action;
+    is_quiescent = !action;
   }
+
   result.milestones = monitor->milestones();
+  locate_violations(truth, result);
+  if (is_cycle) result.recovery.reset();  // The cycle repeats the violation.
   if (is_liveness && result.recovery) result.is_violation = false;  // It need only hold in the end.
-  if (!has_ended) {  // The limit of events is reached, so the severity stays `permanent`.
+  if (!is_cycle && !is_quiescent) {  // It has not settled, so the severity stays `permanent`.
     result.shown_at = result.first_violation;
     result.outcome = {.property = checked.name,
                       .kind = Violation::Kind::not_quiescent,

@@ -4,6 +4,7 @@
 #include <ranges>
 #include <set>
 
+#include "models/properties/names.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
@@ -71,9 +72,14 @@ std::vector<scenario::NodeSpec> list_involved_owners(const scenario::Scenario& s
   return owners;
 }
 
-}  // namespace
+struct ProbeCommands {
+  // A SET of a new key in the first slot of each range that may move.
+  std::vector<client::Args> moving_writes;
+  // `moving_writes`, and further commands for each master that can gain or lose a slot.
+  std::vector<client::Args> all;
+};
 
-ClientProbes list_client_probes(const scenario::Scenario& scenario) {
+ProbeCommands list_probe_commands(const scenario::Scenario& scenario) {
   const std::vector<protocol::SlotRange> named = list_procedure_slots(scenario);
   const std::vector<scenario::NodeSpec> owners = list_involved_owners(scenario);
   std::set<protocol::Slot> moving;
@@ -82,7 +88,7 @@ ClientProbes list_client_probes(const scenario::Scenario& scenario) {
   if (named.empty()) {
     for (const scenario::NodeSpec& node : owners) moving.insert(node.slots.front().value.first);
   }
-  ClientProbes probes;
+  ProbeCommands probes;
   for (const protocol::Slot slot : moving) probes.moving_writes.push_back(make_new_key_write(slot));
   probes.all = probes.moving_writes;
   for (const scenario::NodeSpec& node : owners) {
@@ -101,6 +107,46 @@ ClientProbes list_client_probes(const scenario::Scenario& scenario) {
       probes.all.push_back(make_new_key_write(*slot));
   }
   return probes;
+}
+
+}  // namespace
+
+std::vector<Probe> plan_probes(const scenario::Scenario& scenario, std::uint32_t max_delays,
+                               std::uint64_t budget, std::uint64_t spent) {
+  constexpr std::uint64_t kSampleWork = 100'000, kMinFaultWorkPerDelay = 400'000;
+  const ProbeCommands commands = list_probe_commands(scenario);
+  const bool has_clients = !scenario.clients.sessions.empty();
+  // A MIGRATE that times out leaves a copy, which undoes a DEL. Under the `handover` dialect, a
+  // late replica has the same effect. So if the scenario excludes such timeouts, DEL gets no
+  // delays.
+  const bool delays_del = scenario.servers.max_migrate_timeouts > 0;
+  std::vector<Probe> probes;
+  // Each command is searched without faults. Delays and other clients multiply the runs, so only a
+  // sample of those is affordable.
+  for (std::uint32_t delays = 0; delays <= max_delays; ++delays) {
+    const std::uint64_t work = delays > 0 || has_clients ? kSampleWork : budget;
+    for (const client::Args& command : commands.all) {
+      if (delays > 0 && command.front() == "DEL" && !delays_del) continue;
+      probes.push_back({command, /*max_faults=*/0, delays, work});
+    }
+  }
+  if (has_clients) return probes;  // They have already been searched with the faults.
+  const std::uint64_t fault_work = std::max(spent / 5, max_delays * kMinFaultWorkPerDelay);
+  for (const client::Args& command : commands.moving_writes) {
+    const std::uint64_t share = fault_work / commands.moving_writes.size();
+    probes.push_back({command, /*max_faults=*/UINT32_MAX, max_delays, share});
+  }
+  return probes;
+}
+
+scenario::Scenario add_probe(scenario::Scenario scenario, const Probe& probe) {
+  add_client(scenario, {probe.command}, /*max_attempts=*/2);  // enough for one redirection
+  if (probe.command.front() != "DEL") return scenario;
+  for (scenario::CheckSpec& check : scenario.checks) {  // no-key-loss would report the deleted key.
+    std::string& name = check.property.value;
+    if (name == properties::kNoKeyLoss) name = properties::kLinearizable;
+  }
+  return scenario;
 }
 
 void add_client(scenario::Scenario& scenario, const std::vector<client::Args>& commands,

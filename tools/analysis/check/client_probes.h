@@ -8,14 +8,20 @@
 
 namespace slotlab {
 
-struct ClientProbes {
-  // A SET of a new key in the first slot of each range that may move.
-  std::vector<client::Args> moving_writes;
-  // `moving_writes`, and further commands for each master that can gain or lose a slot.
-  std::vector<client::Args> all;
+// A command, and the limits of the search that follows it. Work is about one transition.
+struct Probe {
+  client::Args command;
+  std::uint32_t max_faults = 0, max_delays = 0;  // per run
+  std::uint64_t max_work = 0;
 };
 
-ClientProbes list_client_probes(const scenario::Scenario& scenario);
+// Returns the probes to search, the cheapest first. `budget` is the work that the search without
+// probes was given, and `spent` the work that it took.
+std::vector<Probe> plan_probes(const scenario::Scenario& scenario, std::uint32_t max_delays,
+                               std::uint64_t budget, std::uint64_t spent);
+
+// Returns the scenario with a client that sends the probe's command.
+scenario::Scenario add_probe(scenario::Scenario scenario, const Probe& probe);
 
 // Adds a client that sends `commands`, starting at the initial owner. `max_attempts` is per
 // command; 0 means unlimited. REQUIRES: the commands use one slot.

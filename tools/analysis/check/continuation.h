@@ -1,5 +1,5 @@
 // Executes a run and continues it without further faults, to see whether the cluster recovers. It
-// uses the default scheduler of sim/bounded, which delays nothing. Internal to this directory.
+// uses the default scheduler of sim/bounded, which delays nothing.
 #pragma once
 
 #include <cstddef>

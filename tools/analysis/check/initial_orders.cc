@@ -1,4 +1,5 @@
 // An epoch or ID is "stated" if the scenario gives it, and "open" if this class may choose it.
+// A target may have a `reduced` copy without the uninvolved nodes. If so, searched() returns that.
 #include "tools/analysis/check/initial_orders.h"
 
 #include <fmt/format.h>
@@ -13,16 +14,13 @@
 #include "models/scenario/involvement.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/check/continuation.h"
+#include "tools/analysis/check/epoch_orders.h"
 #include "tools/analysis/check/procedure_goals.h"
 
 namespace slotlab {
 namespace {
 
 using scenario::Involvement;
-using NodeEpochs = std::vector<protocol::Epoch>;
-using NodeIndices = std::vector<std::size_t>;
-
-constexpr std::size_t kMaxEpochPermutations = 40'320;  // of 8 masters
 
 // A view that has an epoch or a slot owner could be impossible with other epochs.
 bool relies_on_default_epochs(const scenario::ViewSpec& view) {
@@ -37,44 +35,6 @@ bool sends_literal_id(const scenario::Scenario& scenario, const std::string& id)
                              [&](const auto& op) { return std::ranges::any_of(op.steps, has_id); });
 }
 
-// Returns the masters in ascending order of their epochs.
-NodeIndices sort_masters(const scenario::Scenario& scenario, const NodeEpochs& epochs) {
-  NodeIndices masters;
-  for (std::size_t i = 0; i < epochs.size(); ++i) {
-    if (!scenario.nodes[i].replica_of) masters.push_back(i);
-  }
-  std::ranges::stable_sort(masters, {}, [&](std::size_t i) { return epochs[i]; });
-  return masters;
-}
-
-// Gives each of `masters` without a stated epoch the least unused one above those before it.
-NodeEpochs assign_epochs(const scenario::Scenario& scenario, const NodeIndices& masters) {
-  NodeEpochs epochs(scenario.nodes.size());
-  for (const std::size_t i : masters) {
-    if (scenario.nodes[i].epoch) epochs[i] = scenario.nodes[i].epoch->value;
-  }
-  protocol::Epoch next = 1;
-  for (const std::size_t i : masters) {
-    while (std::ranges::count(epochs, next) > 0) ++next;
-    if (!scenario.nodes[i].epoch) epochs[i] = next;
-    next = std::max(next, epochs[i]);
-  }
-  return epochs;
-}
-
-// Whether a master's config epoch can decide between two claims of a slot.
-bool can_contest_slots(Involvement involvement) { return involvement >= Involvement::source; }
-
-// Returns equal values for two orders of `masters` (by ascending epoch) that give the same runs.
-// Only two things matter: the order of the masters that can contest slots, and whether one that
-// would bump its epoch (Involvement::full) skips that because it already has the greatest.
-std::pair<NodeIndices, bool> classify_epochs(NodeIndices masters,
-                                             const std::vector<Involvement>& involvement) {
-  const bool can_skip_bump = involvement[masters.back()] == Involvement::full;
-  std::erase_if(masters, [&](std::size_t i) { return !can_contest_slots(involvement[i]); });
-  return {std::move(masters), can_skip_bump};
-}
-
 // Returns the next hexadecimal number of the same length, or zero after the last.
 std::string increment_id(std::string id) {
   for (auto digit = id.rbegin(); digit != id.rend(); ++digit) {
@@ -83,6 +43,12 @@ std::string increment_id(std::string id) {
     if (*digit != '0') break;
   }
   return id;
+}
+
+void add_procedure_goals(const CheckTarget& original, CheckTarget& variant) {
+  std::vector<sim::Property> checked = variant.properties;
+  std::ranges::move(make_procedure_goals(original, variant), std::back_inserter(checked));
+  if (checked.size() > variant.properties.size()) set_properties(std::move(checked), variant);
 }
 
 }  // namespace
@@ -98,13 +64,19 @@ InitialOrders::InitialOrders(const CheckTarget& target)
     if (!node.replica_of && !node.epoch) varies_epochs_ = true;
   }
   if (std::ranges::any_of(scenario_.views, relies_on_default_epochs)) varies_epochs_ = false;
-  if (varies_epochs_) add_epoch_orders();
-  if (target.has_bystanders && has_default_checks(target)) add_symmetric_pairs();
+  if (varies_epochs_) {
+    const EpochOrders others = list_other_epoch_orders(scenario_);
+    for (const NodeEpochs& epochs : others.orders) orders_.push_back({epochs, first.ids});
+    is_truncated_ = others.is_truncated;
+  }
+  epoch_order_count_ = orders_.size();
+  // A named property might tell the uninvolved nodes apart, but the default ones cannot.
+  if (target.reduces_bystanders && has_default_checks(target)) add_symmetric_pairs();
 }
 
 // Replica migration compares IDs: the replica with the least one moves to an orphaned master. If C
-// and D are uninvolved, and have no keys and equally many replicas, it makes no difference whether
-// C1 or D1 moves. So C1 < D1 is fixed in all orders.
+// and D are uninvolved, and have no keys and two replicas each, it makes no difference which of the
+// four moves. So the first of them, C1, gets a smaller ID than C2, D1 and D2 in all orders.
 void InitialOrders::add_symmetric_pairs() {
   const std::vector<Involvement> involvement = scenario::find_involvement(scenario_);
   std::map<std::ptrdiff_t, std::size_t> first_by_replica_count;
@@ -123,40 +95,6 @@ void InitialOrders::add_symmetric_pairs() {
 
 bool InitialOrders::varies_ids() const { return std::ranges::count(has_stated_id_, false) > 0; }
 
-void InitialOrders::add_epoch_orders() {
-  const std::vector<Involvement> involvement = scenario::find_involvement(scenario_);
-  const NodeIndices in_file_order = sort_masters(scenario_, orders_.front().epochs);
-  // Of the masters that contest no slot, it matters only whether one has the greatest epoch. So
-  // only two of them are permuted: the last with a stated epoch, and the last with an open one.
-  std::size_t last_stated = SIZE_MAX, last_open = SIZE_MAX;
-  for (const std::size_t i : in_file_order) {
-    if (can_contest_slots(involvement[i])) continue;
-    (scenario_.nodes[i].epoch ? last_stated : last_open) = i;
-  }
-  NodeIndices permuted, others;
-  for (std::size_t i = 0; i < scenario_.nodes.size(); ++i) {
-    if (scenario_.nodes[i].replica_of) continue;
-    const bool is_permuted =
-        can_contest_slots(involvement[i]) || i == last_stated || i == last_open;
-    (is_permuted ? permuted : others).push_back(i);
-  }
-  std::set classes = {classify_epochs(in_file_order, involvement)};
-  for (std::size_t count = 0; count < kMaxEpochPermutations; ++count) {
-    // The others are tried at both ends, since stated epochs can leave no room below them.
-    for (const bool others_precede : {true, false}) {
-      NodeIndices masters = permuted;
-      masters.insert(others_precede ? masters.begin() : masters.end(), others.begin(),
-                     others.end());
-      NodeEpochs epochs = assign_epochs(scenario_, masters);
-      if (classes.insert(classify_epochs(sort_masters(scenario_, epochs), involvement)).second) {
-        orders_.push_back({std::move(epochs), orders_.front().ids});
-      }
-    }
-    if (!std::ranges::next_permutation(permuted).found) return;
-  }
-  is_truncated_ = true;
-}
-
 const std::shared_ptr<CheckTarget>& InitialOrders::target(std::size_t index) {
   Order& order = orders_.at(index);
   if (!order.target) order.target = compile(order);
@@ -171,18 +109,13 @@ std::shared_ptr<CheckTarget> InitialOrders::compile(const Order& order) const {
     if (order.epochs == orders_.front().epochs || node.replica_of) continue;
     node.epoch = {.value = order.epochs[i], .at = node.name.at};
   }
-  CheckTarget target = make_target(ordered, original_.dialect, original_.search);
+  CheckTarget target = make_pruned_like(original_, ordered, original_.search);
   target.name = original_.name;
-  if (&order == &orders_.front()) target.scenario_text = original_.scenario_text;
-  if (original_.reduced) prune_bystanders(target);
-  target.has_bystanders = original_.has_bystanders;
+  const bool is_as_written = &order == &orders_.front();
+  if (is_as_written) target.scenario_text = original_.scenario_text;
   if (original_.has_own_properties) set_properties(original_.properties, target);
-  // Adds the goals to the target and to its pruned copy (`reduced`), if it has one.
-  for (CheckTarget* each = &target; each != nullptr; each = each->reduced.get()) {
-    std::vector<sim::Property> checked = each->properties;
-    std::ranges::move(make_procedure_goals(original_, *each), std::back_inserter(checked));
-    if (checked.size() > each->properties.size()) set_properties(std::move(checked), *each);
-  }
+  add_procedure_goals(original_, target);
+  if (target.reduced) add_procedure_goals(original_, *target.reduced);
   return std::make_shared<CheckTarget>(std::move(target));
 }
 
@@ -257,7 +190,8 @@ std::string InitialOrders::describe(std::size_t index, const sim::Run& run) cons
     for (const sim::Action action : run.actions) replay.take(action);
     replay.finish([](const sim::SystemView&) {});
     compared = list_compared_ids(order, nullptr);
-    std::erase_if(compared, [&](IdPair pair) {  // omits interchangeable replicas
+    // Of interchangeable replicas, the first stands for all, so omit the pairs that another loses.
+    std::erase_if(compared, [&](IdPair pair) {
       return std::ranges::count(symmetric_, pair.greater, &IdPair::greater) > 0;
     });
   }

@@ -22,7 +22,8 @@ class InitialOrders {
   // procedure_goals.h. REQUIRES: `target` is a scenario and outlives this object.
   explicit InitialOrders(const CheckTarget& target);
 
-  std::size_t size() const { return orders_.size(); }  // grows in add_id_orders()
+  std::size_t size() const { return orders_.size(); }                   // grows in add_id_orders()
+  std::size_t epoch_order_count() const { return epoch_order_count_; }  // the initial size()
   bool is_truncated() const { return is_truncated_; }  // Too many orders of epochs to list.
   bool varies_epochs() const { return varies_epochs_; }
   bool varies_ids() const;
@@ -47,7 +48,6 @@ class InitialOrders {
     std::shared_ptr<CheckTarget> target = {};
   };
 
-  void add_epoch_orders();
   void add_symmetric_pairs();
   std::shared_ptr<CheckTarget> compile(const Order& order) const;
   std::vector<IdPair> list_compared_ids(const Order& order, sim::Communicator* ranks) const;
@@ -58,6 +58,7 @@ class InitialOrders {
   std::vector<IdPair> symmetric_;    // Interchangeable replicas, which no order reverses.
   std::vector<bool> has_stated_id_;  // by node
   std::deque<Order> orders_;
+  std::size_t epoch_order_count_ = 0;
   bool is_truncated_ = false;
   bool varies_epochs_ = false;
 };

@@ -1,3 +1,4 @@
+// An operator's phase() is the index of its next step.
 #include "tools/analysis/check/procedure_goals.h"
 
 #include <fmt/format.h>
@@ -13,9 +14,9 @@
 namespace slotlab {
 namespace {
 
-// Whether a node of the shard in which `name` starts has a configuration that `matches`.
-sim::Predicate test_shard(const CheckTarget& target, const std::string& name,
-                          std::function<bool(const node::DurableState&)> matches) {
+// The predicate is true if a node of the initial shard of `name` has a matching configuration.
+sim::Predicate make_shard_predicate(const CheckTarget& target, const std::string& name,
+                                    std::function<bool(const node::DurableState&)> matches) {
   const std::string master = scenario::find_initial_shard(*target.scenario, name);
   std::vector<sim::ActorId> shard;
   for (const sim::ActorId id : target.roles->nodes) {
@@ -28,20 +29,32 @@ sim::Predicate test_shard(const CheckTarget& target, const std::string& name,
   };
 }
 
-// Whether the operator is past the step, and `effect` holds. A null `effect` means "had no error".
-sim::Predicate test_step(sim::ActorId id, const std::string& label, const sim::Predicate& effect) {
+// Returns the index of the step, or nullopt if it was removed together with an uninvolved node.
+std::optional<std::size_t> find_step_index(const oper::Operator& op, const std::string& label) {
+  for (std::size_t i = 0; i < op.plan().size(); ++i) {
+    if (op.plan()[i].label.value == label) return i;
+  }
+  return std::nullopt;
+}
+
+// Whether the step is the last that the operator has executed, and had no error. A goal needs only
+// one such state. The operator may have skipped further steps at once, but only those with an `if`.
+bool has_just_succeeded(const oper::Operator& op, std::size_t step) {
+  for (std::size_t later = step + 1; later < op.phase(); ++later) {
+    if (!op.plan()[later].only_if) return false;
+  }
+  return !op.state().has_ignored_failure;
+}
+
+// The predicate is true after the step if `effect` holds or, without one, if the step succeeded.
+sim::Predicate make_step_predicate(sim::ActorId id, const std::string& label,
+                                   const sim::Predicate& effect) {
   return [=](const sim::SystemView& view) {
     const oper::Operator& op = properties::get_operator(view, id);
-    const auto has_label = [&](const oper::Step& each) { return each.label.value == label; };
-    const auto step = std::ranges::find_if(op.plan(), has_label);
-    const auto next = op.plan().begin() + static_cast<std::ptrdiff_t>(op.phase());
-    if (step == op.plan().end()) return true;  // The step was removed with its uninvolved node.
-    if (next <= step) return false;
-    if (effect) return effect(view);
-    // `has_ignored_failure` is about the last executed step. That can be `step` only if each later
-    // step before `next` has an `if`, and so may have been skipped.
-    const auto may_be_skipped = [](const oper::Step& each) { return each.only_if.has_value(); };
-    return std::all_of(step + 1, next, may_be_skipped) && !op.state().has_ignored_failure;
+    const std::optional<std::size_t> step = find_step_index(op, label);
+    if (!step) return true;
+    if (op.phase() <= *step) return false;
+    return effect ? effect(view) : has_just_succeeded(op, *step);
   };
 }
 
@@ -62,7 +75,8 @@ void add_effect_goals(const CheckTarget& target, sim::ActorId id, const oper::Pl
   const auto add = [&](const char* failure, const sim::Predicate& effect) {
     const std::string command = step.send ? printable(step.send->command_text.value) : "MIGRATE";
     goals.push_back({fmt::format("step {} ({}) {}", step.label.value, command, failure),
-                     sim::Modality::sometimes, test_step(id, step.label.value, effect), nullptr});
+                     sim::Modality::sometimes, make_step_predicate(id, step.label.value, effect),
+                     nullptr});
   };
   const bool is_reply_used = std::ranges::any_of(plan, [&](const oper::Step& other) {
     return other.only_if && other.only_if->step == step.label;  // An `if` may expect the error.
@@ -74,11 +88,11 @@ void add_effect_goals(const CheckTarget& target, sim::ActorId id, const oper::Pl
     const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
     const auto meet = binding.resolve(step.send->args);  // with addresses in place of node names
     const auto knows = std::bind_front(knows_met_node, binding.nodes, meet);
-    add("joins the nodes in no run", test_shard(target, step.to.value, knows));
+    add("joins the nodes in no run", make_shard_predicate(target, step.to.value, knows));
   }
   if (const std::string peer = find_conditional_destination(step); !peer.empty()) {
     const auto slot = target.roles->slots.find_class(step.send->slots.front().first);
-    add("moves the slot in no run", test_shard(target, peer, [slot](const auto& config) {
+    add("moves the slot in no run", make_shard_predicate(target, peer, [slot](const auto& config) {
           return slot && properties::claims(config, *slot);
         }));
   }
@@ -95,27 +109,37 @@ std::vector<sim::Property> list_effect_goals(const scenario::Scenario& scenario,
   return goals;
 }
 
+// Returns whether a run without faults and delays reaches each of list_effect_goals().
+std::vector<bool> find_goals_of_default_run(const CheckTarget& target) {
+  const CheckTarget& pruned = target.searched();  // without uninvolved nodes
+  const std::vector<sim::Property> goals = list_effect_goals(*target.scenario, pruned);
+  std::vector<bool> is_reached(goals.size());
+  if (goals.empty()) return is_reached;
+  Continuation(pruned).finish([&](const sim::SystemView& view) {
+    for (std::size_t i = 0; i < goals.size(); ++i) {
+      if (goals[i].holds(view)) is_reached[i] = true;
+    }
+  });
+  return is_reached;
+}
+
 }  // namespace
 
 std::vector<sim::Property> make_procedure_goals(const CheckTarget& original,
-                                                const CheckTarget& searched) {
+                                                const CheckTarget& variant) {
   if (!has_default_checks(original) || original.scenario->operators.empty()) return {};
   std::vector<sim::Property> goals;
   for (const char* name : {properties::kCommandRefused, properties::kProcedureDone})
-    goals.push_back(properties::make_property(name, sim::Modality::sometimes, searched.roles));
-  // A search has room for few properties, so first execute one run without faults and delays, and
-  // drop the goals that it reaches. original.searched() is `original` without uninvolved nodes.
-  std::vector<sim::Property> missed = list_effect_goals(*original.scenario, original.searched());
-  if (missed.empty()) return goals;
-  Continuation(original.searched()).finish([&](const sim::SystemView& view) {
-    std::erase_if(missed, [&](const sim::Property& goal) { return goal.holds(view); });
-  });
-  // A goal refers to the actors of one target, so the missed ones are built again for `searched`.
-  for (const sim::Property& goal : list_effect_goals(*original.scenario, searched)) {
-    if (std::ranges::count(missed, goal.name, &sim::Property::name) > 0) goals.push_back(goal);
+    goals.push_back(properties::make_property(name, sim::Modality::sometimes, variant.roles));
+  // A search has room for few properties, so omit the goals that are known to be reachable.
+  const std::vector<bool> is_reached = find_goals_of_default_run(original);
+  const std::vector<sim::Property> effects = list_effect_goals(*original.scenario, variant);
+  for (std::size_t i = 0; i < effects.size(); ++i) {
+    if (!is_reached[i]) goals.push_back(effects[i]);
   }
   const std::size_t room = sim::kMaxProperties - original.properties.size();
   if (goals.size() > room) {
+    SIM_ASSERT(room > kFirstEffectGoal);
     // Some goals go unchecked. Make the last one unreachable, so that the check is inconclusive.
     goals.resize(room);
     goals.back().name = "in a run without faults and delays, too many steps have no effect";

@@ -5,7 +5,8 @@
 #include <set>
 
 #include "sim/base/text.h"
-#include "tools/analysis/check/violation.h"
+#include "tools/analysis/check/target.h"
+#include "tools/analysis/check/timeline.h"
 
 namespace slotlab {
 namespace {

@@ -1,4 +1,7 @@
 // Each search() runs one engine of sim/, and then applies the rules at the top of search.h.
+// A property's `explanation` is the text for its verdict. Its entry in `gaps` says why runs may
+// have been missed, which matters even with a counterexample, since a missed run may be more
+// severe.
 #include "tools/analysis/check/search.h"
 
 #include <fmt/format.h>
@@ -77,14 +80,9 @@ void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
   }
 }
 
-std::string find_unreached_step(const CheckTarget& target, const sim::SearchCoverage& coverage) {
-  return describe_unreached_step(*target.scenario, [&](std::size_t i) {
-    return coverage.max_phase[sim::index(target.roles->operators[i])];
-  });
-}
-
 // Names a fault or a step that no run has reached, or returns an empty string.
-std::string find_coverage_gap(const CheckTarget& target, const CheckResult& result) {
+std::string find_coverage_gap(const CheckTarget& target, const CheckResult& result,
+                              const std::string& unreached_step) {
   const std::vector<sim::FaultRule>& faults = target.system->spec().faults;
   for (std::size_t rule = 0; rule < faults.size(); ++rule) {
     if (result.coverage.injected[rule] > 0) continue;
@@ -95,17 +93,16 @@ std::string find_coverage_gap(const CheckTarget& target, const CheckResult& resu
            property.name == properties::kCommandRefused;
   };
   if (std::ranges::any_of(result.search.properties, reports_progress)) return {};
-  const std::string step = find_unreached_step(target, result.coverage);
+  if (!unreached_step.empty()) return unreached_step;
   // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish.
-  const std::optional<ProcedureStop>& stuck_operator = result.stop;
-  const bool is_always_stuck = stuck_operator && stuck_operator->is_certain;
-  return step.empty() && is_always_stuck ? "no run completes the procedure" : step;
+  return result.stop && result.stop->is_in_every_run ? "no run completes the procedure" : "";
 }
 
 CheckResult reject_unsound_verdicts(const CheckTarget& target, const auto& request,
                                     CheckResult result) {
   result.unhonoured = describe_unhonoured(target);
-  const std::string& unmodelled = result.unchecked();  // `unhonoured`, or a missing server rule
+  // The first two rules. No longer search would help, so this replaces any other explanation.
+  const std::string& unmodelled = result.unchecked();
   for (sim::PropertyResult& property : result.search.properties) {
     if (unmodelled.empty() || property.run) continue;
     property.verdict = sim::Verdict::inconclusive;
@@ -154,7 +151,8 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target) {
   };
   sim::BoundedModel model{target.system, target.properties, target.roles->nodes,
                           encode_node_feature, make_classifier};
-  if (!target.has_bystanders) return model;  // Uninvolved nodes, whose gossip is never delayed.
+  if (!target.reduces_bystanders) return model;
+  // Bystanders are uninvolved nodes. The search never delays their routine gossip.
   const auto involvement = scenario::find_involvement(*target.scenario);
   for (std::size_t i = 0; i < involvement.size(); ++i) {
     if (involvement[i] == scenario::Involvement::bystander) {
@@ -165,14 +163,25 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target) {
 }
 
 void require_coverage(const CheckTarget& target, CheckResult& result) {
-  const bool is_cut_short = !result.search.complete && !result.completed_delays();
+  const bool is_cut_short = !result.search.complete && !result.completed_delays().has_value();
   if (!target.system || is_cut_short) return;  // A longer search might reach the rest.
   const std::string scope =
       result.search.complete ? "" : " " + sim::format_delay_bound(*result.bounded);
-  result.unreached_step = find_unreached_step(target, result.coverage);
-  if (!result.unreached_step.empty()) result.unreached_step += scope;
-  const std::string gap = find_coverage_gap(target, result);
+  const std::string step = describe_unreached_step(*target.scenario, [&](std::size_t i) {
+    return result.coverage.max_phase[sim::index(target.roles->operators[i])];
+  });
+  if (!step.empty()) result.unreached_step = step + scope;  // It is reported even if it is allowed.
+  const std::string gap = find_coverage_gap(target, result, step);
   if (!gap.empty()) mark_inconclusive(gap + scope, result);
+}
+
+sim::PropertyResult make_inconclusive(std::string name, sim::Modality modality,
+                                      std::string reason) {
+  return {.name = std::move(name),
+          .modality = modality,
+          .depth = {},
+          .run = {},
+          .explanation = std::move(reason)};
 }
 
 void mark_inconclusive(const std::string& gap, CheckResult& result) {

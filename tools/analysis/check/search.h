@@ -29,7 +29,7 @@ struct BoundedSearch {
   bool requires_coverage = true;
 };
 
-// Sets only the members of CheckResult that are declared before `verdict`. Each returned run is a
+// Sets what was found and how far the search went, but no conclusions. Each returned run is a
 // path of the unreduced system, even if the search has used a reduction.
 CheckResult search(const CheckTarget& target, const ExhaustiveSearch& request);
 CheckResult search(const CheckTarget& target, const BoundedSearch& request);
@@ -38,6 +38,7 @@ CheckResult search(const CheckTarget& target, const BoundedSearch& request);
 void require_coverage(const CheckTarget& target, CheckResult& result);
 // Makes each verdict without a counterexample or witness inconclusive. `gap` is the reason.
 void mark_inconclusive(const std::string& gap, CheckResult& result);
+sim::PropertyResult make_inconclusive(std::string name, sim::Modality modality, std::string reason);
 
 // Describes a scenario to sim::search_bounded().
 // REQUIRES: `target` is a scenario and outlives the model.

@@ -1,7 +1,7 @@
 // The search of `check`. Within a fixed budget of work, it combines three searches: the exhaustive
 // one, levels (level N has the runs with up to N deviations, or "delays", from a default schedule)
-// and guided random walks. A stage runs one of them in every order of initial_orders.h. See
-// docs/internals/search.md.
+// and guided random walks. A stage runs one of them in every order of the initial config epochs and
+// node IDs. See docs/internals/search.md.
 #pragma once
 
 #include "tools/analysis/check/check.h"

@@ -159,6 +159,10 @@ sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
   return target.expected.at(index);
 }
 
+bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found) {
+  return target.expected.at(index) != find_expected_verdict(target, index, found);
+}
+
 std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& scenario,
                                                       const scenario::CheckSpec& check,
                                                       const std::string& dialect) {
@@ -171,6 +175,14 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 bool has_default_checks(const CheckTarget& target) {
   return target.scenario && !target.has_own_properties &&
          scenario::has_default_checks(*target.scenario);
+}
+
+CheckTarget make_pruned_like(const CheckTarget& original, const scenario::Scenario& variant,
+                             std::optional<SearchKind> search) {
+  CheckTarget target = make_target(variant, original.dialect, search);
+  if (original.reduced) prune_bystanders(target);
+  target.reduces_bystanders = original.reduces_bystanders;
+  return target;
 }
 
 void reset_space(const CheckTarget& target) {
@@ -202,7 +214,7 @@ void set_reachability_goal(const std::string& goal, CheckTarget& target) {
 
 void prune_bystanders(CheckTarget& target) {
   if (!target.scenario || target.search == SearchKind::full) return;
-  target.has_bystanders = true;
+  target.reduces_bystanders = true;
   auto reduction = scenario::reduce_bystanders(*target.scenario, target.dialect);
   if (!reduction) return;
   target.reduced = std::make_unique<CheckTarget>(

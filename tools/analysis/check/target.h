@@ -46,7 +46,7 @@ struct CheckTarget {
   std::unique_ptr<CheckTarget> reduced;
   std::vector<std::string> pruned_nodes;  // Names of the removed nodes.
   std::string pruned_description;         // For example "D to T (represented by C)".
-  bool has_bystanders = false;      // If set, routine gossip of uninvolved nodes is never delayed.
+  bool reduces_bystanders = false;  // If set, routine gossip of uninvolved nodes is never delayed.
   bool has_own_properties = false;  // Whether set_properties() has replaced the scenario's.
 
   const CheckTarget& searched() const { return reduced ? *reduced : *this; }
@@ -57,6 +57,9 @@ struct CheckTarget {
 // fixed the expected violation, so there it is also `holds` unless `found` is a violation.
 sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
                                    sim::Verdict found);
+// Whether that rule applies: a listed release is expected to violate the property, but this one has
+// not done so.
+bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found);
 
 // Returns what the scenario expects of `check` in `dialect`, or nullopt if it has no expectations.
 // For an unlisted dialect, it uses the closest listed release, or else the first listed dialect.
@@ -69,8 +72,12 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 bool has_default_checks(const CheckTarget& target);
 
 // Bystanders are nodes that the scenario's migration and faults do not involve. Sets
-// `has_bystanders`, and `reduced` if some can be removed. Ignores a full search or textbook model.
+// `reduces_bystanders`, and `reduced` if some can go. Ignores a full search or textbook model.
 void prune_bystanders(CheckTarget& target);
+
+// Compiles `variant` in the dialect of `original`, and treats its bystanders in the same way.
+CheckTarget make_pruned_like(const CheckTarget& original, const scenario::Scenario& variant,
+                             std::optional<SearchKind> search = {});
 
 // Replaces a scenario's `space` with one that no search has used.
 void reset_space(const CheckTarget& target);
@@ -82,6 +89,7 @@ void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
 // `goal`. The grammar is in models/properties/goal.h.
 // ERRORS: throws InputError for an invalid goal or a textbook model.
 void set_reachability_goal(const std::string& goal, CheckTarget& target);
+
 // The name of the invariant that tests the goals of a `learn` level. A violation has no severity.
 inline constexpr const char* kGoal = "goal";
 

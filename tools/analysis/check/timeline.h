@@ -55,4 +55,11 @@ std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& ev
 std::string format_timeline_reply(const TimelineEvent::Reply& reply);
 std::vector<std::string> format_event_labels(const Timeline& timeline);
 
+struct CheckTarget;
+// Sets TimelineEvent::routine_activity for gossip, failure detection and elections, unless the
+// event changes a role, a key, a node's own epoch or the owner of a migrating slot. The event at
+// `kept_event` (1-based) is never routine. Also removes all mention of anchor slots, which
+// exist only so that each master has a slot.
+void mark_routine_events(const CheckTarget& target, std::size_t kept_event, Timeline& timeline);
+
 }  // namespace slotlab

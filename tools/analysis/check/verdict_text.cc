@@ -41,15 +41,14 @@ std::string describe_property_result(const sim::PropertyResult& property,
   return "";
 }
 
-// Whether the user tries out other server rules than the scenario lists: the scenario has
-// expectations, but none for this dialect or for a similar release.
+// Whether the user has chosen other server rules than those for which the file states 'expect'.
 bool is_rule_experiment(const CheckTarget& target) {
   if (!target.scenario || target.scenario->expects.empty()) return false;
-  const auto is_checked = [&](const auto& listed) {
+  const bool is_listed = std::ranges::any_of(target.scenario->dialects, [&](const auto& listed) {
     return protocol::is_same_dialect(listed.value, target.dialect);
-  };
-  return target.expected_dialect.empty() &&
-         std::ranges::none_of(target.scenario->dialects, is_checked);
+  });
+  const bool resembles_listed_release = !target.expected_dialect.empty();
+  return !is_listed && !resembles_listed_release;
 }
 
 }  // namespace
@@ -65,14 +64,14 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
   const sim::PropertyResult& property = result.search.properties[index];
   std::string text = describe_property_result(property, result.search);
   if (property.severity) text = fmt::format("{}: {}", severity_name(*property.severity), text);
-  if (!target.has_expectations) {
+  if (!target.has_expectations) {  // None apply to this dialect, but the file may have others.
     const bool is_violated = property.verdict == sim::Verdict::violated;
     if (is_violated && is_rule_experiment(target))
       text += " (not expected: the file lists other rules)";
     return text;
   }
   // The scenario does not list this release, and the violation that it expects was not found.
-  if (target.expected[index] != find_expected_verdict(target, index, property.verdict)) {
+  if (is_expectation_waived(target, index, property.verdict)) {
     if (property.verdict == sim::Verdict::inconclusive) return text;
     return fmt::format("{} (unlike in {})", text, target.expected_dialect);
   }
@@ -82,7 +81,7 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
 
 std::string describe_expectation(const CheckTarget& target, std::size_t index) {
   const sim::Modality modality = target.space->property_modality(index);
-  if (!target.has_expectations) return verdict_label(modality, sim::Verdict::holds);
+  if (!target.has_expectations) return modality == sim::Modality::sometimes ? "reached" : "holds";
   if (const auto severity = target.expected_severity[index]) return sim::severity_name(*severity);
   return to_lower(verdict_label(modality, target.expected[index]));
 }
@@ -124,7 +123,7 @@ std::string format_procedure_stop(const ProcedureStop& stop) {
   std::string text = stop.needs_fault ? "after a fault, " : "";
   if (stop.needs_delay && !stop.needs_fault) text = "when a message is late, ";
   const char* const may_stop = stop.is_endless ? "can stay forever" : "can stop";
-  text += fmt::format("the procedure {}", stop.is_certain ? "stops" : may_stop);
+  text += fmt::format("the procedure {}", stop.is_in_every_run ? "stops" : may_stop);
   if (!stop.step.empty()) text += " at step " + stop.step;
   text += stop.reply.empty() ? " without the reply that it waits for"
                              : fmt::format(" with \"{}\"", stop.reply);

@@ -1,3 +1,5 @@
+// Violation::property is the property that the user has asked for. Violation::row() is the one
+// that has detected the damage, which can differ. An `excuse` says why a loss is documented.
 #include "tools/analysis/check/violation.h"
 
 #include <algorithm>
@@ -36,10 +38,10 @@ sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
     const auto fault = std::ranges::find(next.actions, sim::ActionKind::fault, &sim::Action::kind);
     const auto command = std::find_if(fault, next.actions.end(), is_command);
     if (command == next.actions.end()) return run;
-    std::rotate(fault, command, command + 1);  // The command is now where `fault` points.
+    const auto moved_fault = std::rotate(fault, command, command + 1);  // now after the command
     if (!fits_scenario(target, next) || !keeps_outcome(next)) return run;
     sim::World world(target.system);
-    const auto steps = sim::execute_actions(world, {next.actions.begin(), fault + 1});
+    const auto steps = sim::execute_actions(world, {next.actions.begin(), moved_fault});
     const bool command_sends_message = !steps.back().event.sent_on.empty();
     if (command_sends_message) return run;
     run = std::move(next);
@@ -53,24 +55,39 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
   const Classification original = classifier.evaluate(property, run);
   // An invariant can fail before the outcome is visible, which takes `shown_at` events. If so,
   // append the classifier's events, unless they exceed the scenario's elections or timeouts.
-  bool must_show_outcome = result.modality == sim::Modality::always;
-  if (must_show_outcome && run.actions.size() < original.shown_at) {
+  const bool is_invariant = result.modality == sim::Modality::always;
+  if (is_invariant && run.actions.size() < original.shown_at) {
     const sim::Run extended = make_prefix(original.actions, original.shown_at);
-    must_show_outcome = fits_scenario(target, extended);
-    if (must_show_outcome) run = extended;
+    if (fits_scenario(target, extended)) run = extended;
   }
+  const bool shows_outcome = is_invariant && run.actions.size() >= original.shown_at;
   // A run of the breadth-first search is already the shortest, unless it was extended above.
   if (result.found_by == sim::SearchStage::exhaustive && run == *result.run) return run;
   const auto keeps_outcome = [&](const sim::Run& candidate) {
     const Classification found = classifier.evaluate(property, candidate);
     return found.has_same_outcome(original) &&
-           (!must_show_outcome || found.shown_at <= candidate.actions.size()) &&
+           (!shows_outcome || found.shown_at <= candidate.actions.size()) &&
            fits_scenario(target, candidate);
   };
   const sim::SystemSpace space(target.system, {target.properties[property]});
   run = sim::shrink(space, run,
                     {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
-  return must_show_outcome ? postpone_fault(target, run, keeps_outcome) : run;
+  // Reordering is safe only in a finite run that contains its outcome.
+  return shows_outcome ? postpone_fault(target, run, keeps_outcome) : run;
+}
+
+// Returns why `property` is false in `state`, the first violating one of a run with `outcome`.
+std::optional<std::string> explain_state(const sim::Property& property, const sim::World& state,
+                                         const properties::Violation& outcome) {
+  // explain() says why P is false, which is not what violates "P leads to Q".
+  if (!property.explain || property.modality == sim::Modality::leads_to) return std::nullopt;
+  if (property.holds(state)) return std::nullopt;
+  // If the property first fails for slot 3, but in the end for slot 7, describe slot 7.
+  const auto first = properties::find_violation(property, state);
+  const bool is_same_property = first && first->row() == outcome.row();
+  const bool ends_in_other_slot =
+      is_same_property && outcome.slots && first->slots != outcome.slots;
+  return ends_in_other_slot ? format_violation(outcome) : property.explain(state);
 }
 
 // Shrinks result.run, and sets the severity, depth and explanation to match the new run.
@@ -83,20 +100,10 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
   std::size_t depth = std::min(run.cycle_start, run.actions.size());
   if (result.modality == sim::Modality::always) depth = classification.first_violation;
   result.depth = static_cast<std::uint32_t>(depth);
-  const sim::Property& checked = target.properties[property];
   sim::World world(target.system);
   for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
-  // explain() says why P is false, which is not what violates "P leads to Q".
-  if (checked.explain && checked.modality != sim::Modality::leads_to && !checked.holds(world)) {
-    result.explanation = checked.explain(world);
-    // If the property first fails for slot 3, but in the end for slot 7, describe slot 7.
-    const auto first = properties::find_violation(checked, world);
-    const properties::Violation& last = classification.outcome;
-    const bool is_same_property = first && first->row() == last.row();
-    if (is_same_property && last.slots && first->slots != last.slots) {
-      result.explanation = format_violation(last);
-    }
-  }
+  result.explanation = explain_state(target.properties[property], world, classification.outcome)
+                           .value_or(result.explanation);
   result.severity = classification.severity;
   return {.outcome = format_outcome(classification), .violation = classification.outcome};
 }
@@ -111,29 +118,31 @@ sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events
 
 std::optional<properties::Violation> find_violation_at(Classifier& classifier,
                                                        const sim::Property& property,
-                                                       const Classification& run,
+                                                       const Classification& classified,
                                                        std::size_t events) {
   Continuation& continuation = classifier.continuation();  // Executes events, with a cache.
   continuation.restart();
-  for (std::size_t i = 0; i < events; ++i) continuation.take(run.actions[i]);
+  for (std::size_t i = 0; i < events; ++i) continuation.take(classified.actions[i]);
   std::optional<properties::Violation> violation;
   continuation.visit(
       [&](const auto& view) { violation = properties::find_violation(property, view); });
-  if (!violation || format_violation(*violation).empty()) return std::nullopt;
+  if (!violation || !has_message(*violation)) return std::nullopt;
+  // The property itself says "k is lost", but a headline must read "the key k is lost".
   if (violation->property == properties::kNoKeyLoss)
-    violation->kind = properties::Violation::Kind::lost_key;  // for the text "the key k is lost"
+    violation->kind = properties::Violation::Kind::lost_key;
   return violation;
 }
 
 properties::Violation select_outcome(Classifier& classifier, const sim::Property& property,
-                                     const Classification& run) {
-  // Transient violations and documented data losses are described as they first appeared.
-  const bool has_lasted = run.severity != sim::Severity::transient &&
-                          run.damage != properties::Damage::Kind::documented_data;
-  properties::Violation outcome = run.outcome;
-  if (!has_lasted && property.modality != sim::Modality::leads_to) {
-    outcome = find_violation_at(classifier, property, run, run.first_violation).value_or(outcome);
-    outcome.rate({run.severity, run.outcome.excuse});  // The severity and reason of the whole run.
+                                     const Classification& classified) {
+  const bool reports_first = classified.severity == sim::Severity::transient ||
+                             classified.damage == properties::Damage::Kind::documented_data;
+  properties::Violation outcome = classified.outcome;
+  const bool has_violating_state = property.modality != sim::Modality::leads_to;
+  if (reports_first && has_violating_state) {
+    outcome = find_violation_at(classifier, property, classified, classified.first_violation)
+                  .value_or(outcome);
+    outcome.rate({classified.severity, classified.outcome.excuse});  // as at the end of the run
   }
   outcome.report_as(property.name);  // Another property may have found the damage.
   return outcome;
@@ -141,26 +150,25 @@ properties::Violation select_outcome(Classifier& classifier, const sim::Property
 
 std::string format_headline(const properties::Violation& outcome) {
   const std::string text = format_violation(outcome);
-  if (outcome.severity == sim::Severity::transient &&
-      outcome.kind != properties::Violation::Kind::recovered) {
+  const bool text_mentions_recovery = outcome.kind == properties::Violation::Kind::recovered;
+  if (outcome.severity == sim::Severity::transient && !text_mentions_recovery) {
     // A property of the history records a past event, which cannot be true only "for a while".
     const properties::PropertyInfo* const info = properties::find_property(outcome.property);
     const bool is_record = info != nullptr && info->scope == properties::Scope::history;
     return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
   }
-  // row() names the property that has failed. An excuse is the reason why a loss is documented.
   if (outcome.row() == properties::kViewsAgree && outcome.excuse.empty()) {
     return "the nodes never agree on " + text;
   }
-  if (!outcome.excuse.key.empty()) return text + ": " + format_excuse(outcome.excuse);
-  return properties::format_outcome(outcome);
+  if (outcome.excuse.empty()) return text;
+  const bool is_about_key = !outcome.excuse.key.empty();
+  return text + (is_about_key ? ": " : ", because ") + format_excuse(outcome.excuse);
 }
 
-properties::Violation summarize_outcome(const CheckTarget& target, std::size_t property,
-                                        const sim::PropertyResult& result) {
+properties::Violation select_outcome(const CheckTarget& target, std::size_t index,
+                                     const sim::Run& run) {
   Classifier classifier(target);
-  const Classification outcome = classifier.evaluate(property, *result.run);
-  return select_outcome(classifier, target.properties[property], outcome);
+  return select_outcome(classifier, target.properties[index], classifier.evaluate(index, run));
 }
 
 void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
@@ -169,8 +177,9 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict == sim::Verdict::violated && property.run) {
-      result.violations[i] =
-          summarize_violation(find_run_target(target, result, i).searched(), i, budget, property);
+      // The run replays only with the config epochs and node IDs with which it was found.
+      const CheckTarget& searched = find_run_target(target, result, i).searched();
+      result.violations[i] = summarize_violation(searched, i, budget, property);
     } else {
       property.severity.reset();  // Left over if the counterexample was rejected.
     }

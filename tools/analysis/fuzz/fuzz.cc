@@ -101,7 +101,7 @@ WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked
     if (!property.severity || !property.run) continue;                // no counterexample
     const std::size_t index = options.property.value_or(i);  // a selected one is the only result
     if (property.severity < options.fail_on) {
-      summary.tolerated.push_back(summarize_outcome(target, index, property));
+      summary.tolerated.push_back(select_outcome(target, index, *property.run));
     } else {
       summary.failures.push_back(
           {property.name, index, *property.severity, *property.run, options.seed});

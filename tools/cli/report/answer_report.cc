@@ -267,7 +267,7 @@ class AnswerWriter {
     } else {
       text += effect;
     }
-    if (result_.stop && result_.stop->is_certain) {  // No run finishes the procedure.
+    if (result_.stop && result_.stop->is_in_every_run) {  // No run finishes the procedure.
       text += "\n" + make_sentence(format_procedure_stop(*result_.stop));
     }
     return format_banner("FAIL", red, text) + format_run_table(violation.table);

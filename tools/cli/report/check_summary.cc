@@ -107,7 +107,8 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   json["verdict"] = verdict_name(result.verdict);
   json["procedure_stop"] =  // where an operator can get stuck
       result.stop ? Json{{"step", result.stop->step}, {"reply", result.stop->reply}} : Json();
-  json["as_expected"] = value_or_null(result.as_expected);
+  json["as_expected"] = nullptr;
+  if (target.has_expectations) json["as_expected"] = result.status == Status::passed;
   json["properties"] = Json::array();
   for (std::size_t i = 0; i < search.properties.size(); ++i) {
     add_property_finding(target, result, i, report);

@@ -1,0 +1,143 @@
+// The main search has the goals "a command is refused" and "the procedure is done"; `worst` is a
+// run that reaches the goal. An operator that only waits is found by a further liveness search.
+#include "tools/analysis/check/procedure_stop.h"
+
+#include <algorithm>
+
+#include "models/properties/names.h"
+#include "models/properties/view.h"
+#include "models/scenario/default_checks.h"
+#include "sim/base/printable.h"
+#include "sim/system/world.h"
+#include "tools/analysis/check/procedure_goals.h"
+#include "tools/analysis/check/stages.h"
+
+namespace slotlab {
+namespace {
+
+constexpr std::uint64_t kMaxLivenessWork = 200'000;  // about that many transitions
+
+// Describes how the run in `evidence` ends. REQUIRES: an operator is then not done.
+std::optional<ProcedureStop> describe_stop(OrderSearch& search, const PropertyEvidence& evidence) {
+  if (!evidence.worst) return std::nullopt;
+  const CheckTarget& target = search.orders().target(evidence.worst->order)->searched();
+  const sim::Run& run = *evidence.worst->result.run;
+  sim::World world(target.system);
+  for (const sim::Action action : run.actions) world.take(action, sim::TraceLevel::none);
+  // Of the unfinished operators, prefer one with an error, and then one that runs the user's steps
+  // instead of those of a tool such as redis-cli.
+  const auto rank = [&](sim::ActorId id) {
+    const oper::Operator& each = properties::get_operator(world, id);
+    return std::tuple(!each.is_done(), each.is_refused(), !each.config().tool);
+  };
+  const auto& op =
+      properties::get_operator(world, std::ranges::max(target.roles->operators, {}, rank));
+  const std::size_t finished_steps = op.phase();
+  const sim::Property no_open_slots =
+      properties::make_property(properties::kNoOpenSlots, sim::Modality::always, target.roles);
+  return ProcedureStop{.step = op.config().tool ? "" : op.plan().at(finished_steps).label.value,
+                       .reply = printable(op.format_error()),
+                       .open_slot = properties::find_violation(no_open_slots, world),
+                       .needs_fault = count_faults(run) > 0,
+                       .needs_delay = evidence.worst->delays > 0};
+}
+
+// Returns the scenario without properties, and with operators that neither idle nor abort.
+scenario::Scenario make_operators_persist(scenario::Scenario scenario) {
+  for (scenario::OperatorSpec& op : scenario.operators) {
+    op.fair = true;
+    op.may_abort = false;
+  }
+  scenario.checks.clear();
+  return scenario;
+}
+
+// Looks for a run in which an operator ends early or waits in vain, although all nodes recover.
+std::optional<ProcedureStop> find_unfinished_run(OrderSearch& main) {
+  scenario::Scenario recovering = make_operators_persist(*main.target().scenario);
+  std::erase_if(recovering.faults, [](const scenario::FaultSpec& fault) {
+    return !fault.recovers || fault.kind == sim::FaultKind::abort;
+  });
+  scenario::add_check(recovering, sim::Modality::eventually_always, properties::kProcedureDone);
+  CheckTarget target = make_target(recovering, main.target().dialect);
+  prune_bystanders(target);
+  OrderSearch search = main.make_variant(target, {});
+  search.search_levels(main.requested_delays().value_or(kMaxDefaultDelays), kMaxLivenessWork);
+  simplify_counterexamples(search, kMaxLivenessWork);
+  main.adopt_cancellation(search);
+  return describe_stop(search, search.properties().front());
+}
+
+// Whether a step can be repeated or put off without limit, although every node is up.
+bool can_wait_forever(const scenario::Scenario& scenario) {
+  return std::ranges::any_of(scenario.operators, [](const scenario::OperatorSpec& op) {
+    return op.wait_for || std::ranges::any_of(op.steps, [](const oper::Step& step) {
+             return step.wait_for || step.error_policy.max_retries == 0;  // 0 means unlimited
+           });
+  });
+}
+
+// Looks for a run without faults in which an operator waits forever.
+std::optional<ProcedureStop> find_endless_wait(OrderSearch& main) {
+  scenario::Scenario healthy = make_operators_persist(*main.target().scenario);
+  healthy.faults.clear();
+  scenario::add_check(healthy, sim::Modality::eventually_always, properties::kProcedureTerminates);
+  scenario::add_check(healthy, sim::Modality::sometimes, properties::kProcedureDone);
+  CheckTarget target = make_target(healthy, main.target().dialect);
+  prune_bystanders(target);
+  OrderSearch search = main.make_variant(target, {});
+  // The levels that a verdict needs have no limit on work.
+  search.search_levels(main.requested_delays().value_or(kMinDelays), UINT64_MAX);
+  search.search_levels(main.requested_delays().value_or(kMaxDefaultDelays), kMaxLivenessWork);
+  main.adopt_cancellation(search);
+  const PropertyEvidence& always_terminates = search.properties()[0];
+  const PropertyEvidence& sometimes_done = search.properties()[1];
+  // An operator that finishes in no run without a fault is meant to wait for one.
+  if (!sometimes_done.worst) return std::nullopt;
+  std::optional<ProcedureStop> stop = describe_stop(search, always_terminates);
+  if (!stop || !stop->reply.empty()) return std::nullopt;  // An error is reported as a refusal.
+  stop->is_endless = true;
+  return stop;
+}
+
+// Returns a refused command, unless there is an unfinished run that is likelier to happen.
+std::optional<ProcedureStop> find_likeliest_stop(OrderSearch& search) {
+  const std::optional<ProcedureStop> refusal = describe_stop(search, search.goals()[kRefusedGoal]);
+  if (refusal && !refusal->needs_fault && !refusal->needs_delay) return refusal;
+  if (search.has_failure() || search.is_cancelled()) return refusal;  // Search no further.
+  const std::optional<ProcedureStop> unfinished = find_unfinished_run(search);
+  if (unfinished && !unfinished->needs_fault) return unfinished;
+  return refusal ? refusal : unfinished;
+}
+
+}  // namespace
+
+std::optional<ProcedureStop> find_procedure_stop(OrderSearch& search) {
+  if (search.goals().empty()) return std::nullopt;
+  // An endless wait comes first, because it turns a pass into an inconclusive check.
+  const bool is_finished =
+      search.exhaustive_totals().complete || search.describe_unfinished().empty();
+  if (is_finished && !search.has_failure() && can_wait_forever(*search.target().scenario)) {
+    if (const auto endless = find_endless_wait(search)) return endless;
+  }
+  std::optional<ProcedureStop> stop = find_likeliest_stop(search);
+  const bool has_complete_level = search.next_level() > 0;
+  if (stop) stop->is_in_every_run = has_complete_level && !search.goals()[kDoneGoal].worst;
+  return stop;
+}
+
+std::string describe_procedure_gap(const OrderSearch& search,
+                                   const std::optional<ProcedureStop>& stop) {
+  if (search.goals().empty() || search.has_failure()) return {};
+  if (search.is_cancelled()) return search.describe_unfinished();
+  if (stop && stop->is_endless)
+    return "a run that never ends cannot be judged; limit the step's 'retries'";
+  const bool can_finish = search.goals()[kDoneGoal].worst.has_value();
+  for (const PropertyEvidence& effect : search.goals().subspan(kFirstEffectGoal)) {
+    // The name of such a goal is the report: "step 2 (CLUSTER MEET D) joins the nodes in no run".
+    if (can_finish && !effect.worst) return effect.name;
+  }
+  return describe_untracked_write(*search.target().scenario);
+}
+
+}  // namespace slotlab

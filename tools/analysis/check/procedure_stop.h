@@ -1,0 +1,16 @@
+// Finds out whether a scenario's operators finish their steps. A "stop" is a run in which one gets
+// no further, because of an error reply or a condition that stays false.
+#pragma once
+
+#include "tools/analysis/check/order_search.h"
+
+namespace slotlab {
+
+// Returns the stop to report, if `search` has goals. It may run short searches of its own.
+std::optional<ProcedureStop> find_procedure_stop(OrderSearch& search);
+
+// Returns why the absence of a failure does not show that the procedure works, or "".
+std::string describe_procedure_gap(const OrderSearch& search,
+                                   const std::optional<ProcedureStop>& stop);
+
+}  // namespace slotlab

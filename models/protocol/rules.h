@@ -9,103 +9,226 @@
 
 namespace slotlab::protocol {
 
-// rules.cc defines each rule's name and description, and dialect.cc lists the versions that have
-// it. `slotlab list dialects` prints the matrix.
+// Each row has an enumerator, a name, kOwner if the rule affects slot ownership, and a description.
+// dialect.cc lists the versions that have the rule. `slotlab list dialects` prints the matrix.
+// clang-format off
+#define SLOTLAB_RULES(X) \
+  X(importing_slot_pinned, "importing-slot-pinned", kOwner, \
+    "Bus messages never reassign an importing slot; only SETSLOT does.") \
+  X(bump_on_import, "bump-on-import", kOwner, \
+    "SETSLOT NODE that completes an import bumps the node's config epoch immediately.") \
+  X(epoch_collision_resolved, "epoch-collision-resolved", kOwner, \
+    "If two masters have the same config epoch, the one with the smaller id bumps its epoch.") \
+  X(not_claiming_remembered, "not-claiming-remembered", kOwner, \
+    "When a slot's owner stops claiming it, a node flags the slot and accepts any claim.") \
+  X(delslot_clears_not_claiming, "delslot-clears-not-claiming", kOwner, \
+    "Unassigning a slot clears its not-claiming flag.") \
+  X(addslot_clears_not_claiming, "addslot-clears-not-claiming", kOwner, \
+    "Assigning a slot clears its not-claiming flag.") \
+  X(update_to_stale_sender, "update-to-stale-sender", kOwner, \
+    "A node that claims a slot with a lower config epoch than its owner receives an UPDATE.") \
+  X(update_masks_not_claiming, "update-masks-not-claiming", kOwner, \
+    "An UPDATE omits slots that their owner has stopped claiming.") \
+  X(update_to_replicas, "update-to-replicas", kOwner, \
+    "Replicas that advertise a stale configuration of their master also receive an UPDATE.") \
+  X(broadcast_after_import, "broadcast-after-import", kOwner, \
+    "SETSLOT NODE that closes an import broadcasts a PONG with the new slots and epoch.") \
+  X(setslot_checks_replica_target, "setslot-checks-replica-target", kOwner, \
+    "SETSLOT rejects a replica as source, target or owner.") \
+  X(last_slot_demotes_source, "last-slot-demotes-source", kOwner, \
+    "A master that loses its last slot through SETSLOT NODE becomes a replica of the new owner.") \
+  X(demote_only_if_all_claimed, "demote-only-if-all-claimed", kOther, \
+    "With replica migration off, a master that loses all its slots replicates the new owner only " \
+    "if that node claims no other slots.") \
+  X(follow_grand_master, "sub-replica-reparents-on-update", kOther, \
+    "A sub-replica switches to its master's master at the end of every slot update.") \
+  X(bus_clears_migrating, "bus-clears-migrating", kOwner, \
+    "A slot's migrating state is cleared when a node in another shard takes the slot.") \
+  X(open_slots_follow_failover, "open-slots-follow-failover", kOwner, \
+    "After a migration peer fails over, open slots refer to its promoted replica.") \
+  X(auto_finalise_import, "auto-finalise-import", kOwner, \
+    "An importing master takes the slot automatically when the source stops claiming it.") \
+  X(setslot_replicated_first, "setslot-replicated-first", kOwner, \
+    "SETSLOT runs on the replicas before it runs on their master.") \
+  X(foreign_keys_mark_importing, "foreign-keys-mark-importing", kOwner, \
+    "At startup, keys in another node's slot set that slot to importing. Without this rule, they " \
+    "are deleted.") \
+  X(dirty_deletion_propagated, "dirty-deletion-propagated", kOther, \
+    "Deleting the keys of a lost slot is propagated to the replicas and the AOF.") \
+  X(same_shard_keeps_slots, "same-shard-keeps-slots", kOwner, \
+    "A master that announces itself as replica within its shard keeps its slots until its " \
+    "successor claims them.") \
+  X(replica_header_raises_epoch, "replica-header-raises-epoch", kOther, \
+    "A replica's header raises the config epoch in the replica's own record.") \
+  X(vote_persisted, "vote-persisted", kOwner, \
+    "A vote is written to disk before it is sent.") \
+  X(votes_survive_reparenting, "votes-survive-reparenting", kOwner, \
+    "A replica continues its election after it changes master.") \
+  X(forget_gossiped, "forget-gossiped", kOwner, \
+    "CLUSTER FORGET propagates to all nodes by gossip.") \
+  X(config_file_atomic, "config-file-atomic", kOther, \
+    "nodes.conf is replaced by a new file, never overwritten in place.") \
+  X(single_master_marks_fail, "single-master-marks-fail", kOwner, \
+    "If only one master has slots, it promotes PFAIL to FAIL without other failure reports.") \
+  X(slotless_master_failover, "slotless-master-failover", kOwner, \
+    "A replica of a master without slots may fail it over.") \
+  X(equal_offsets_ranked_by_id, "equal-offsets-ranked-by-id", kOther, \
+    "In elections, replicas with equal offsets are ranked by their ids.") \
+  X(reports_need_slots, "reports-need-slots", kOther, \
+    "Only failure reports from masters with slots count.") \
+  X(replicas_broadcast_fail, "replicas-broadcast-fail", kOther, \
+    "A replica that promotes PFAIL to FAIL broadcasts it, as a master does.") \
+  X(first_eval_counts_zero_masters, "first-eval-counts-zero-masters", kOther, \
+    "The cluster size is 0 instead of 1 until the cluster state is first evaluated.") \
+  X(replica_epoch_is_masters, "replica-epoch-is-masters", kOther, \
+    "CLUSTER NODES and nodes.conf show a replica's epoch as its master's.") \
+  X(ask_with_missing_keys_tryagain, "ask-with-missing-keys-tryagain", kOther, \
+    "A migrating node that has only some of a command's keys replies TRYAGAIN, not ASK.") \
+  X(cluster_down_checked_first, "cluster-down-checked-first", kOther, \
+    "A node in cluster state FAIL replies CLUSTERDOWN before it checks the slot.") \
+  X(exec_reroutes, "exec-reroutes", kOther, \
+    "EXEC checks the slots of the queued commands again.") \
+  X(shard_ids, "shard-ids", kOther, \
+    "Each node has a shard id and announces it on the cluster bus.") \
+  X(same_shard_keeps_open_slots, "same-shard-keeps-open-slots", kOther, \
+    "A master that becomes a replica within its shard keeps its open slots and its data.") \
+  X(demote_within_shard, "demote-within-shard", kOther, \
+    "With replica migration off, a master that loses all its slots replicates the new owner only " \
+    "if both are in the same shard.") \
+  X(grand_master_at_role_change, "replica-reparents-on-demotion", kOther, \
+    "A replica whose master is demoted switches to the new master immediately.") \
+  X(promotion_always_updates, "promotion-always-updates", kOther, \
+    "The first header of a promoted replica runs the slot update even if it claims nothing new.") \
+  X(immediate_manual_failover, "immediate-manual-failover", kOther, \
+    "A manual failover proceeds as soon as it can, without waiting for the next timer.") \
+  X(gossip_adds_nodes, "gossip-adds-nodes", kOther, \
+    "A node learned by gossip is added directly. Without this rule, a handshake starts.") \
+  X(replicate_broadcasts, "replicate-broadcasts", kOther, \
+    "REPLICATE is broadcast immediately, or has no effect if the master is unchanged.") \
+  X(replicas_know_open_slots, "replicas-know-open-slots", kOther, \
+    "On READONLY connections, a replica replies ASK and TRYAGAIN based on its open slots.") \
+  X(replica_reads_by_flag, "replica-reads-by-flag", kOther, \
+    "A replica serves only commands with the readonly flag. Without this rule, it serves all " \
+    "commands without the write flag.") \
+  X(migrate_ttl_per_key, "migrate-ttl-per-key", kOther, \
+    "MIGRATE restores each key with its own TTL. Without this rule, a key with no TTL inherits " \
+    "that of the previous key.") \
+  X(subcommands_in_table, "subcommands-in-table", kOther, \
+    "The command table includes subcommands, so an unknown one is rejected before any other " \
+    "check.") \
+  X(extended_command_options, "extended-command-options", kOther, \
+    "SET, EXPIRE, RESTORE, MIGRATE and AUTH accept the options added after Redis 3.0.") \
+  X(setslot_takes_timeout, "setslot-takes-timeout", kOther, \
+    "SETSLOT accepts a TIMEOUT option that limits the wait for replicas.") \
+  X(slots_parsed_first, "slots-parsed-first", kOther, \
+    "ADDSLOTS and DELSLOTS parse all slot arguments before checking ownership.") \
+  X(slots_listed_in_order, "slots-listed-in-order", kOther, \
+    "CLUSTER SLOTS is sorted by slot and includes node ids. Without this rule, it is grouped by " \
+    "master and omits ids.") \
+  X(longer_strings_embedded, "longer-strings-embedded", kOther, \
+    "Strings of 40 to 44 bytes are encoded as embstr, not as raw.") \
+  X(failover_moves_slots, "failover-moves-slots", kOwner, \
+    "When a demoted master announces its new master, the receiver reassigns the slots to that " \
+    "node immediately.") \
+  X(stale_role_ignored, "stale-role-ignored", kOther, \
+    "A header from a demoted master is discarded if it is older than the receiver's view of that " \
+    "node or of its new master.") \
+  X(epoch_change_broadcast, "epoch-change-broadcast", kOther, \
+    "Config epoch bumps without an election, and demotions, are broadcast immediately.") \
+  X(votes_rate_limited, "votes-rate-limited", kOther, \
+    "A master votes only once for the slots of one master within twice the node timeout.") \
+  X(denied_vote_updates, "denied-vote-updates", kOwner, \
+    "A candidate that is denied a vote because a slot has a newer owner receives an UPDATE.") \
+  X(no_vote_after_restart, "no-vote-after-restart", kOther, \
+    "A master that has just started does not vote while its cluster state is FAIL.") \
+  X(failed_masters_ranked, "failed-masters-ranked", kOther, \
+    "When several masters have failed, their replicas' elections are staggered.") \
+  X(short_election_delay, "short-election-delay", kOther, \
+    "Election delays scale with the node timeout: 1/30 of it, at most 500 ms.") \
+  X(best_replica_skips_delay, "best-replica-skips-delay", kOther, \
+    "The best-ranked replica requests votes without delay, including from masters that have not " \
+    "detected the failure.") \
+  X(promotion_checks_keys, "promotion-checks-keys", kOther, \
+    "A promoted replica deletes keys in other nodes' slots, as a master does at startup.") \
+  X(meet_without_inbound_link, "meet-without-inbound-link", kOther, \
+    "A node sends MEET to a peer that has no link back to it, so a reset or forgotten node " \
+    "rejoins the cluster.") \
+  X(setslot_not_to_self, "setslot-not-to-self", kOther, \
+    "SETSLOT rejects migrating a slot to, or importing it from, the node itself.") \
+  X(crossslot_first, "crossslot-first", kOther, \
+    "A command with keys in different slots gets CROSSSLOT even if the first slot is unassigned.") \
+  X(exec_checks_key_presence, "exec-checks-key-presence", kOther, \
+    "In a transaction, only EXEC checks whether the keys of an open slot are present.") \
+  X(unowned_keys_hidden, "unowned-keys-hidden", kOther, \
+    "COUNTKEYSINSLOT and GETKEYSINSLOT ignore slots that the node neither owns nor imports.") \
+  X(granted_slot_accepts_any_claim, "granted-slot-accepts-any-claim", kOther, \
+    "After handing off a slot, the source of an atomic slot migration accepts a claim on it with " \
+    "any config epoch.") \
+  X(resync_across_failover, "resync-across-failover", kOther, \
+    "A partial resync is also possible with a promoted replica, and after a restart.") \
+  X(failover_pause_persists, "failover-pause-persists", kOther, \
+    "After a manual failover, the demoted master applies no writes until its pause of 10 s ends.") \
+  X(demotion_keeps_blocked_clients, "demotion-keeps-blocked-clients", kOther, \
+    "A demoted master redirects blocked clients or lets them wait, instead of replying " \
+    "UNBLOCKED.") \
+  X(export_waits_for_trim, "export-waits-for-trim", kOther, \
+    "The source of an atomic slot migration refuses slots whose keys it is still deleting.") \
+  X(pause_timeout_names_limit, "pause-timeout-names-limit", kOther, \
+    "The error of a task whose write pause has expired includes the time limit.") \
+  X(wait_covers_own_writes, "wait-covers-own-writes", kOther, \
+    "WAIT waits for the last write of its connection, not for its last command.") \
+  X(snapshot_matches_replica, "snapshot-matches-replica", kOther, \
+    "A full sync to a replica that does not run Valkey 9 uses the RDB version of Redis 7.2.") \
+  X(forced_failover_immediate, "forced-failover-immediate", kOther, \
+    "CLUSTER FAILOVER FORCE requests votes immediately, without waiting for the next timer.") \
+  X(suspicion_counts_reports, "suspicion-counts-reports", kOther, \
+    "A master with slots that suspects a node marks it FAIL immediately if it has a quorum of " \
+    "reports. Without this rule, it waits for the next report.") \
+  X(any_report_checks_quorum, "any-report-checks-quorum", kOther, \
+    "A failure report from a node that does not vote makes the receiver check its other reports " \
+    "for a quorum.") \
+  X(failed_node_ignores_reports, "failed-node-ignores-reports", kOther, \
+    "A failure report about a node that is already flagged FAIL is not stored.") \
+  X(stale_election_restarts, "stale-election-restarts", kOther, \
+    "A replica abandons its election when a master announces a config epoch at least as great as " \
+    "the election's, or when a manual failover can start. It may start another one immediately.") \
+  X(empty_master_deletes_keys, "empty-master-deletes-keys", kOther, \
+    "A master that loses its last slot while replica migration is off deletes the slot's keys.") \
+  X(replica_shard_is_masters, "replica-shard-is-masters", kOther, \
+    "The shard ID that a replica announces is ignored unless its recorded master has it too.") \
+  X(replica_reloads_masters_epoch, "replica-reloads-masters-epoch", kOther, \
+    "After a restart, a replica's config epoch is that of its master instead of 0.") \
+  X(todo_read_live, "before-sleep-rereads-flags", kOther, \
+    "Flags set during clusterBeforeSleep take effect in the same call or are lost.") \
+  /* The dialect `handover`, a proposal that no server implements. The others need the first. */ \
+  X(slot_records, "slot-records", kOwner, \
+    "Proposal: each slot has a record (version, shard) that all nodes pass on. The greatest " \
+    "record wins, and the newest master of its shard owns the slot.") \
+  X(epochs_per_shard, "epochs-per-shard", kOwner, \
+    "Proposal: only a failover changes a config epoch, and epochs are compared only within a " \
+    "shard.") \
+  X(source_hands_over, "source-hands-over", kOwner, \
+    "Proposal: only SETSLOT NODE on the empty, migrating source creates a slot's next record. " \
+    "Without this rule, the destination does.") \
+  X(target_pinned, "target-pinned", kOwner, \
+    "Proposal: a migration cannot be cancelled or redirected, and keys move only to its " \
+    "destination.") \
+  X(setslot_waits_for_shard, "setslot-waits-for-shard", kOwner, \
+    "Proposal: SETSLOT succeeds only after every member of the shard has it on disk.") \
+  X(restore_waits_for_shard, "restore-waits-for-shard", kOwner, \
+    "Proposal: the source deletes a migrated key only after every member of the destination " \
+    "shard has it.") \
+  X(destination_promises, "destination-promises", kOwner, \
+    "Proposal: a slot is handed over only to a shard whose members have promised to take it.") \
+  X(join_waits_for_shard, "join-waits-for-shard", kOwner, \
+    "Proposal: a new replica can be promoted only after it has synced and every member of the " \
+    "shard knows it.")
+// clang-format on
+
 enum class Rule : std::uint8_t {
-  importing_slot_pinned,        // bus messages never reassign an importing slot
-  bump_on_import,               // SETSLOT NODE that completes an import bumps the config epoch
-  epoch_collision_resolved,     // on equal config epochs, the master with the smaller id bumps
-  not_claiming_remembered,      // a slot is flagged when its owner stops claiming it
-  delslot_clears_not_claiming,  // unassigning a slot clears the not-claiming flag
-  addslot_clears_not_claiming,
-  update_to_stale_sender,          // a claim with a stale config epoch triggers an UPDATE
-  update_masks_not_claiming,       // UPDATE omits slots that have the not-claiming flag
-  update_to_replicas,              // stale replicas also receive UPDATE
-  broadcast_after_import,          // SETSLOT NODE that closes an import broadcasts a PONG
-  setslot_checks_replica_target,   // SETSLOT rejects a replica as its node argument
-  last_slot_demotes_source,        // SETSLOT NODE of a master's last slot makes it a replica
-  demote_only_if_all_claimed,      // restricts demotion when replica migration is off
-  follow_grand_master,             // a sub-replica switches to its master's master
-  bus_clears_migrating,            // losing a slot to another shard clears its migrating state
-  open_slots_follow_failover,      // open slots are retargeted to the peer's promoted replica
-  auto_finalise_import,            // an importing node takes the slot when its source drops it
-  setslot_replicated_first,        // SETSLOT runs on the replicas before it runs on the master
-  foreign_keys_mark_importing,     // at startup, keys in an unowned slot set it to importing
-  dirty_deletion_propagated,       // deleting a lost slot's keys propagates to replicas and AOF
-  same_shard_keeps_slots,          // a master demoted within its shard keeps its slots
-  replica_header_raises_epoch,     // a replica's header raises its record's config epoch
-  vote_persisted,                  // a vote is persisted before it is sent
-  votes_survive_reparenting,       // an election continues when the replica changes master
-  forget_gossiped,                 // FORGET propagates by gossip
-  config_file_atomic,              // nodes.conf is replaced, never overwritten in place
-  single_master_marks_fail,        // a single voting master promotes PFAIL to FAIL by itself
-  slotless_master_failover,        // a replica of a master without slots may fail it over
-  equal_offsets_ranked_by_id,      // elections: replicas with equal offsets are ranked by id
-  reports_need_slots,              // only masters with slots report failures
-  replicas_broadcast_fail,         // a replica that promotes to FAIL broadcasts it
-  first_eval_counts_zero_masters,  // cluster size starts at 0 instead of 1
-  replica_epoch_is_masters,        // CLUSTER NODES shows a replica's epoch as its master's
-  ask_with_missing_keys_tryagain,  // several keys, some moved: TRYAGAIN instead of ASK
-  cluster_down_checked_first,      // the CLUSTERDOWN check precedes slot lookup
-  exec_reroutes,                   // EXEC checks the slots of the queued commands again
-  shard_ids,                       // nodes announce their shard id on the bus
-  same_shard_keeps_open_slots,     // open slots survive demotion within a shard
-  demote_within_shard,             // a master that loses all slots within its shard is demoted
-  grand_master_at_role_change,     // a replica switches as soon as its master is demoted
-  promotion_always_updates,        // the first header of a promoted replica is applied in full
-  immediate_manual_failover,       // a manual failover proceeds without waiting for a timer
-  gossip_adds_nodes,               // nodes learned by gossip are added without a handshake
-  replicate_broadcasts,            // REPLICATE is broadcast, or ignored if the master is unchanged
-  replicas_know_open_slots,        // replicas reply ASK and TRYAGAIN on READONLY connections
-  replica_reads_by_flag,           // a READONLY replica serves only commands with the readonly flag
-  migrate_ttl_per_key,             // MIGRATE restores each key with its own expiry
-  subcommands_in_table,            // an unknown subcommand is rejected before other checks
-  extended_command_options,        // options added after 3.0: SET GET, EXPIRE NX, MIGRATE AUTH ...
-  setslot_takes_timeout,           // SETSLOT ... TIMEOUT ms
-  slots_parsed_first,              // ADDSLOTS parses all slots before checking ownership
-  slots_listed_in_order,           // CLUSTER SLOTS is sorted by slot and includes node ids
-  longer_strings_embedded,         // embstr up to 44 bytes instead of 39
-  failover_moves_slots,            // a demoted master's header moves its slots to the new master
-  stale_role_ignored,              // a stale header from a demoted master is discarded
-  epoch_change_broadcast,          // unilateral epoch bumps and demotions are broadcast
-  votes_rate_limited,              // one vote for a master's slots within twice the node timeout
-  denied_vote_updates,             // a candidate denied for a stale claim receives an UPDATE
-  no_vote_after_restart,           // a restarted master does not vote in cluster state FAIL
-  failed_masters_ranked,           // elections for different failed masters are staggered
-  short_election_delay,            // election delays scale with the node timeout
-  best_replica_skips_delay,        // the best-ranked replica starts its election immediately
-  promotion_checks_keys,           // a promoted replica runs the startup key check
-  meet_without_inbound_link,       // a node sends MEET to a peer that has no link back to it
-  setslot_not_to_self,             // SETSLOT rejects migrating to or importing from myself
-  crossslot_first,                 // the CROSSSLOT check precedes the unassigned-slot check
-  exec_checks_key_presence,        // in MULTI, only EXEC checks for missing keys of an open slot
-  unowned_keys_hidden,             // keys in unowned slots are neither counted nor listed
-  granted_slot_accepts_any_claim,  // after handoff, the source accepts a claim with any epoch
-  resync_across_failover,          // a partial resync is possible after a failover or a restart
-  failover_pause_persists,         // the write pause of a manual failover always lasts 10 s
-  demotion_keeps_blocked_clients,  // a change of role does not reply UNBLOCKED
-  export_waits_for_trim,           // a source refuses to export slots that it is trimming
-  pause_timeout_names_limit,       // the error of an expired handoff includes the time limit
-  wait_covers_own_writes,          // WAIT ignores the writes of other connections
-  snapshot_matches_replica,        // a full sync uses RDB version 11 for an older replica
-  forced_failover_immediate,       // FAILOVER FORCE requests votes without waiting for a timer
-  suspicion_counts_reports,        // a voter that sets PFAIL checks the quorum for FAIL at once
-  any_report_checks_quorum,        // a report that does not count still checks the quorum for FAIL
-  failed_node_ignores_reports,     // reports about a node that is flagged FAIL are not stored
-  stale_election_restarts,         // a newer config epoch or a manual failover resets an election
-  empty_master_deletes_keys,       // a master that loses its last slot and stays deletes the keys
-  replica_shard_is_masters,        // a replica's shard id is accepted only if its master has it
-  replica_reloads_masters_epoch,   // a restarted replica takes its master's epoch from nodes.conf
-  todo_read_live,                  // 3.0: flags set during clusterBeforeSleep apply immediately
-  // The dialect `handover`, a proposal that no server implements. The others need the first.
-  slot_records,             // a versioned record names the shard of each slot
-  epochs_per_shard,         // only a failover changes a config epoch
-  source_hands_over,        // only the source creates the next record
-  target_pinned,            // a migration keeps its destination
-  setslot_waits_for_shard,  // every member must have a SETSLOT on disk
-  restore_waits_for_shard,  // every member must have a migrated key
-  destination_promises,     // a record names only a shard that has promised to take the slot
-  join_waits_for_shard,     // every member must know a replica before it can be promoted
+#define SLOTLAB_ENUMERATOR(rule, ...) rule,
+  SLOTLAB_RULES(SLOTLAB_ENUMERATOR)
+#undef SLOTLAB_ENUMERATOR
 };
 // The rules of released servers come first.
 inline constexpr std::size_t kReleasedRuleCount = static_cast<std::size_t>(Rule::slot_records);

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
-#include "sim/system/actor.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::client {
@@ -68,15 +68,8 @@ struct SessionSpec {
   std::uint8_t reads_from = 255;
 };
 
-struct NodeAddress {
-  std::string name;
-  sim::ActorId actor = sim::kNoActor;
-  std::string ip;
-  std::uint16_t port = 0;
-};
-
 struct ClientsSpec {
-  std::vector<NodeAddress> nodes;
+  std::vector<protocol::Identity> nodes;
   std::vector<SessionSpec> sessions;      // 1..16 entries.
   std::vector<std::string> initial_keys;  // Keys that start with kInitialValue.
   bool shared_connection = false;         // All sessions share one connection per node.

@@ -11,11 +11,12 @@ namespace slotlab::client {
 
 namespace {
 
+using protocol::Identity;
 using protocol::Reply;
 using Kind = Request::Kind;
 
 // Returns the index of the node with this address, or kUnknownNode.
-std::uint8_t find_node_by_address(const std::vector<NodeAddress>& nodes, std::string_view ip,
+std::uint8_t find_node_by_address(const std::vector<Identity>& nodes, std::string_view ip,
                                   std::int64_t port) {
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (nodes[i].ip == ip && nodes[i].port == port) return static_cast<std::uint8_t>(i);
@@ -24,7 +25,7 @@ std::uint8_t find_node_by_address(const std::vector<NodeAddress>& nodes, std::st
 }
 
 // Returns the node at an address such as "127.0.0.1:7001", or kUnknownNode.
-std::uint8_t find_redirect_target(const std::vector<NodeAddress>& nodes, std::string_view address) {
+std::uint8_t find_redirect_target(const std::vector<Identity>& nodes, std::string_view address) {
   const std::size_t colon = address.rfind(':');
   if (colon == std::string_view::npos) return kUnknownNode;
   const auto port = read_number<std::int64_t>(address.substr(colon + 1));

@@ -141,7 +141,7 @@ Plan make_atomic_migration(ToolVersion version, const std::vector<protocol::Slot
 
 Plan make_probe_steps(const Tool& tool) {
   Plan steps;
-  for (const ToolNode& node : tool.nodes) {
+  for (const protocol::Identity& node : tool.nodes) {
     for (const bool count : {false, true}) {
       if (count && tool.selects_slots()) continue;  // key counts are not needed
       Step step =

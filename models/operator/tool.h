@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "models/operator/plan.h"
+#include "models/protocol/directory.h"
 
 namespace slotlab::oper {
 
@@ -42,28 +43,26 @@ inline bool is_atomic(ToolVersion version) { return version >= ToolVersion::redi
 Plan make_atomic_migration(ToolVersion version, const std::vector<protocol::SlotRange>& ranges,
                            const std::string& from, const std::string& to);
 
-struct ToolNode {
-  std::string name;
-  std::string id;  // 40 hexadecimal digits
-};
-
-struct Tool {
+// The options that name no slot or node.
+struct ToolOptions {
   ToolKind kind = ToolKind::fix;
   ToolVersion version = ToolVersion::redis_cli_7_0;
-  protocol::Slot slot = 0;
-  std::uint8_t from = 0, to = 0;        // reshard and controller: indices into `nodes`
   bool replace = false;                 // --cluster-replace
   bool unreachable_masters = false;     // fix: --cluster-fix-with-unreachable-masters
   bool search_multiple_owners = false;  // fix: --cluster-search-multiple-owners
-  std::vector<ToolNode> nodes;          // in the order in which the tool visits them
-  // The remaining fields apply to tools that select slots themselves.
-  std::uint16_t count = 0;             // reshard: number of slots to move; 0 moves only `slot`
-  std::vector<std::uint8_t> sources;   // reshard with `count`: indices into `nodes`
-  std::vector<std::uint16_t> weights;  // rebalance: indexed by node; defaults to 1
-  std::uint8_t threshold = 2;          // rebalance: tolerated imbalance in percent
-  bool use_empty_masters = false;      // rebalance: include masters without slots
-
+  std::uint16_t count = 0;              // reshard: number of slots to move; 0 moves only `slot`
+  std::uint8_t threshold = 2;           // rebalance: tolerated imbalance, 0..100 %
+  bool use_empty_masters = false;       // rebalance: include masters without slots
   bool selects_slots() const { return kind == ToolKind::rebalance || count > 0; }
+  bool operator==(const ToolOptions&) const = default;
+};
+
+struct Tool : ToolOptions {
+  protocol::Slot slot = 0;
+  std::uint8_t from = 0, to = 0;               // reshard and controller: indices into `nodes`
+  std::vector<protocol::Identity> nodes = {};  // in the order in which the tool visits them
+  std::vector<std::uint8_t> sources = {};      // reshard with `count`: indices into `nodes`
+  std::vector<std::uint16_t> weights = {};     // rebalance: indexed by node; defaults to 1
 };
 
 // Sentinel for an absent index into Tool::nodes.

@@ -286,17 +286,19 @@ std::vector<std::string> collect_initial_keys(const Scenario& scenario) {
   return {keys.begin(), keys.end()};
 }
 
+// Omits the spare identities for CLUSTER RESET HARD.
+std::vector<protocol::Identity> list_initial_identities(const SystemLayout& layout) {
+  const auto first = layout.directory.identities.begin();
+  return {first, first + std::ssize(layout.scenario->nodes)};
+}
+
 client::ClientsSpecPtr make_clients(const SystemLayout& layout) {
   const Scenario& scenario = *layout.scenario;
   client::ClientsSpec spec;
   const auto number = [&](const std::string& name) {
     return static_cast<std::uint8_t>(index(layout.directory.by_name(name)));
   };
-  for (const NodeSpec& node : scenario.nodes) {
-    const protocol::Identity& identity =
-        layout.directory[layout.directory.by_name(node.name.value)];
-    spec.nodes.push_back({identity.name, identity.actor, identity.ip, identity.port});
-  }
+  spec.nodes = list_initial_identities(layout);
   for (const SessionSpec& session : scenario.clients.sessions) {
     client::SessionSpec& out = spec.sessions.emplace_back();
     out.name = session.name.value;
@@ -317,32 +319,22 @@ client::ClientsSpecPtr make_clients(const SystemLayout& layout) {
 }
 
 oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
-  oper::Tool tool;
-  tool.kind = spec.kind;
+  oper::Tool tool{spec};
   const bool falls_back = spec.version == oper::ToolVersion::redis_cli_8_10 &&
                           select_migration_mode(layout) != node::AtomicMigration::by_target;
   tool.version = falls_back ? oper::ToolVersion::redis_cli_7_0 : spec.version;
   tool.slot = spec.slot.value;
-  tool.replace = spec.replace;
-  tool.unreachable_masters = spec.unreachable_masters;
-  tool.search_multiple_owners = spec.multiple_owners;
-  tool.count = spec.count;
-  tool.threshold = spec.threshold;
-  tool.use_empty_masters = spec.use_empty;
-  for (const NodeSpec& node : layout.scenario->nodes) {
-    const protocol::Identity& identity =
-        layout.directory[layout.directory.by_name(node.name.value)];
-    const auto number = static_cast<std::uint8_t>(tool.nodes.size());
+  tool.nodes = list_initial_identities(layout);
+  for (std::uint8_t number = 0; number < tool.nodes.size(); ++number) {
+    const protocol::Identity& identity = tool.nodes[number];
     if (identity.name == spec.from.value) tool.from = number;
     if (identity.name == spec.to.value) tool.to = number;
-    const auto is_this_node = [&](const auto& source) { return source.value == identity.name; };
-    if (std::any_of(spec.sources.begin(), spec.sources.end(), is_this_node)) {
+    if (std::ranges::count(spec.sources, identity.name, &Sourced<std::string>::value) > 0) {
       tool.sources.push_back(number);
     }
     const auto weight = std::find_if(spec.weights.begin(), spec.weights.end(),
                                      [&](const auto& each) { return each.first == identity.name; });
     tool.weights.push_back(weight == spec.weights.end() ? std::uint16_t{1} : weight->second);
-    tool.nodes.push_back({identity.name, identity.id});
   }
   return tool;
 }

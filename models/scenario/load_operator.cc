@@ -230,7 +230,7 @@ void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes,
   if (const auto option = map.find("threshold")) {
     tool.threshold = static_cast<std::uint8_t>(option->number(0, 100));
   }
-  if (const auto option = map.find("use-empty-masters")) tool.use_empty = option->flag();
+  if (const auto option = map.find("use-empty-masters")) tool.use_empty_masters = option->flag();
 }
 
 // Reads a reshard of `slots: N` from one or more source nodes.
@@ -284,7 +284,8 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
     if (const auto flag = map.find("with-unreachable-masters")) {
       tool.unreachable_masters = flag->flag();
     }
-    if (const auto flag = map.find("search-multiple-owners")) tool.multiple_owners = flag->flag();
+    if (const auto flag = map.find("search-multiple-owners"))
+      tool.search_multiple_owners = flag->flag();
     return tool;
   }
   tool.from = read_reference(map.require("from"), nodes, "node");

@@ -86,22 +86,11 @@ struct ViewSpec {
 };
 
 // A tool that plans its own steps.
-struct ToolSpec {
-  oper::ToolKind kind = oper::ToolKind::fix;
-  oper::ToolVersion version = oper::ToolVersion::redis_cli_7_0;
+struct ToolSpec : oper::ToolOptions {
   Sourced<protocol::Slot> slot;
-  Sourced<std::string> from, to;  // reshard and controller only
-  bool replace = false;
-  bool unreachable_masters = false;  // fix: continue if a master is unreachable
-  bool multiple_owners = false;      // fix: search for slots with multiple owners
-  // Options of tools that select slots.
-  std::uint16_t count = 0;                    // reshard: number of slots; 0: only `slot`
-  std::vector<Sourced<std::string>> sources;  // reshard: non-empty if count > 0
+  Sourced<std::string> from, to;                               // reshard and controller only
+  std::vector<Sourced<std::string>> sources;                   // reshard: non-empty if count > 0
   std::vector<std::pair<std::string, std::uint16_t>> weights;  // rebalance, by node
-  std::uint8_t threshold = 2;                                  // rebalance, 0..100 %
-  bool use_empty = false;                                      // rebalance
-
-  bool selects_slots() const { return kind == oper::ToolKind::rebalance || count > 0; }
   bool operator==(const ToolSpec&) const = default;
 };
 

@@ -194,7 +194,7 @@ std::string format_rebalance(const ToolSpec& tool, const std::string& indent) {
   if (tool.threshold != ToolSpec().threshold) {
     out += fmt::format("{}  threshold: {}\n", indent, tool.threshold);
   }
-  if (tool.use_empty) out += indent + "  use-empty-masters: true\n";
+  if (tool.use_empty_masters) out += indent + "  use-empty-masters: true\n";
   if (tool.replace) out += indent + "  replace: true\n";
   return out;
 }
@@ -217,7 +217,7 @@ std::string format_tool(const ToolSpec& tool, const std::string& indent) {
   }
   if (tool.replace) out += indent + "  replace: true\n";
   if (tool.unreachable_masters) out += indent + "  with-unreachable-masters: true\n";
-  if (tool.multiple_owners) out += indent + "  search-multiple-owners: true\n";
+  if (tool.search_multiple_owners) out += indent + "  search-multiple-owners: true\n";
   return out;
 }
 

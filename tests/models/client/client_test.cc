@@ -33,7 +33,7 @@ class ClientHarness {
                          bool with_map = true, std::uint8_t reads_from = kUnknownNode) {
     ClientsSpec spec;
     for (std::uint8_t i = 0; i < 3; ++i) {
-      spec.nodes.push_back({std::string(1, static_cast<char>('A' + i)), sim::ActorId{i},
+      spec.nodes.push_back({std::string(1, static_cast<char>('A' + i)), /*id=*/"", sim::ActorId{i},
                             "127.0.0.1", static_cast<std::uint16_t>(7001 + i)});
     }
     SessionSpec session;

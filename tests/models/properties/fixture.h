@@ -136,8 +136,8 @@ class Properties : public ::testing::Test, public sim::SystemView {
   void add_client(std::vector<client::Args> commands) {
     client::ClientsSpec spec;
     for (std::uint8_t i = 0; i < 3; ++i) {
-      spec.nodes.push_back({std::string(1, static_cast<char>('A' + i)), ActorId{i}, "127.0.0.1",
-                            static_cast<std::uint16_t>(7001 + i)});
+      spec.nodes.push_back({std::string(1, static_cast<char>('A' + i)), /*id=*/"", ActorId{i},
+                            "127.0.0.1", static_cast<std::uint16_t>(7001 + i)});
     }
     client::SessionSpec session{
         .name = "c", .policy = {}, .program = {}, .slot_map = {{7, 0}}, .seed_nodes = {0}};

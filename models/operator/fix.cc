@@ -172,30 +172,23 @@ void fix_multiple_owners(const Tool& tool, Planner& planner,
 
 }  // namespace
 
-ToolPlan plan_fix(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
-  Planner planner(tool, snapshots);
+void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
   if (planner.masters().empty()) {
-    planner.fail("no master is reachable");
-    return planner.finish();
+    return planner.fail("no master is reachable");
   }
   const bool open = std::ranges::any_of(snapshots, &NodeSnapshot::is_slot_open);
   const bool owned = std::ranges::any_of(snapshots, &NodeSnapshot::owns);
   if (!open && owned) {
     if (tool.search_multiple_owners) fix_multiple_owners(tool, planner, snapshots);
-    return planner.finish();
+    return;
   }
   const bool has_unreachable_master = std::ranges::any_of(
       snapshots, [](const NodeSnapshot& node) { return node.listed && !node.replied; });
   if (has_unreachable_master && !planner.is_redis_trib() && !tool.unreachable_masters) {
-    planner.fail("a master is unreachable, so fixing is unsafe");
-    return planner.finish();
+    return planner.fail("a master is unreachable, so fixing is unsafe");
   }
-  if (!open) {
-    fix_coverage(tool, planner);
-    return planner.finish();
-  }
+  if (!open) return fix_coverage(tool, planner);
   fix_open_slot(tool, planner, snapshots);
-  return planner.finish();
 }
 
 }  // namespace slotlab::oper

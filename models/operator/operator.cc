@@ -84,7 +84,7 @@ const Dependency& Operator::current_dependency() const {
 
 sim::ActorId Operator::current_target() const {
   if (state_.cursor.resolving == 0) return plan_->targets[state_.finished];
-  return config_->binding.find_node(state_.cursor.next_node(current_step())).actor;
+  return config_->binding.find_node(next_request().node).actor;
 }
 
 std::unique_ptr<sim::Actor> Operator::clone() const { return std::make_unique<Operator>(*this); }
@@ -163,8 +163,7 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
     return;
   }
   const auto* response = dynamic_cast<const ReplyMessage*>(&message);
-  if (response == nullptr || !is_running() || !state_.waiting || from != current_target() ||
-      response->connection != state_.connection) {
+  if (response == nullptr || !expected || response->connection != state_.connection) {
     effects.note("unexpected reply ignored");
     return;
   }

@@ -55,8 +55,9 @@ class Planner {
 };
 
 // Plans `--cluster fix`. Defined in fix.cc.
-ToolPlan plan_fix(const Tool& tool, const std::vector<NodeSnapshot>& snapshots);
+void plan_fix(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots);
 // Plans a rebalance, or a reshard of a given number of slots. Defined in slot_selection.cc.
-ToolPlan plan_multi_slot(const Tool& tool, const std::vector<NodeSnapshot>& snapshots);
+void plan_multi_slot(const Tool& tool, Planner& planner,
+                     const std::vector<NodeSnapshot>& snapshots);
 
 }  // namespace slotlab::oper

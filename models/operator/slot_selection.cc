@@ -121,32 +121,28 @@ std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes,
   return moves;
 }
 
-ToolPlan plan_multi_slot(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
-  Planner planner(tool, snapshots);
+void plan_multi_slot(const Tool& tool, Planner& planner,
+                     const std::vector<NodeSnapshot>& snapshots) {
   const bool open = std::any_of(snapshots.begin(), snapshots.end(), [](const NodeSnapshot& entry) {
     return entry.replied && entry.open;
   });
   if (open) {
-    planner.fail(fmt::format("Please fix your cluster problems before {}",
-                             tool.kind == ToolKind::rebalance ? "rebalancing" : "resharding"));
-    return planner.finish();
+    return planner.fail(
+        fmt::format("Please fix your cluster problems before {}",
+                    tool.kind == ToolKind::rebalance ? "rebalancing" : "resharding"));
   }
   std::vector<NodeSlots> allocations = collect_allocations(tool, snapshots);
-  std::vector<SlotMove> moves;
   if (tool.kind == ToolKind::rebalance) {
-    moves = compute_rebalance_moves(std::move(allocations), tool.threshold);
+    planner.move_slots(compute_rebalance_moves(std::move(allocations), tool.threshold));
   } else if (!snapshots[tool.to].replied || !snapshots[tool.to].master) {
     planner.fail("The specified node is not known or not a master");
-    return planner.finish();
   } else {
     std::erase_if(allocations, [&](const NodeSlots& entry) {
       return entry.node == tool.to ||
              std::find(tool.sources.begin(), tool.sources.end(), entry.node) == tool.sources.end();
     });
-    moves = compute_reshard_moves(std::move(allocations), tool.to, tool.count);
+    planner.move_slots(compute_reshard_moves(std::move(allocations), tool.to, tool.count));
   }
-  planner.move_slots(moves);
-  return planner.finish();
 }
 
 }  // namespace slotlab::oper

@@ -102,11 +102,6 @@ Purpose StepCursor::next_purpose(const Step& step) const {
   return keys.empty() ? Purpose::list_keys : Purpose::migrate;
 }
 
-const std::string& StepCursor::next_node(const Step& step) const {
-  const bool at_target = resolving > 0 && next_request(step).node != step.to.value;
-  return at_target ? step.move->to.value : step.to.value;
-}
-
 Request StepCursor::next_request(const Step& step,
                                  const std::vector<std::string>& migrate_options) const {
   if (resolving > 0) return make_resolution(step, *this, migrate_options)[resolving - 1u];

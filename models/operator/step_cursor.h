@@ -47,7 +47,6 @@ struct StepCursor {
   Request next_request(const Step& step,
                        const std::vector<std::string>& migrate_options = {}) const;
   Request::Purpose next_purpose(const Step& step) const;
-  const std::string& next_node(const Step& step) const;
   // Consumes the reply to next_request().
   Result advance(const Step& step, const protocol::Reply& reply);
   std::uint32_t database() const { return databases.empty() ? 0 : databases.back(); }

@@ -61,27 +61,23 @@ void parse_cluster_nodes(const Tool& tool, std::size_t node, const std::string& 
   }
 }
 
-ToolPlan plan_reshard(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
-  Planner planner(tool, snapshots);
+void plan_reshard(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
   if (std::ranges::any_of(snapshots, &NodeSnapshot::is_slot_open)) {
-    planner.fail("Please fix your cluster problems before resharding");
-    return planner.finish();
+    return planner.fail("Please fix your cluster problems before resharding");
   }
-  if (snapshots[tool.to].owns) return planner.finish();
+  if (snapshots[tool.to].owns) return;
   if (!snapshots[tool.from].owns || !snapshots[tool.to].replied || !snapshots[tool.to].master) {
-    planner.fail("the source does not own the slot, or the target is not a reachable master");
-    return planner.finish();
+    return planner.fail(
+        "the source does not own the slot, or the target is not a reachable master");
   }
   planner.move_slots({{tool.slot, tool.from, tool.to}});
-  return planner.finish();
 }
 
-ToolPlan plan_controller(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
-  Planner planner(tool, snapshots);
+void plan_controller(const Tool& tool, Planner& planner,
+                     const std::vector<NodeSnapshot>& snapshots) {
   const std::size_t to = tool.to, from = tool.from;
   if (!snapshots[to].replied || !snapshots[to].master) {
-    planner.fail("the target is unreachable or not a master");
-    return planner.finish();
+    return planner.fail("the target is unreachable or not a master");
   }
   if (snapshots[to].owns) {
     for (const std::size_t each : planner.masters()) {
@@ -99,7 +95,6 @@ ToolPlan plan_controller(const Tool& tool, const std::vector<NodeSnapshot>& snap
   } else {
     planner.setslot(to, "NODE", to);
   }
-  return planner.finish();
 }
 
 }  // namespace
@@ -171,17 +166,17 @@ void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& 
 ToolPlan compute_plan(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
   std::vector<NodeSnapshot> all = snapshots;
   all.resize(tool.nodes.size());
-  if (tool.selects_slots()) return plan_multi_slot(tool, all);
-  switch (tool.kind) {
-    case ToolKind::reshard:
-      return plan_reshard(tool, all);
-    case ToolKind::controller:
-      return plan_controller(tool, all);
-    case ToolKind::fix:
-    case ToolKind::rebalance:  // handled above
-      break;
+  Planner planner(tool, all);
+  if (tool.selects_slots()) {
+    plan_multi_slot(tool, planner, all);
+  } else if (tool.kind == ToolKind::reshard) {
+    plan_reshard(tool, planner, all);
+  } else if (tool.kind == ToolKind::controller) {
+    plan_controller(tool, planner, all);
+  } else {
+    plan_fix(tool, planner, all);
   }
-  return plan_fix(tool, all);
+  return planner.finish();
 }
 
 }  // namespace slotlab::oper

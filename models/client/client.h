@@ -140,9 +140,6 @@ class Clients final : public sim::Actor {
   void on_unreachable(std::size_t session, sim::Effects& effects);
 
   void on_reply(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
-  void on_command_reply(const Request& request, const protocol::Reply& reply,
-                        sim::Effects& effects);
-  void on_queued_reply(const Request& request, const protocol::Reply& reply, sim::Effects& effects);
   void on_slots(std::size_t session, const protocol::Reply& reply);
   bool follow_redirect(std::size_t session, PendingCommand& pending,
                        const protocol::Redirection& redirection);

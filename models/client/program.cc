@@ -7,31 +7,18 @@ namespace slotlab::client {
 
 namespace {
 
-std::vector<Policy> make_policies() {
-  const Policy defaults;
-  std::vector<Policy> all = {defaults};
-  const auto add = [&](std::string_view name, auto change) {
-    Policy policy = defaults;
-    policy.name = name;
-    change(policy);
-    all.push_back(std::move(policy));
-  };
-  add("no-asking", [](Policy& p) { p.asking = false; });
-  add("unpipelined-asking", [](Policy& p) { p.pipeline_asking = false; });
-  add("map-on-ask", [](Policy& p) { p.map_on_ask = true; });
-  add("known-nodes-only", [](Policy& p) { p.follows_unknown = false; });
-  add("refreshing", [](Policy& p) { p.refresh_on_moved = true; });
-  add("resending", [](Policy& p) { p.retries_lost_reply = true; });
-  add("redisc", [](Policy& p) { p.sticky = true; });
-  add("redis-cli", [](Policy& p) {
-    p.sticky = true;
-    p.map_on_moved = false;
-  });
-  return all;
-}
-
 const std::vector<Policy>& policies() {
-  static const std::vector<Policy> kPolicies = make_policies();
+  static const std::vector<Policy> kPolicies = {
+      {},  // "careful"
+      {.name = "no-asking", .asking = false},
+      {.name = "unpipelined-asking", .pipeline_asking = false},
+      {.name = "map-on-ask", .map_on_ask = true},
+      {.name = "known-nodes-only", .follows_unknown = false},
+      {.name = "refreshing", .refresh_on_moved = true},
+      {.name = "resending", .retries_lost_reply = true},
+      {.name = "redisc", .sticky = true},
+      {.name = "redis-cli", .map_on_moved = false, .sticky = true},
+  };
   return kPolicies;
 }
 

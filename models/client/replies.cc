@@ -80,42 +80,22 @@ PendingCommand* Clients::find_pending(std::size_t session, std::uint8_t command)
 }
 
 void Clients::on_reply(const Request& request, const Reply& reply, sim::Effects& effects) {
-  switch (request.kind) {
-    case Kind::ignored:
-      return;
-    case Kind::slots:
-      on_slots(request.session, reply);
-      return;
-    case Kind::queued:
-      on_queued_reply(request, reply, effects);
-      return;
-    case Kind::command:
-      on_command_reply(request, reply, effects);
-      return;
-  }
-}
-
-// Handles the reply to MULTI or to a queued command. An error discards the transaction.
-void Clients::on_queued_reply(const Request& request, const Reply& reply, sim::Effects& effects) {
-  PendingCommand* pending = find_pending(request.session, request.command);
-  if (pending == nullptr) return;
-  if (!reply.is_error()) {
-    ++pending->stage;
-    return;
-  }
-  send(request.session, request.node, request.command, Kind::ignored, {"DISCARD"}, effects);
-  on_error(request, *pending, reply.text, effects);
-}
-
-void Clients::on_command_reply(const Request& request, const Reply& reply, sim::Effects& effects) {
+  if (request.kind == Kind::ignored) return;
+  if (request.kind == Kind::slots) return on_slots(request.session, reply);
   PendingCommand* pending = find_pending(request.session, request.command);
   if (pending == nullptr) return;
   if (reply.is_error()) {
+    // An error in reply to MULTI or to a queued command discards the transaction.
+    if (request.kind == Kind::queued) {
+      send(request.session, request.node, request.command, Kind::ignored, {"DISCARD"}, effects);
+    }
     on_error(request, *pending, reply.text, effects);
-    return;
+  } else if (request.kind == Kind::queued) {
+    ++pending->stage;
+  } else {
+    check_reply(request.session, *pending, reply);
+    finish(request.session, request.command);
   }
-  check_reply(request.session, *pending, reply);
-  finish(request.session, request.command);
 }
 
 void Clients::count_redirect(std::size_t session, PendingCommand& pending, bool moved) {
@@ -146,15 +126,12 @@ bool Clients::follow_redirect(std::size_t session, PendingCommand& pending,
   const std::uint8_t node = find_redirect_target(spec_->nodes, redirection.address);
   count_redirect(session, pending, moved);
   if (node == kUnknownNode) return false;
-  if (!policy.follows_unknown && !current.known_nodes.contains(node)) {
-    prepare_retry(session, pending);
-    return true;
-  }
+  prepare_retry(session, pending);
+  if (!policy.follows_unknown && !current.known_nodes.contains(node)) return true;
   if ((moved && policy.map_on_moved) || (!moved && policy.map_on_ask)) {
     current.slot_map.insert_or_assign(redirection.slot, node);
   }
   if (moved && policy.refresh_on_moved) current.refresh_due = true;
-  prepare_retry(session, pending);
   pending.node = node;
   pending.ask = !moved;
   return true;

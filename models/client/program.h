@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include <utility>
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
 #include "sim/time/instant.h"
@@ -33,6 +34,17 @@ struct Policy {
   std::uint8_t max_attempts = 5;
   bool operator==(const Policy&) const = default;
 };
+
+// The keys of the flags in scenario files.
+inline constexpr std::pair<const char*, bool Policy::*> kPolicyFlags[] = {
+    {"asking", &Policy::asking},
+    {"pipeline-asking", &Policy::pipeline_asking},
+    {"map-on-ask", &Policy::map_on_ask},
+    {"map-on-moved", &Policy::map_on_moved},
+    {"refresh-on-moved", &Policy::refresh_on_moved},
+    {"sticky", &Policy::sticky},
+    {"follows-unknown", &Policy::follows_unknown},
+    {"resends", &Policy::retries_lost_reply}};
 
 // True if the command has no attempts left. Always false if attempts are unlimited.
 inline bool is_last_attempt(const Policy& policy, std::uint8_t attempts) {

@@ -43,11 +43,8 @@ void read_leads_to(const Value& item, const std::vector<std::string>& known,
     map.fail_at_key(0, fmt::format("unknown property {}; expected {}{}", quote_input(from),
                                    format_alternatives(known), did_you_mean(from, known)));
   }
-  CheckSpec check;
-  check.modality = sim::Modality::leads_to;
-  check.property = {.value = from, .at = map.key(0).at};
-  check.then = read_property(map.item(0), known).value;
-  add_check(item, std::move(check), checks);
+  const std::string then = read_property(map.item(0), known).value;
+  add_check(item, {{from, map.key(0).at}, then, sim::Modality::leads_to}, checks);
 }
 
 // Reads a verdict or, in place of 'violated', a severity.
@@ -150,18 +147,15 @@ std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenari
   std::vector<CheckSpec> checks;
   for (std::size_t i = 0; i < map.size(); ++i) {
     const Value list = map.item(i);
+    const auto modality = static_cast<sim::Modality>(
+        std::ranges::find(kModalities, map.key(i).text) - kModalities.begin());
     for (const Value& item : list.list(quote_input(map.key(i).text))) {
       item.suggest(known, /*allow_others=*/true);  // a new property must not outdate the schema
-      if (map.key(i).text == "leads-to") {
+      if (modality == sim::Modality::leads_to) {
         read_leads_to(item, known, checks);
         continue;
       }
-      CheckSpec check;
-      check.modality = map.key(i).text == "always"      ? sim::Modality::always
-                       : map.key(i).text == "sometimes" ? sim::Modality::sometimes
-                                                        : sim::Modality::eventually_always;
-      check.property = read_property(item, known);
-      add_check(item, std::move(check), checks);
+      add_check(item, {read_property(item, known), /*then=*/{}, modality}, checks);
     }
   }
   if (checks.empty()) value.expected("at least one property, such as always: [slot-has-owner]");

@@ -67,22 +67,13 @@ client::Policy read_policy_name(const Value& value) {
 // Reads a policy name, or a map that overrides fields of a named policy.
 client::Policy read_policy(const Value& value) {
   if (!value.is_map()) return read_policy_name(value);
-  const MapReader map =
-      value.map({"extends", "asking", "pipeline-asking", "map-on-ask", "map-on-moved",
-                 "refresh-on-moved", "sticky", "follows-unknown", "resends", "attempts"});
+  std::vector<std::string> keys = {"extends"};
+  for (const auto& [key, flag] : client::kPolicyFlags) keys.emplace_back(key);
+  keys.emplace_back("attempts");
+  const MapReader map = value.map(keys);
   client::Policy policy;
   if (const auto base = map.find("extends")) policy = read_policy_name(*base);
-  const auto flag = [&](const char* key, bool& member) {
-    if (const auto option = map.find(key)) member = option->flag();
-  };
-  flag("asking", policy.asking);
-  flag("pipeline-asking", policy.pipeline_asking);
-  flag("map-on-ask", policy.map_on_ask);
-  flag("map-on-moved", policy.map_on_moved);
-  flag("refresh-on-moved", policy.refresh_on_moved);
-  flag("sticky", policy.sticky);
-  flag("follows-unknown", policy.follows_unknown);
-  flag("resends", policy.retries_lost_reply);
+  for (const auto& [key, flag] : client::kPolicyFlags) map.read_flag(key, policy.*flag);
   if (const auto option = map.find("attempts")) {
     policy.max_attempts = read_attempt_limit(*option, 100);
   }
@@ -135,13 +126,9 @@ ClientsSpec read_clients(const MapReader& top, const Scenario& scenario) {
   const auto value = top.find("clients");
   if (!value) return clients;
   const MapReader map = value->map({"sessions", "shared-connection", "max-redirects", "max-moved"});
-  if (const auto option = map.find("shared-connection")) clients.shared_connection = option->flag();
-  if (const auto option = map.find("max-redirects")) {
-    clients.max_redirects = static_cast<std::uint8_t>(option->number(0, 100));
-  }
-  if (const auto option = map.find("max-moved")) {
-    clients.max_moved = static_cast<std::uint8_t>(option->number(0, 100));
-  }
+  map.read_flag("shared-connection", clients.shared_connection);
+  map.read_number("max-redirects", 0, 100, clients.max_redirects);
+  map.read_number("max-moved", 0, 100, clients.max_moved);
   const Value sessions = map.require("sessions");
   const MapReader by_name = sessions.open_map();
   if (by_name.size() == 0) sessions.expected("at least one session");

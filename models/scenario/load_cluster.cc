@@ -171,8 +171,8 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
   if (const auto epoch = map.find("epoch")) {
     node.epoch = {.value = epoch->number(0, UINT32_MAX), .at = epoch->at()};
   }
-  if (const auto flag = map.find("no-failover")) node.no_failover = flag->flag();
-  if (const auto flag = map.find("joined")) node.joined = flag->flag();
+  map.read_flag("no-failover", node.no_failover);
+  map.read_flag("joined", node.joined);
   if (!node.joined && !node.epoch) node.epoch = {.value = 0, .at = value.at()};
   if (const auto ip = map.find("ip")) node.ip = read_ip(*ip);
   if (const auto hostname = map.find("hostname")) node.hostname = read_hostname(*hostname);
@@ -371,18 +371,12 @@ NetworkSpec read_network(const MapReader& top, const Scenario& scenario) {
   if (const auto kind = map.find("heartbeats")) {
     network.merged_heartbeats = kind->choice({"merged", "ping-pong"}) == 0;
   }
-  if (const auto n = map.find("streams")) {
-    network.streams = static_cast<std::uint8_t>(n->number(1, 2));
-  }
-  if (const auto n = map.find("max-heartbeats-in-flight")) {
-    network.max_heartbeats_in_flight = static_cast<std::uint16_t>(n->number(1, 16));
-  }
+  map.read_number("streams", 1, 2, network.streams);
+  map.read_number("max-heartbeats-in-flight", 1, 16, network.max_heartbeats_in_flight);
   network.max_messages_in_flight =
       std::max<std::uint16_t>(network.max_messages_in_flight, network.max_heartbeats_in_flight);
-  if (const auto n = map.find("max-messages-in-flight")) {
-    network.max_messages_in_flight =
-        static_cast<std::uint16_t>(n->number(network.max_heartbeats_in_flight, 64));
-  }
+  map.read_number("max-messages-in-flight", network.max_heartbeats_in_flight, 64,
+                  network.max_messages_in_flight);
   if (const auto suppressed = map.find("suppress-heartbeats")) {
     if (!network.merged_heartbeats)
       suppressed->fail("'suppress-heartbeats' needs 'heartbeats: merged'");
@@ -402,23 +396,16 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
        "node-timeout-ms", "blacklist-ttl-ms", "failure-detection", "max-false-suspicions",
        "max-elections", "max-migrate-timeouts", "partial-resync", "replica-validity-factor",
        "password", "prefer-hostnames", "options"});
-  const auto flag = [&](const char* key, auto& target) {
-    if (const auto item = map.find(key)) target = item->flag();
-  };
-  flag("require-full-coverage", servers.require_full_coverage);
-  flag("allow-replica-migration", servers.allow_replica_migration);
-  flag("prefer-hostnames", servers.prefer_hostnames);
+  map.read_flag("require-full-coverage", servers.require_full_coverage);
+  map.read_flag("allow-replica-migration", servers.allow_replica_migration);
+  map.read_flag("prefer-hostnames", servers.prefer_hostnames);
   if (const auto password = map.find("password")) servers.password = read_password(*password);
-  flag("persist-keys", servers.persist_keys);
-  flag("allow-reads-when-down", servers.reads_when_down);
-  flag("failure-detection", servers.failure_detection);
-  flag("partial-resync", servers.partial_resync);
-  if (const auto factor = map.find("replica-validity-factor")) {
-    servers.replica_validity_factor = static_cast<std::uint16_t>(factor->number(0, 1000));
-  }
-  if (const auto ms = map.find("node-timeout-ms")) {
-    servers.node_timeout_ms = static_cast<std::uint32_t>(ms->number(1, 86400000));
-  }
+  map.read_flag("persist-keys", servers.persist_keys);
+  map.read_flag("allow-reads-when-down", servers.reads_when_down);
+  if (const auto item = map.find("failure-detection")) servers.failure_detection = item->flag();
+  map.read_flag("partial-resync", servers.partial_resync);
+  map.read_number("replica-validity-factor", 0, 1000, servers.replica_validity_factor);
+  map.read_number("node-timeout-ms", 1, 86400000, servers.node_timeout_ms);
   if (const auto ttl = map.find("blacklist-ttl-ms")) {
     servers.blacklist_ttl_ms = read_number_or(*ttl, 86400000, "unlimited");
   }
@@ -432,9 +419,7 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
   if (const auto n = map.find("max-elections")) {
     servers.max_elections = static_cast<std::uint8_t>(n->number(0, 254));
   }
-  if (const auto n = map.find("max-migrate-timeouts")) {
-    servers.max_migrate_timeouts = static_cast<std::uint8_t>(n->number(0, 254));
-  }
+  map.read_number("max-migrate-timeouts", 0, 254, servers.max_migrate_timeouts);
   if (const auto options = map.find("options")) servers.options = read_server_options(*options);
   return servers;
 }

@@ -48,10 +48,6 @@ std::vector<std::string> allowed_fault_keys(const FaultSyntax& syntax) {
   return keys;
 }
 
-void read_recovery(const MapReader& map, const std::string& key, bool& recovers) {
-  if (const auto value = map.find(key)) recovers = value->choice({"anytime", "never"}) == 0;
-}
-
 bool is_any(const Value& value) { return value.is_scalar() && value.text() == "any"; }
 
 void read_targets(const Value& value, const std::vector<std::string>& names,
@@ -146,10 +142,10 @@ void read_fault_options(const MapReader& map, const FaultSyntax& syntax, const S
     read_targets(value, syntax.targets_operators() ? operators : scenario.node_names(),
                  syntax.targets_operators() ? "operator" : "node", fault);
   }
-  if (!syntax.recovery_key.empty())
-    read_recovery(map, std::string(syntax.recovery_key), fault.recovers);
-  if (const auto flag = map.find("symmetric")) fault.symmetric = flag->flag();
-  if (const auto flag = map.find("power-loss")) fault.power_loss = flag->flag();
+  if (const auto when = map.find(syntax.recovery_key))
+    fault.recovers = when->choice({"anytime", "never"}) == 0;
+  map.read_flag("symmetric", fault.symmetric);
+  map.read_flag("power-loss", fault.power_loss);
   if (const auto ms = map.find("max-delay-ms"))
     fault.max_delay = sim::milliseconds(ms->number(1, 86400000));
   if (const auto binary = map.find("restart-binary")) {
@@ -171,9 +167,7 @@ std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenari
     fault.kind = syntax.kind;
     const MapReader map = item.map(allowed_fault_keys(syntax));
     read_fault_options(map, syntax, scenario, fault);
-    if (const auto n = map.find("max")) {
-      fault.max_count = static_cast<std::uint8_t>(n->number(1, 254));
-    }
+    map.read_number("max", 1, 254, fault.max_count);
     fault.window = read_window(map, scenario);
     faults.push_back(std::move(fault));
   }

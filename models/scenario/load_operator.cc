@@ -20,14 +20,12 @@ constexpr std::size_t kMaxSteps = 1000;
 
 void read_error_policy(const MapReader& map, oper::ErrorPolicy& error_policy) {
   if (const auto value = map.find("on-error")) {
-    static constexpr oper::OnError kValues[] = {oper::OnError::stop, oper::OnError::proceed,
-                                                oper::OnError::retry};
-    error_policy.on_error = kValues[value->choice({"stop", "continue", "retry"})];
+    error_policy.on_error =
+        static_cast<oper::OnError>(value->choice({"stop", "continue", "retry"}));
   }
   if (const auto value = map.find("on-no-reply")) {
-    static constexpr oper::OnNoReply kValues[] = {oper::OnNoReply::wait, oper::OnNoReply::stop,
-                                                  oper::OnNoReply::skip, oper::OnNoReply::retry};
-    error_policy.on_no_reply = kValues[value->choice({"wait", "stop", "skip", "retry"})];
+    error_policy.on_no_reply =
+        static_cast<oper::OnNoReply>(value->choice({"wait", "stop", "skip", "retry"}));
   }
   if (const auto value = map.find("retries")) {
     error_policy.max_retries = read_attempt_limit(*value, 254);
@@ -65,10 +63,8 @@ oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
   move.from = read_reference(map.require("from"), nodes, "node");
   move.to = read_reference(map.require("to"), nodes, "node");
   if (move.from == move.to) map.require("to").fail("keys cannot move from a node to itself");
-  if (const auto replace = map.find("replace")) move.replace = replace->flag();
-  if (const auto batch = map.find("batch")) {
-    move.batch = static_cast<std::uint16_t>(batch->number(1, 1000));
-  }
+  map.read_flag("replace", move.replace);
+  map.read_number("batch", 1, 1000, move.batch);
   if (const auto duplicates = map.find("duplicates")) {
     if (move.replace) duplicates->fail("give either 'replace' or 'duplicates', not both");
     move.duplicates =
@@ -175,7 +171,7 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
   if (const auto only_if = map.find("if")) step.only_if = read_if(*only_if, earlier);
   read_reply_checks(map, step);
   check_condition_nodes(value, step, nodes);
-  if (const auto flag = map.find("each-database")) step.each_database = flag->flag();
+  map.read_flag("each-database", step.each_database);
   step.wait_for = read_wait_for(map);
   return step;
 }
@@ -227,10 +223,8 @@ void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes,
                                 static_cast<std::uint16_t>(by_node.item(i).number(0, 1000)));
     }
   }
-  if (const auto option = map.find("threshold")) {
-    tool.threshold = static_cast<std::uint8_t>(option->number(0, 100));
-  }
-  if (const auto option = map.find("use-empty-masters")) tool.use_empty_masters = option->flag();
+  map.read_number("threshold", 0, 100, tool.threshold);
+  map.read_flag("use-empty-masters", tool.use_empty_masters);
 }
 
 // Reads a reshard of `slots: N` from one or more source nodes.
@@ -257,7 +251,7 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
   ToolSpec tool;
   read_tool_name(name, tool);
   if (oper::is_atomic(tool.version)) reject_keys(map, {"replace"}, "this tool sends no MIGRATE");
-  if (const auto replace = map.find("replace")) tool.replace = replace->flag();
+  map.read_flag("replace", tool.replace);
   if (tool.kind != oper::ToolKind::fix) {
     reject_keys(map, {"with-unreachable-masters", "search-multiple-owners"},
                 "applies only to the fix tool");
@@ -281,11 +275,8 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
                .at = slot.at()};
   if (tool.kind == oper::ToolKind::fix) {
     reject_keys(map, {"from", "to"}, "not allowed; fix selects the source and target");
-    if (const auto flag = map.find("with-unreachable-masters")) {
-      tool.unreachable_masters = flag->flag();
-    }
-    if (const auto flag = map.find("search-multiple-owners"))
-      tool.search_multiple_owners = flag->flag();
+    map.read_flag("with-unreachable-masters", tool.unreachable_masters);
+    map.read_flag("search-multiple-owners", tool.search_multiple_owners);
     return tool;
   }
   tool.from = read_reference(map.require("from"), nodes, "node");
@@ -304,9 +295,9 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
                                    "with-unreachable-masters", "search-multiple-owners", "weights",
                                    "threshold", "use-empty-masters", "wait-for", "migrate"});
   out.wait_for = read_wait_for(map);
-  if (const auto flag = map.find("may-abort")) out.may_abort = flag->flag();
+  map.read_flag("may-abort", out.may_abort);
   out.fair = is_fair;
-  if (const auto flag = map.find("fair")) out.fair = flag->flag();
+  map.read_flag("fair", out.fair);
   if (const auto tool = map.find("tool")) {
     reject_keys(map, {"steps", "migrate", "on-error", "on-no-reply", "retries"},
                 "not allowed; a tool defines its own steps and error handling");

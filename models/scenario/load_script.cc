@@ -73,7 +73,7 @@ class ScriptStepReader {
       }
     }
     if (const auto after = map_.find("after")) step.after = read_script_duration(*after);
-    if (const auto flag = map_.find("background")) step.background = flag->flag();
+    map_.read_flag("background", step.background);
     if (const auto policy = map_.find("on-error")) {
       step.ignores_errors = policy->choice({"stop", "continue"}) == 1;
     }
@@ -171,7 +171,7 @@ class ScriptStepReader {
   MigrateAction read_migrate(const Value& value) const {
     MigrateAction migrate{.slots = read_range(value, value.text("a slot or a range")),
                           .to = read_reference(map_.require("to"), nodes_, "node").value};
-    if (const auto flag = map_.find("atomic")) migrate.atomic = flag->flag();
+    map_.read_flag("atomic", migrate.atomic);
     if (!migrate.atomic && migrate.slots.first != migrate.slots.last) {
       value.fail("a range requires 'atomic: true'; otherwise use one step per slot, or 'cli'");
     }
@@ -221,7 +221,7 @@ class ScriptStepReader {
     if (targets.size() == 2) fault.peer = targets.back();
     if (syntax.has_delay()) fault.delay = read_script_duration(map_.require("by"));
     if (const auto flag = map_.find("symmetric")) fault.one_way = !flag->flag();
-    if (const auto flag = map_.find("power-loss")) fault.power_loss = flag->flag();
+    map_.read_flag("power-loss", fault.power_loss);
     if (const auto binary = map_.find("binary")) fault.binary = binary->text("a binary's name");
     if (const auto duration = map_.find("for")) action.duration = read_script_duration(*duration);
     read_restart_options(action);

@@ -67,6 +67,15 @@ class MapReader {
   std::optional<Value> find(std::string_view key) const;
   // ERRORS: throws InputError if the key is missing.
   Value require(std::string_view key) const;
+  // These two leave `target` unchanged if the key is missing.
+  void read_flag(std::string_view key, bool& target) const {
+    if (const auto value = find(key)) target = value->flag();
+  }
+  template <class Number>
+  void read_number(std::string_view key, std::uint64_t min, std::uint64_t max,
+                   Number& target) const {
+    if (const auto value = find(key)) target = static_cast<Number>(value->number(min, max));
+  }
   std::size_t size() const { return tree_->items.size(); }
   const Key& key(std::size_t i) const { return tree_->keys[i]; }
   // Returns the value of key `i`, labelled with that key.

@@ -24,18 +24,12 @@ std::string format_scalar(const std::string& text) {
                     text.front() == '.' || text.back() == ' ';
   const bool null = text == "null" || text == "Null" || text == "NULL";
   if (is_plain && !edge && !null) return text;
-  std::string out = "\"";
-  for (char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    if (c == '\n') {
-      out += "\\n";
-    } else if (c == '\t') {
-      out += "\\t";
-    } else {
-      out += c;
-    }
-  }
-  return out + "\"";
+  std::string escaped = text;
+  replace_all(escaped, "\\", "\\\\");
+  replace_all(escaped, "\"", "\\\"");
+  replace_all(escaped, "\n", "\\n");
+  replace_all(escaped, "\t", "\\t");
+  return '"' + escaped + '"';
 }
 
 namespace {
@@ -45,8 +39,6 @@ std::string format_name_list(std::span<const Sourced<std::string>> list) {
   for (const auto& name : list) out.push_back(format_scalar(name.value));
   return fmt::format("[{}]", fmt::join(out, ", "));
 }
-
-const char* format_bool(bool on) { return on ? "true" : "false"; }
 
 std::string format_flow_map(const std::vector<std::string>& pairs) {
   return fmt::format("{{{}}}", fmt::join(pairs, ", "));
@@ -207,13 +199,10 @@ std::string format_tool(const ToolSpec& tool, const std::string& indent) {
   out += tool.count > 0 ? fmt::format("{}  slots: {}\n", indent, tool.count)
                         : fmt::format("{}  slot: {}\n", indent, tool.slot.value);
   if (tool.kind != oper::ToolKind::fix) {
-    std::vector<std::string> from;
-    for (const auto& source : tool.sources) from.push_back(format_scalar(source.value));
-    if (from.empty()) from.push_back(format_scalar(tool.from.value));
-    const char* const form =
-        tool.count > 0 ? "{0}  from: [{1}]\n{0}  to: {2}\n" : "{0}  from: {1}\n{0}  to: {2}\n";
-    out += fmt::format(fmt::runtime(form), indent, fmt::join(from, ", "),
-                       format_scalar(tool.to.value));
+    const std::string from =
+        tool.count > 0 ? format_name_list(tool.sources) : format_scalar(tool.from.value);
+    out +=
+        fmt::format("{0}  from: {1}\n{0}  to: {2}\n", indent, from, format_scalar(tool.to.value));
   }
   if (tool.replace) out += indent + "  replace: true\n";
   if (tool.unreachable_masters) out += indent + "  with-unreachable-masters: true\n";
@@ -231,7 +220,7 @@ std::string format_operators(const Scenario& scenario) {
     out += fmt::format("{}{}:\n", indent, op.name.value);
     if (op.may_abort) out += indent + "  may-abort: true\n";
     if (op.fair != has_default_checks(scenario)) {
-      out += fmt::format("{}  fair: {}\n", indent, format_bool(op.fair));
+      out += fmt::format("{}  fair: {}\n", indent, op.fair);
     }
     if (op.wait_for)
       out += fmt::format("{}  wait-for: {}\n", indent, format_scalar(op.wait_for->value));
@@ -247,17 +236,9 @@ std::string format_operators(const Scenario& scenario) {
 std::string format_policy(const client::Policy& policy) {
   const client::Policy base = client::find_policy(policy.name).value_or(client::Policy());
   std::vector<std::string> pairs = {"extends: " + policy.name};
-  const auto add = [&](const char* key, bool value, bool base_value) {
-    if (value != base_value) pairs.push_back(fmt::format("{}: {}", key, format_bool(value)));
-  };
-  add("asking", policy.asking, base.asking);
-  add("pipeline-asking", policy.pipeline_asking, base.pipeline_asking);
-  add("map-on-ask", policy.map_on_ask, base.map_on_ask);
-  add("map-on-moved", policy.map_on_moved, base.map_on_moved);
-  add("refresh-on-moved", policy.refresh_on_moved, base.refresh_on_moved);
-  add("sticky", policy.sticky, base.sticky);
-  add("follows-unknown", policy.follows_unknown, base.follows_unknown);
-  add("resends", policy.retries_lost_reply, base.retries_lost_reply);
+  for (const auto& [key, flag] : client::kPolicyFlags) {
+    if (policy.*flag != base.*flag) pairs.push_back(fmt::format("{}: {}", key, policy.*flag));
+  }
   if (policy.max_attempts != base.max_attempts) {
     pairs.push_back(policy.max_attempts == 0 ? "attempts: unlimited"
                                              : fmt::format("attempts: {}", policy.max_attempts));
@@ -354,11 +335,10 @@ std::string format_network(const NetworkSpec& network) {
 
 std::string format_servers(const ServerSpec& servers) {
   std::string out = "servers:\n";
-  out += fmt::format("  require-full-coverage: {}\n", format_bool(servers.require_full_coverage));
-  out +=
-      fmt::format("  allow-replica-migration: {}\n", format_bool(servers.allow_replica_migration));
-  out += fmt::format("  persist-keys: {}\n", format_bool(servers.persist_keys));
-  out += fmt::format("  allow-reads-when-down: {}\n", format_bool(servers.reads_when_down));
+  out += fmt::format("  require-full-coverage: {}\n", servers.require_full_coverage);
+  out += fmt::format("  allow-replica-migration: {}\n", servers.allow_replica_migration);
+  out += fmt::format("  persist-keys: {}\n", servers.persist_keys);
+  out += fmt::format("  allow-reads-when-down: {}\n", servers.reads_when_down);
   if (!servers.partial_resync) out += "  partial-resync: false\n";
   if (servers.replica_validity_factor != ServerSpec().replica_validity_factor) {
     out += fmt::format("  replica-validity-factor: {}\n", servers.replica_validity_factor);
@@ -372,7 +352,7 @@ std::string format_servers(const ServerSpec& servers) {
         servers.blacklist_ttl_ms ? fmt::format("{}\n", *servers.blacklist_ttl_ms) : "unlimited\n";
   }
   if (servers.failure_detection.has_value()) {
-    out += fmt::format("  failure-detection: {}\n", format_bool(*servers.failure_detection));
+    out += fmt::format("  failure-detection: {}\n", *servers.failure_detection);
   }
   if (!servers.options.empty()) out += "  " + format_server_options(servers.options) + "\n";
   out += fmt::format("  max-false-suspicions: {}\n", servers.max_false_suspicions);
@@ -389,15 +369,11 @@ std::string format_checks(const Scenario& scenario) {
   }
   std::string out = "check:\n";
   // Preserve file order. Checks with the same modality are always adjacent in a file.
-  std::vector<sim::Modality> order;
   for (const CheckSpec& check : scenario.checks) {
-    if (std::find(order.begin(), order.end(), check.modality) == order.end()) {
-      order.push_back(check.modality);
-    }
-  }
-  for (sim::Modality modality : order) {
-    out += fmt::format("  {}: [{}]\n", sim::modality_name(modality),
-                       fmt::join(by_modality[modality], ", "));
+    const auto group = by_modality.extract(check.modality);
+    if (!group) continue;  // already written
+    out += fmt::format("  {}: [{}]\n", sim::modality_name(check.modality),
+                       fmt::join(group.mapped(), ", "));
   }
   return out;
 }
@@ -426,8 +402,7 @@ std::string to_yaml(const Scenario& scenario) {
   out += fmt::format("dialect: {}\n", format_name_list(scenario.dialects));
   std::vector<std::string> rules;
   for (const RuleSetting& rule : scenario.rules) {
-    rules.push_back(
-        fmt::format("{}: {}", protocol::rule_name(rule.rule.value), format_bool(rule.enabled)));
+    rules.push_back(fmt::format("{}: {}", protocol::rule_name(rule.rule.value), rule.enabled));
   }
   if (!rules.empty()) out += "rules: " + format_flow_map(rules) + "\n";
   out += "\ncluster:\n";

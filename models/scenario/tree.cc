@@ -89,14 +89,10 @@ class TreeBuilder final : public YAML::EventHandler {
 
   void OnDocumentStart(const YAML::Mark&) override {}
   void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
-    reject_anchor(mark, anchor);
-    add(mark, {});
-  }
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t) override { add(mark, {}); }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t) override { fail(mark, kNoAliases); }
-  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
                 const std::string& value) override {
-    reject_anchor(mark, anchor);
     reject_tag(mark, tag);
     Tree scalar;
     scalar.kind = Tree::Kind::scalar;
@@ -114,20 +110,19 @@ class TreeBuilder final : public YAML::EventHandler {
     }
     add(mark, std::move(scalar));
   }
-  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
                        YAML::EmitterStyle::value) override {
-    reject_anchor(mark, anchor);
     reject_tag(mark, tag);
     open(mark, Tree::Kind::list);
   }
   void OnSequenceEnd() override { open_.pop_back(); }
-  void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+  void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
                   YAML::EmitterStyle::value) override {
-    reject_anchor(mark, anchor);
     reject_tag(mark, tag);
     open(mark, Tree::Kind::map);
   }
   void OnMapEnd() override { open_.pop_back(); }
+  // The parser calls this before it reports the value that has the anchor.
   void OnAnchor(const YAML::Mark& mark, const std::string& name) override {
     fail(mark,
          "anchor " + quote_input("&" + name) + ": anchors are not allowed; write the value out");
@@ -143,9 +138,6 @@ class TreeBuilder final : public YAML::EventHandler {
   }
 
  private:
-  void reject_anchor(const YAML::Mark& mark, YAML::anchor_t anchor) const {
-    if (anchor != 0) fail(mark, "anchors are not allowed; write the value out");
-  }
   void reject_tag(const YAML::Mark& mark, const std::string& tag) const {
     if (tag != "?" && tag != "!" && !tag.empty()) {
       fail(mark, "tag " + quote_input(tag) + ": tags are not allowed");

@@ -241,10 +241,7 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
   for (const OperatorSpec& op : layout.scenario->operators) {
     roles.operators.push_back(layout.actors.at(op.name.value));
   }
-  if (!layout.scenario->clients.sessions.empty()) {  // after nodes and operators
-    roles.clients =
-        sim::ActorId{static_cast<std::uint8_t>(roles.nodes.size() + roles.operators.size())};
-  }
+  if (!layout.scenario->clients.sessions.empty()) roles.clients = layout.actors.at("clients");
   roles.slots = layout.slots;
   roles.directory = layout.directory;
   roles.initial_owner = states.front().config.owner;
@@ -276,23 +273,14 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
   return std::make_shared<const properties::ActorRoles>(std::move(roles));
 }
 
-std::vector<std::string> collect_initial_keys(const Scenario& scenario) {
-  std::set<std::string> keys;
-  for (const NodeSpec& node : scenario.nodes) {
-    for (const KeysInSlot& each : node.keys) {
-      for (const auto& name : each.names) keys.insert(name.value);
-    }
-  }
-  return {keys.begin(), keys.end()};
-}
-
 // Omits the spare identities for CLUSTER RESET HARD.
 std::vector<protocol::Identity> list_initial_identities(const SystemLayout& layout) {
   const auto first = layout.directory.identities.begin();
   return {first, first + std::ssize(layout.scenario->nodes)};
 }
 
-client::ClientsSpecPtr make_clients(const SystemLayout& layout) {
+client::ClientsSpecPtr make_clients(const SystemLayout& layout,
+                                    const properties::ActorRoles& roles) {
   const Scenario& scenario = *layout.scenario;
   client::ClientsSpec spec;
   const auto number = [&](const std::string& name) {
@@ -311,7 +299,7 @@ client::ClientsSpecPtr make_clients(const SystemLayout& layout) {
       out.seed_nodes.push_back(static_cast<std::uint8_t>(i));
     }
   }
-  spec.initial_keys = collect_initial_keys(scenario);
+  for (const auto& [slot, key] : roles.initial_keys) spec.initial_keys.push_back(key);
   spec.shared_connection = scenario.clients.shared_connection;
   spec.max_redirects = scenario.clients.max_redirects;
   spec.max_moved = scenario.clients.max_moved;
@@ -420,6 +408,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   compiled.node_settings = std::make_shared<const node::NodeSettings>(std::move(settings));
   const std::vector<node::Settings> by_node = assign_node_settings(layout, compiled.node_settings);
   const std::vector<node::NodeState> states = make_node_states(layout, by_node);
+  compiled.roles = make_roles(layout, states);
   for (std::size_t i = 0; i < states.size(); ++i) {
     spec.names.push_back(scenario.nodes[i].name.value);
     spec.actors.push_back(std::make_shared<const node::Node>(by_node[i], states[i]));
@@ -430,7 +419,8 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   }
   if (!scenario.clients.sessions.empty()) {
     spec.names.emplace_back("clients");
-    spec.actors.push_back(std::make_shared<const client::Clients>(make_clients(layout)));
+    spec.actors.push_back(
+        std::make_shared<const client::Clients>(make_clients(layout, *compiled.roles)));
   }
   for (std::size_t i = 0; live != nullptr && i < live->extra_actors.size(); ++i) {
     spec.names.push_back(live->extra_actors[i].first);
@@ -440,7 +430,6 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
                           compiled.node_settings->migrations != node::AtomicMigration::none);
   spec.faults = make_faults(layout);
   compiled.system = std::make_shared<const sim::System>(std::move(spec));
-  compiled.roles = make_roles(layout, states);
   for (const CheckSpec& check : scenario.checks) {
     compiled.properties.push_back(
         check.modality == sim::Modality::leads_to

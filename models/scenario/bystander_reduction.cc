@@ -62,9 +62,9 @@ class BystanderReducer {
     classify_bystanders();
     choose_representatives();
     if (pruned_.empty()) return std::nullopt;
-    return BystanderReduction{.scenario = make_reduced_scenario(),
-                              .pruned = sort_in_file_order(pruned_),
-                              .summary = format_summary()};
+    Names pruned = full_.node_names();
+    std::erase_if(pruned, [&](const std::string& name) { return !is_pruned(name); });
+    return BystanderReduction{make_reduced_scenario(), std::move(pruned), format_summary()};
   }
 
  private:
@@ -131,8 +131,6 @@ class BystanderReducer {
         full_.views, [&](const ViewSpec& view) { return view.node.value == name; });
     ViewSpec comparable = pos == full_.views.end() ? ViewSpec{} : *pos;
     comparable.node = {};
-    comparable.migrating.clear();
-    comparable.importing.clear();
     return comparable;
   }
 
@@ -263,14 +261,6 @@ class BystanderReducer {
       kept_.push_back(std::min(names.size(), relays));
       pruned_.insert(names.begin() + static_cast<std::ptrdiff_t>(kept_.back()), names.end());
     }
-  }
-
-  std::vector<std::string> sort_in_file_order(const std::set<std::string>& names) const {
-    std::vector<std::string> out;
-    for (const NodeSpec& node : full_.nodes) {
-      if (names.contains(node.name.value)) out.push_back(node.name.value);
-    }
-    return out;
   }
 
   bool is_pruned(const std::string& name) const { return pruned_.contains(name); }

@@ -217,8 +217,7 @@ class DumpImporter {
   // Returns the dump that supplies the view of a node without its own: its master's dump, or the
   // first one that lists the node.
   const Dump& find_substitute_dump(const std::string& id) const {
-    const std::string master = find_master(id);
-    if (const Dump* dump = master.empty() ? nullptr : find_dump(master)) return *dump;
+    if (const Dump* dump = find_dump(find_master(id))) return *dump;
     return *std::ranges::find_if(dumps_,
                                  [&](const Dump& dump) { return dump.line(id) != nullptr; });
   }

@@ -129,10 +129,6 @@ protocol::Directory make_directory(const Scenario& scenario, const LiveOptions* 
   return directory;
 }
 
-NodeId node_id(const SystemLayout& layout, const std::string& name) {
-  return name.empty() ? protocol::kNoNode : layout.directory.by_name(name);
-}
-
 std::map<protocol::SlotClass, NodeId> resolve_slot_entries(
     const SystemLayout& layout, const std::vector<ViewSpec::SlotEntry>& entries) {
   std::map<protocol::SlotClass, NodeId> out;
@@ -140,29 +136,30 @@ std::map<protocol::SlotClass, NodeId> resolve_slot_entries(
     for (std::size_t i = 0; i < layout.slots.count(); ++i) {
       const SlotRange range = layout.slots.range(static_cast<protocol::SlotClass>(i));
       if (!entry.slots.value.contains(range)) continue;
-      out[static_cast<protocol::SlotClass>(i)] = node_id(layout, entry.node);
+      out[static_cast<protocol::SlotClass>(i)] = layout.directory.by_name(entry.node);
     }
   }
   return out;
 }
 
 node::InitialView initial_view(const SystemLayout& layout, const ViewSpec& spec) {
+  const protocol::Directory& directory = layout.directory;
   node::InitialView view;
   view.current_epoch = spec.current_epoch;
   view.last_vote_epoch = spec.last_vote_epoch;
-  for (const auto& [name, epoch] : spec.epochs) view.config_epochs[node_id(layout, name)] = epoch;
+  for (const auto& [name, epoch] : spec.epochs) view.config_epochs[directory.by_name(name)] = epoch;
   view.owners = resolve_slot_entries(layout, spec.owners);
   view.migrating_to = resolve_slot_entries(layout, spec.migrating);
   view.importing_from = resolve_slot_entries(layout, spec.importing);
   for (const auto& [name, master] : spec.replicas) {
-    view.masters_of[node_id(layout, name)] = node_id(layout, master);
+    view.masters_of[directory.by_name(name)] = directory.by_name(master);
   }
   for (const std::string& name : spec.masters) {
-    view.masters_of[node_id(layout, name)] = protocol::kNoNode;
+    view.masters_of[directory.by_name(name)] = protocol::kNoNode;
   }
-  for (const std::string& name : spec.suspects) view.suspected.insert(node_id(layout, name));
-  for (const std::string& name : spec.failed) view.failed.insert(node_id(layout, name));
-  for (const std::string& name : spec.unknown) view.unknown.insert(node_id(layout, name));
+  for (const std::string& name : spec.suspects) view.suspected.insert(directory.by_name(name));
+  for (const std::string& name : spec.failed) view.failed.insert(directory.by_name(name));
+  for (const std::string& name : spec.unknown) view.unknown.insert(directory.by_name(name));
   return view;
 }
 

@@ -112,17 +112,8 @@ std::string CheckSpec::name() const {
 }
 
 const char* expectation_name(Expectation expectation) {
-  switch (expectation) {
-    case Expectation::holds:
-      return "holds";
-    case Expectation::violated:
-      return "violated";
-    case Expectation::reached:
-      return "reached";
-    case Expectation::unreachable:
-      break;
-  }
-  return "unreachable";
+  constexpr const char* kNames[] = {"holds", "violated", "reached", "unreachable"};
+  return kNames[static_cast<std::size_t>(expectation)];
 }
 
 const NodeSpec* Scenario::node(const std::string& name) const {

@@ -113,8 +113,7 @@ SessionSpec read_session(const Value& value, Sourced<std::string> name,
 }
 
 bool is_taken(const Scenario& scenario, const std::string& name) {
-  const std::vector<std::string> nodes = scenario.node_names();
-  return name == "clients" || std::find(nodes.begin(), nodes.end(), name) != nodes.end() ||
+  return name == "clients" || scenario.node(name) != nullptr ||
          std::any_of(scenario.operators.begin(), scenario.operators.end(),
                      [&](const OperatorSpec& op) { return op.name.value == name; });
 }

@@ -427,7 +427,6 @@ std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& s
   const auto several = top.find("operators");
   if (one && several) several->fail("give either 'operator' or 'operators', not both");
   std::vector<OperatorSpec> operators;
-  const std::vector<std::string> nodes = scenario.node_names();
   const NamedSlots named = find_named_slots(top, scenario);
   const bool is_fair = !top.find("check") && !top.find("script");
   if (one) {
@@ -442,7 +441,7 @@ std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& s
     }
   }
   for (const OperatorSpec& op : operators) {
-    if (std::find(nodes.begin(), nodes.end(), op.name.value) != nodes.end()) {
+    if (scenario.node(op.name.value) != nullptr) {
       throw InputError(scenario.file, op.name.at,
                        quote_input(op.name.value) + " is both a node and an operator");
     }

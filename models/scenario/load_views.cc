@@ -115,7 +115,7 @@ class ViewReader {
         master = read_reference(entry, scenario_.node_names(), "node").value;
       }
       if (master == name) entry.fail(quote_input(name) + " cannot be a replica of itself");
-      if (contains(view_.masters, name)) {
+      if (std::ranges::count(view_.masters, name) > 0) {
         map.fail_at_key(i, quote_input(name) + " is also listed under 'masters'");
       }
       view_.replicas.emplace_back(name, master);
@@ -129,7 +129,7 @@ class ViewReader {
     for (const Value& item : value->list("the name of a node")) {
       const std::string name = read_reference(item, scenario_.node_names(), "node").value;
       if (name == view_.node.value) item.fail(format_self_reference_error(name));
-      if (contains(out, name)) item.fail(quote_input(name) + " is given twice");
+      if (std::ranges::count(out, name) > 0) item.fail(quote_input(name) + " is given twice");
       out.push_back(name);
     }
     return out;
@@ -160,13 +160,9 @@ class ViewReader {
       }
     }
     const NodeSpec& me = *scenario_.node(view_.node.value);
-    if (me.replica_of && contains(view_.unknown, me.replica_of->value)) {
+    if (me.replica_of && std::ranges::count(view_.unknown, me.replica_of->value) > 0) {
       map_.require("unknown").fail(quote_input(me.replica_of->value) + " is this node's master");
     }
-  }
-
-  static bool contains(const std::vector<std::string>& names, const std::string& name) {
-    return !name.empty() && std::find(names.begin(), names.end(), name) != names.end();
   }
 
   MapReader map_;

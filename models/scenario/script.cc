@@ -96,8 +96,7 @@ std::set<std::string> list_client_keys(const Scenario& scenario) {
   for (const SessionSpec& session : scenario.clients.sessions) {
     for (const client::ProgramItem& item : session.program) {
       for (const auto& args : item.commands) {
-        const std::size_t step = to_upper(args[0]).ends_with("SET") ? 2 : 1;
-        for (std::size_t i = 1; i < args.size(); i += step) keys.insert(args[i]);
+        for (const std::string& key : client::extract_keys(args)) keys.insert(key);
       }
     }
   }

@@ -12,11 +12,11 @@ namespace {
 
 constexpr std::uint8_t kFirstValkeyRdbVersion = 80;
 
-constexpr RuleSet make_rule_set(std::initializer_list<Rule> rules) {
-  RuleSet set{};
+constexpr RuleSet add_rules(RuleSet set, std::initializer_list<Rule> rules) {
   for (const Rule rule : rules) set[static_cast<std::size_t>(rule)] = true;
   return set;
 }
+constexpr RuleSet make_rule_set(std::initializer_list<Rule> rules) { return add_rules({}, rules); }
 
 struct ReleaseRow {
   Release release;
@@ -154,11 +154,6 @@ struct VersionRow {
   std::string_view caveat = {};  // a known limit of the model of `modelled`
   std::string_view family = {};  // a row that differs so little that its expectations apply
 };
-
-constexpr RuleSet add_rules(RuleSet set, std::initializer_list<Rule> rules) {
-  for (const Rule rule : rules) set[static_cast<std::size_t>(rule)] = true;
-  return set;
-}
 
 // SOURCE: src/cluster.c at the Redis tags from 6.0.0 to 7.2.6.
 constexpr RuleSet kAddedAfter7_0_12 =

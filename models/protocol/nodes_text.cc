@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include <utility>
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 
@@ -50,25 +51,16 @@ ParseError read_address(std::string_view text, NodeLine& out) {
 }
 
 ParseError read_flags(std::string_view text, NodeLine& out) {
+  static constexpr std::pair<std::string_view, bool NodeLine::*> kFlags[] = {
+      {"myself", &NodeLine::myself},  {"master", &NodeLine::master},
+      {"slave", &NodeLine::replica},  {"fail?", &NodeLine::pfail},
+      {"fail", &NodeLine::fail},      {"handshake", &NodeLine::handshake},
+      {"noaddr", &NodeLine::no_addr}, {"nofailover", &NodeLine::no_failover}};
   for (const std::string_view flag : split(text, ',')) {
-    if (flag == "myself")
-      out.myself = true;
-    else if (flag == "master")
-      out.master = true;
-    else if (flag == "slave")
-      out.replica = true;
-    else if (flag == "fail?")
-      out.pfail = true;
-    else if (flag == "fail")
-      out.fail = true;
-    else if (flag == "handshake")
-      out.handshake = true;
-    else if (flag == "noaddr")
-      out.no_addr = true;
-    else if (flag == "nofailover")
-      out.no_failover = true;
-    else if (flag != "noflags")
-      return fmt::format("a flag, found '{}'", flag);
+    if (flag == "noflags") continue;
+    const auto row = std::ranges::find(kFlags, flag, [](const auto& each) { return each.first; });
+    if (row == std::end(kFlags)) return fmt::format("a flag, found '{}'", flag);
+    out.*row->second = true;
   }
   return {};
 }

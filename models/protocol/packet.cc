@@ -38,27 +38,10 @@ void append_gossip(std::string& out, const std::vector<GossipEntry>& gossip,
 }  // namespace
 
 std::string_view packet_name(PacketType type) {
-  switch (type) {
-    case PacketType::ping:
-      return "PING";
-    case PacketType::pong:
-      return "PONG";
-    case PacketType::meet:
-      return "MEET";
-    case PacketType::fail:
-      return "FAIL";
-    case PacketType::update:
-      return "UPDATE";
-    case PacketType::auth_request:
-      return "AUTH_REQUEST";
-    case PacketType::auth_ack:
-      return "AUTH_ACK";
-    case PacketType::mfstart:
-      return "MFSTART";
-    case PacketType::heartbeat:
-      return "HEARTBEAT";
-  }
-  return "?";
+  static constexpr std::string_view kNames[] = {
+      "PING", "PONG", "MEET", "FAIL", "UPDATE", "AUTH_REQUEST", "AUTH_ACK", "MFSTART", "HEARTBEAT"};
+  const auto i = static_cast<std::size_t>(type);
+  return i < std::size(kNames) ? kNames[i] : "?";
 }
 
 std::string to_text(const Packet& packet, const Directory& directory, const SlotClasses& classes) {

@@ -92,8 +92,7 @@ void DamageMonitor::observe(const sim::SystemView& view) {
     const bool loses_memory =
         old_status <= sim::Status::paused && !is_live(view, node.id) &&
         !static_cast<const node::Node&>(view.actor(node.id)).settings().persist_keys;
-    for (std::size_t i = 0; i < roles_.slots.count(); ++i) {
-      const auto slot = static_cast<protocol::SlotClass>(i);
+    for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
       observe_slot(node, before, slot);
       observe_keys(node, before, slot, loses_memory);
     }
@@ -127,8 +126,7 @@ void DamageMonitor::observe_failover(NodeHistory& master, const NodeHistory& suc
   add_milestone(Milestone::Kind::promotion, successor, "replaces " + name(master) + " as master");
   master.successor = &successor;
   master.contested.clear();
-  for (std::size_t i = 0; i < roles_.slots.count(); ++i) {
-    const auto slot = static_cast<protocol::SlotClass>(i);
+  for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
     if (claims(master.state->config, slot) && claims(successor.state->config, slot)) {
       master.contested.insert(slot);
     }
@@ -279,17 +277,6 @@ bool DamageMonitor::is_open_on_any(protocol::SlotClass slot) const {
   });
 }
 
-// Rates a slot that has no owner, or on whose owner the views disagree.
-Rating DamageMonitor::rate_slot(protocol::SlotClass slot, bool is_unowned,
-                                const sim::SystemView& view) const {
-  // A node ignores gossip about a slot that it is importing.
-  if (!is_unowned) {
-    return classify(
-        {.is_unfinished = is_open_on_any(slot), .was_interrupted = is_interrupted(roles_, view)});
-  }
-  return rate_gone_owner(slot);
-}
-
 // Whether the live nodes have given a slot to another node than `former_owner`.
 bool DamageMonitor::is_reassigned(protocol::SlotClass slot, protocol::NodeId former_owner) const {
   bool has_owner = false;
@@ -344,8 +331,8 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
   LossFacts facts{.is_partitioned = !is_connected(roles_, view),
                   .is_unfinished = property == kNoOpenSlots || property == kNoOrphanedKeys,
                   .was_interrupted = is_interrupted(roles_, view)};
-  for (std::size_t i = 0; property == kNoOrphanedKeys && i < roles_.slots.count(); ++i) {
-    const auto slot = static_cast<protocol::SlotClass>(i);
+  for (protocol::SlotClass slot = 0; property == kNoOrphanedKeys && slot < roles_.slots.count();
+       ++slot) {
     for (const NodeHistory& node : nodes_) {
       const node::DurableState& config = node.state->config;
       if (node.status <= sim::Status::paused && is_master(config) && !claims(config, slot) &&
@@ -354,8 +341,7 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
       }
     }
   }
-  for (std::size_t i = 0; property == kStateOk && i < roles_.slots.count(); ++i) {
-    const auto slot = static_cast<protocol::SlotClass>(i);
+  for (protocol::SlotClass slot = 0; property == kStateOk && slot < roles_.slots.count(); ++slot) {
     const auto is_owner = [&](const NodeHistory& node) {
       return node.status != sim::Status::permanently_down && claims(node.state->config, slot);
     };
@@ -402,13 +388,15 @@ std::vector<Damage> DamageMonitor::list_damage(const sim::SystemView& view) cons
   const std::size_t event = find_last_event(Milestone::Kind::claim);
   const bool compares_views = is_connected(roles_, view);
   std::map<Damage::Kind, Damage> slots;  // the first of each kind
-  for (std::size_t i = 0; i < roles_.slots.count(); ++i) {
-    const auto slot = static_cast<protocol::SlotClass>(i);
+  for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
     std::optional<Violation> violation = check_owner(roles_, view, slot);
     const bool is_unowned = violation.has_value();
     if (!is_unowned && compares_views) violation = check_agreement(roles_, view, slot);
     if (!violation) continue;
-    violation->rate(rate_slot(slot, is_unowned, view));
+    // A node ignores gossip about a slot that it is importing.
+    const LossFacts dispute{.is_unfinished = is_open_on_any(slot),
+                            .was_interrupted = is_interrupted(roles_, view)};
+    violation->rate(is_unowned ? rate_gone_owner(slot) : classify(dispute));
     Damage::Kind kind = is_unowned ? Damage::Kind::unowned_slot : Damage::Kind::views;
     if (!violation->excuse.empty()) kind = Damage::Kind::documented_slot;
     slots.try_emplace(kind, Damage{kind, *violation, event});

@@ -89,7 +89,6 @@ class DamageMonitor {
   LossFacts describe_holder(const NodeHistory& node, const std::string& key) const;
   Rating rate_lost_key(const KeyStatus& key) const;
   Rating rate_stale_copy(const KeyStatus& key, bool reads_replicas) const;
-  Rating rate_slot(protocol::SlotClass slot, bool is_unowned, const sim::SystemView& view) const;
   Rating rate_gone_owner(protocol::SlotClass slot) const;
   bool is_reassigned(protocol::SlotClass slot, protocol::NodeId former_owner) const;
   bool is_left_out(protocol::SlotClass slot, const node::DurableState& former_owner) const;

@@ -18,16 +18,11 @@ using protocol::SlotClass;
 
 // Returns true if a live master claims the dead node's anchor slot.
 bool has_successor(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId dead) {
-  return std::any_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
-    if (!is_live(view, id)) return false;
-    const node::DurableState& config = node_state(view, id).config;
-    for (std::size_t c = 0; c < roles.slots.count(); ++c) {
-      if (roles.anchor_owner[c] == dead && is_master(config) &&
-          claims(config, static_cast<SlotClass>(c))) {
-        return true;
-      }
-    }
-    return false;
+  return any_live_node(roles, view, [&](sim::ActorId, const node::NodeState& state) {
+    const auto is_taken_over = [&](SlotClass slot) {
+      return roles.anchor_owner[slot] == dead && claims(state.config, slot);
+    };
+    return find_slot(roles, is_taken_over) && is_master(state.config);
   });
 }
 

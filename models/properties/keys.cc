@@ -16,12 +16,11 @@ std::optional<Violation> find_orphaned_key(const ActorRoles& roles, const sim::S
     if (!is_live(view, id)) continue;
     const node::NodeState& state = node_state(view, id);
     if (!is_master(state.config)) continue;
-    for (std::size_t i = 0; i < roles.slots.count(); ++i) {
-      const auto slot = static_cast<SlotClass>(i);
-      if (state.keys[i].empty() || claims(state.config, slot)) continue;
+    for (SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
+      if (state.keys[slot].empty() || claims(state.config, slot)) continue;
       return at_slot(
           roles, slot,
-          {.key = state.keys[i].begin()->first, .nodes = {node_name(roles, state.config.me)}});
+          {.key = state.keys[slot].begin()->first, .nodes = {node_name(roles, state.config.me)}});
     }
   }
   return std::nullopt;

@@ -15,15 +15,6 @@ using protocol::kNoNode;
 using protocol::NodeId;
 using protocol::SlotClass;
 
-// Returns the first slot class for which `violates` is true.
-template <class Violates>
-std::optional<SlotClass> find_slot(const ActorRoles& roles, Violates violates) {
-  for (std::size_t slot = 0; slot < roles.slots.count(); ++slot) {
-    if (violates(static_cast<SlotClass>(slot))) return static_cast<SlotClass>(slot);
-  }
-  return std::nullopt;
-}
-
 // Returns true for the anchor slot of a permanently down node, and for a slot of another cluster.
 bool is_exempt(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot) {
   if (!roles.unjoined.empty() && roles.initial_owner[slot] != kNoNode &&
@@ -111,13 +102,13 @@ std::optional<OpenSlot> find_open_slot_if(const ActorRoles& roles, const sim::Sy
   for (sim::ActorId id : roles.nodes) {
     const DurableState* config = effective_config(view, id);
     if (config == nullptr || !is_member(roles, view, id)) continue;
-    for (std::size_t i = 0; i < roles.slots.count(); ++i) {
-      const auto slot = static_cast<SlotClass>(i);
-      if (config->migrating_to[i] != kNoNode && violates(*config, config->migrating_to[i])) {
-        return OpenSlot{slot, config->me, config->migrating_to[i], true};
+    for (SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
+      if (config->migrating_to[slot] != kNoNode && violates(*config, config->migrating_to[slot])) {
+        return OpenSlot{slot, config->me, config->migrating_to[slot], true};
       }
-      if (config->importing_from[i] != kNoNode && violates(*config, config->importing_from[i])) {
-        return OpenSlot{slot, config->me, config->importing_from[i], false};
+      if (config->importing_from[slot] != kNoNode &&
+          violates(*config, config->importing_from[slot])) {
+        return OpenSlot{slot, config->me, config->importing_from[slot], false};
       }
     }
   }

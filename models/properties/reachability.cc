@@ -19,12 +19,6 @@ bool any_operator(const ActorRoles& roles, const sim::SystemView& view, Matches 
                      [&](sim::ActorId id) { return matches(get_operator(view, id)); });
 }
 
-template <class Matches>
-bool any_node(const ActorRoles& roles, const sim::SystemView& view, Matches matches) {
-  return std::any_of(roles.nodes.begin(), roles.nodes.end(),
-                     [&](sim::ActorId id) { return matches(id, node_state(view, id)); });
-}
-
 bool procedure_terminates(const ActorRoles& roles, const sim::SystemView& view) {
   return !any_operator(roles, view, [](const oper::Operator& op) { return op.is_running(); });
 }
@@ -63,15 +57,11 @@ bool partitioned(const ActorRoles&, const sim::SystemView& view) {
 
 // A live node claims a slot that it did not own initially.
 bool owner_changed(const ActorRoles& roles, const sim::SystemView& view) {
-  return any_node(roles, view, [&](sim::ActorId id, const node::NodeState& state) {
-    if (!is_live(view, id)) return false;
-    for (std::size_t slot = 0; slot < roles.slots.count(); ++slot) {
-      if (claims(state.config, static_cast<protocol::SlotClass>(slot)) &&
-          roles.initial_owner[slot] != state.config.me) {
-        return true;
-      }
-    }
-    return false;
+  return any_live_node(roles, view, [&](sim::ActorId, const node::NodeState& state) {
+    const auto is_gained = [&](protocol::SlotClass slot) {
+      return claims(state.config, slot) && roles.initial_owner[slot] != state.config.me;
+    };
+    return find_slot(roles, is_gained).has_value();
   });
 }
 
@@ -89,12 +79,12 @@ std::optional<Violation> find_unmoved_slot(const ActorRoles& roles, const sim::S
     if (owners.empty() || !std::ranges::all_of(owners, is_source)) continue;
     // A source that gives up its last slot joins the destination's shard, and can be promoted
     // there.
-    const bool has_replaced_destination =
-        any_node(roles, view, [&](sim::ActorId id, const auto& state) {
-          const auto me = state.config.nodes.find(state.config.me);
-          return me != state.config.nodes.end() && !is_source(view.system().name(id)) &&
-                 me->second.master == roles.directory.by_name(owners.front());
-        });
+    const bool has_replaced_destination = std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
+      const node::NodeState& state = node_state(view, id);
+      const auto me = state.config.nodes.find(state.config.me);
+      return me != state.config.nodes.end() && !is_source(view.system().name(id)) &&
+             me->second.master == roles.directory.by_name(owners.front());
+    });
     if (!has_replaced_destination) return at_slot(roles, *slot, {.nodes = owners});
   }
   return std::nullopt;
@@ -116,28 +106,21 @@ bool epoch_collision(const ActorRoles& roles, const sim::SystemView& view) {
 }
 
 bool marked_failed(const ActorRoles& roles, const sim::SystemView& view) {
-  return any_node(roles, view, [&](sim::ActorId id, const node::NodeState& state) {
+  return any_live_node(roles, view, [&](sim::ActorId, const node::NodeState& state) {
     const auto& nodes = state.config.nodes;
-    return is_live(view, id) && std::any_of(nodes.begin(), nodes.end(),
-                                            [](const auto& known) { return known.second.fail; });
+    return std::ranges::any_of(nodes, [](const auto& known) { return known.second.fail; });
   });
 }
 
 // A live master claims the anchor slot of another node.
 bool promoted(const ActorRoles& roles, const sim::SystemView& view) {
-  for (const sim::ActorId id : roles.nodes) {
-    if (!is_live(view, id)) continue;
-    const node::DurableState& config = node_state(view, id).config;
-    for (std::size_t c = 0; c < roles.anchor_owner.size(); ++c) {
-      const bool is_foreign_anchor =
-          roles.anchor_owner[c] != sim::kNoActor && roles.anchor_owner[c] != id;
-      if (is_foreign_anchor && is_master(config) &&
-          claims(config, static_cast<protocol::SlotClass>(c))) {
-        return true;
-      }
-    }
-  }
-  return false;
+  return any_live_node(roles, view, [&](sim::ActorId id, const node::NodeState& state) {
+    const auto is_taken_over = [&](protocol::SlotClass slot) {
+      const sim::ActorId owner = roles.anchor_owner[slot];
+      return owner != sim::kNoActor && owner != id && claims(state.config, slot);
+    };
+    return find_slot(roles, is_taken_over) && is_master(state.config);
+  });
 }
 
 bool promoted_and_unowned(const ActorRoles& roles, const sim::SystemView& view) {
@@ -146,15 +129,14 @@ bool promoted_and_unowned(const ActorRoles& roles, const sim::SystemView& view) 
 
 // A live node that initially owned slots is now a replica.
 bool demoted(const ActorRoles& roles, const sim::SystemView& view) {
-  return any_node(roles, view, [&](sim::ActorId id, const node::NodeState& state) {
-    return is_live(view, id) && !is_master(state.config) &&
-           roles.initial_owner.has(state.config.me);
+  return any_live_node(roles, view, [&](sim::ActorId, const node::NodeState& state) {
+    return !is_master(state.config) && roles.initial_owner.has(state.config.me);
   });
 }
 
 bool writes_paused(const ActorRoles& roles, const sim::SystemView& view) {
-  return any_node(roles, view, [&](sim::ActorId id, const node::NodeState& state) {
-    return is_live(view, id) && node::pauses_writes(state.jobs);
+  return any_live_node(roles, view, [&](sim::ActorId, const node::NodeState& state) {
+    return node::pauses_writes(state.jobs);
   });
 }
 

@@ -8,6 +8,7 @@
 #include "models/node/node.h"
 #include "models/properties/goal.h"
 #include "models/properties/registry.h"
+#include "models/protocol/slot_ranges.h"
 #include "sim/base/assert.h"
 #include "sim/system/system.h"
 
@@ -90,14 +91,13 @@ class SnapshotState final : public sim::SystemView {
     };
     roles_.moves = start.moves;
     roles_.initial_owner.assign(roles_.slots.count(), protocol::kNoNode);
-    for (std::size_t i = 0; i < roles_.slots.count(); ++i) {
-      const auto slot = static_cast<protocol::SlotClass>(i);
+    for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
       const auto original = start.slots.find_class(roles_.slots.range(slot).first);
       if (!original) continue;
       const protocol::NodeId owner = find_node(start.initial_owner[*original]);
       roles_.initial_owner.set(slot, owner);
       if (start.anchor_owner[*original] != sim::kNoActor && owner != protocol::kNoNode) {
-        roles_.anchor_owner[i] = roles_.directory[owner].actor;
+        roles_.anchor_owner[slot] = roles_.directory[owner].actor;
       }
     }
   }
@@ -197,9 +197,7 @@ const protocol::NodeLine* LocalView::find_node(std::string_view id) const {
 
 const protocol::NodeLine* LocalView::find_owner(protocol::Slot slot) const {
   for (const protocol::NodeLine& line : nodes) {
-    for (const protocol::SlotRange range : line.slots) {
-      if (range.first <= slot && slot <= range.last) return &line;
-    }
+    if (protocol::contains_slot(line.slots, slot)) return &line;
   }
   return nullptr;
 }

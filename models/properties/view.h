@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include <algorithm>
 #include "models/node/node.h"
 #include "models/node/state.h"
 #include "models/operator/operator.h"
@@ -58,6 +59,23 @@ void encode_slots_and_keys(const sim::Actor& actor, sim::Encoder& out);
 Violation at_slot(const ActorRoles& roles, protocol::SlotClass slot, Violation violation = {});
 // Examples: "slot 7", "slots 0-5460".
 std::string format_slot_class(const ActorRoles& roles, protocol::SlotClass slot);
+
+// Whether `matches(id, state)` is true of a live node.
+template <class Matches>
+bool any_live_node(const ActorRoles& roles, const sim::SystemView& view, Matches matches) {
+  return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
+    return is_live(view, id) && matches(id, node_state(view, id));
+  });
+}
+
+// Returns the first slot class for which `matches` is true.
+template <class Matches>
+std::optional<protocol::SlotClass> find_slot(const ActorRoles& roles, Matches matches) {
+  for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
+    if (matches(slot)) return slot;
+  }
+  return std::nullopt;
+}
 
 // Returns the first pair of live masters, in the order of `roles.nodes`, for which `conflict` is
 // true, or two null pointers.

@@ -43,25 +43,22 @@ class Peterson {
         case Phase::idle:
           next.phase[p] = Phase::flagged;
           next.flags = static_cast<std::uint8_t>(now.flags | bit);
-          emit(action, next);
           break;
         case Phase::flagged:
           next.phase[p] = Phase::waiting;
           next.turn = static_cast<std::uint8_t>(1 - p);
-          emit(action, next);
           break;
         case Phase::waiting:
           // Enter only if the other process's flag is down or it has yielded the turn.
-          if ((now.flags & ~bit) != 0 && now.turn != p) break;
+          if ((now.flags & ~bit) != 0 && now.turn != p) continue;
           next.phase[p] = Phase::critical;
-          emit(action, next);
           break;
         case Phase::critical:
           next.phase[p] = Phase::idle;
           next.flags = static_cast<std::uint8_t>(now.flags & ~bit);
-          emit(action, next);
           break;
       }
+      emit(action, next);
     }
   }
 
@@ -72,17 +69,11 @@ class Peterson {
 
   std::string describe(const State& now, Action action) const {
     const std::uint64_t p = action.bits % 2;
-    switch (now.phase[p]) {
-      case Phase::idle:
-        return fmt::format("process {} raises its flag", p + 1);
-      case Phase::flagged:
-        return fmt::format("process {} yields the turn", p + 1);
-      case Phase::waiting:
-        return fmt::format("process {} enters the critical section", p + 1);
-      case Phase::critical:
-        return fmt::format("process {} leaves and lowers its flag", p + 1);
-    }
-    return {};
+    // Indexed by Phase.
+    constexpr const char* kActions[] = {"raises its flag", "yields the turn",
+                                        "enters the critical section",
+                                        "leaves and lowers its flag"};
+    return fmt::format("process {} {}", p + 1, kActions[static_cast<std::size_t>(now.phase[p])]);
   }
 
   std::vector<sim::StateProperty<State>> properties() const {

@@ -68,10 +68,11 @@ std::set<RegisterValue> Register::possible_values() const {
   return out;
 }
 
+std::string format_value(const RegisterValue& value) { return value ? *value : "nothing"; }
+
 std::string format_value(const std::set<RegisterValue>& value) {
   std::string out;
-  for (const RegisterValue& each : value)
-    out += (out.empty() ? "" : " or ") + each.value_or("nothing");
+  for (const RegisterValue& each : value) out += (out.empty() ? "" : " or ") + format_value(each);
   return out;
 }
 

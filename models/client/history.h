@@ -62,6 +62,7 @@ class Register {
 };
 
 // Examples: "v1", "nothing", "v1 or v2".
+std::string format_value(const RegisterValue& value);
 std::string format_value(const std::set<RegisterValue>& value);
 
 }  // namespace slotlab::client

@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include <utility>
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
 #include "sim/time/instant.h"

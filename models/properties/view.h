@@ -1,10 +1,10 @@
 // Accessors for the node and operator state that predicates read.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
-#include <algorithm>
 #include "models/node/node.h"
 #include "models/node/state.h"
 #include "models/operator/operator.h"

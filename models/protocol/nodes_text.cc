@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-
 #include <utility>
+
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 

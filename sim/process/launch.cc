@@ -135,7 +135,8 @@ int launch(const Program& program, const MemoryFile& shared_memory,
   static const LibraryFile library;
   require_glibc_executable(program.path);
   const std::string path = std::filesystem::absolute(program.path).string();
-  std::vector<std::string> args = program.args, environment = program.environment;
+  std::vector<std::string> args = program.args;
+  std::vector<std::string> environment;  // nothing is inherited
   // A path with the process ID would differ between runs, and gdb would misread /proc/self.
   environment.push_back(fmt::format("LD_PRELOAD=./{}", kLibraryDescriptor));
   // Restartable sequences belong to a kernel thread, which the simulated threads share.

@@ -33,7 +33,7 @@ void Network::reseed(Random random, const LatencyProfile& latency) {
 }
 
 Duration Network::sample_latency() {
-  if (directed_) return {};
+  if (intercepting_) return {};
   Duration latency{random_.between(latency_.min.us, latency_.max.us)};
   if (random_.bernoulli(latency_.slow_per_mille, 1000))
     latency.us += random_.between(0, latency_.slow_max.us);
@@ -62,7 +62,6 @@ Network::End& Network::create_connection(HostId from, HostId to, SocketAddress a
   initiator.to = acceptor.from = to;
   initiator.port = acceptor.port = address.port;
   acceptor.local_ip = address.ip;
-  initiator.held = acceptor.held = held_ports_.contains(address.port);
   initiator.has_owner = true;
   return initiator;
 }
@@ -177,15 +176,16 @@ void Network::handle(HostId host, const Request& request, std::string payload) {
 // Segments in flight.
 
 bool Network::connects_to_no_host(const End& end) const {
-  if (directed_ || is_external(end) || end.held || end.in_flight.empty()) return false;
+  if (is_external(end) || end.in_flight.empty() || held_ports_.contains(end.port)) return false;
   return end.in_flight.front().type == Segment::Type::syn &&
          (end.unroutable || unpowered_.contains(end.to));
 }
 
 bool Network::is_deliverable(const End& end) const {
   if (end.immediate) return true;
-  if (end.held || end.unroutable || link(end.from, end.to).blocked) return false;
-  return is_external(end) || (!directed_ && !unpowered_.contains(end.to));
+  if (held_ports_.contains(end.port) || end.unroutable || link(end.from, end.to).blocked)
+    return false;
+  return is_external(end) || !unpowered_.contains(end.to);
 }
 
 void Network::schedule(End& end) {
@@ -261,20 +261,6 @@ void Network::deliver(StreamId stream) {
   record(sender, segment);
   receive(opposite(sender), segment);
   if (!sender.has_owner) erase_if_unused(stream);
-}
-
-void Network::deliver_bytes(StreamId stream, std::size_t count) {
-  // A delivery can reset the connection, which discards the remaining bytes.
-  while (count > 0 && ends_.contains(stream) && !ends_.at(stream).in_flight.empty()) {
-    End& end = ends_.at(stream);
-    Segment& first = end.in_flight.front();
-    if (first.bytes.size() > count) {
-      end.in_flight.push_front({first.type, first.bytes.substr(0, count), first.serial, first.due});
-      first.bytes.erase(0, count);
-    }
-    count -= end.in_flight.front().bytes.size();
-    deliver(stream);
-  }
 }
 
 void Network::receive(End& end, const Segment& segment) {
@@ -361,26 +347,10 @@ void Network::set_link(HostId from, HostId to, Link link) {
   schedule_all();
 }
 
-void Network::set_directed(bool directed) {
-  directed_ = directed;
-  for (auto& [id, end] : ends_) {
-    if (!directed || !is_external(end)) continue;
-    for (Segment& segment : end.in_flight) segment.due = now();
-  }
-  schedule_all();
-}
-
-void Network::hold(StreamId stream, bool held) {
-  ends_.at(stream).held = held;
-  schedule(ends_.at(stream));
-}
-
 void Network::hold_port(std::uint16_t port, bool held) {
   held_ports_.erase(port);
   if (held) held_ports_.insert(port);
-  for (const auto& [id, end] : ends_) {
-    if (end.port == port) hold(id, held);
-  }
+  schedule_all();
 }
 
 std::vector<const Stream*> Network::streams(HostId from, HostId to) const {

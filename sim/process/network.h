@@ -62,13 +62,10 @@ class Network {
   void drop_next_reply(SocketAddress listener, HostId client) {
     dropped_replies_.emplace(listener, client);
   }
-  void set_directed(bool directed);
-  void hold(StreamId stream, bool held);
   void hold_port(std::uint16_t port, bool held);
   std::vector<const Stream*> streams(HostId from, HostId to) const;
   const Stream* find_stream(StreamId stream) const;
-  void deliver(StreamId stream);
-  void deliver_bytes(StreamId stream, std::size_t count);
+  void deliver(StreamId stream);  // its oldest segment. REQUIRES: there is one.
   void reset(StreamId stream);
 
  private:
@@ -115,7 +112,7 @@ class Network {
   Kernel* kernel_;
   Random random_{0};
   LatencyProfile latency_;
-  bool directed_ = false, intercepting_ = false;
+  bool intercepting_ = false;
   std::map<StreamId, End> ends_;
   std::map<QueueKey, StreamId> queue_;  // the oldest segment of each deliverable stream
   std::map<SocketAddress, HostId> routes_;

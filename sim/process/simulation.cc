@@ -136,10 +136,6 @@ void Simulation::step_wall_clock(HostId host, std::int64_t step_us) {
   scheduler_->machine(host).wall_clock_offset += step_us;
 }
 
-Instant Simulation::clock(HostId host) const {
-  return now() + microseconds(static_cast<std::uint64_t>(scheduler_->machine(host).clock_offset));
-}
-
 void Simulation::reseed(std::uint64_t seed, const LatencyProfile& latency) {
   scheduler_->kernel().entropy = Random(seed).stream("entropy").bits();
   scheduler_->network().reseed(Random(seed).stream("latency"), latency);
@@ -186,10 +182,6 @@ void Simulation::drop_next_reply(std::uint16_t port, HostId client, IpAddress ip
   scheduler_->network().drop_next_reply({ip, port}, client);
 }
 
-void Simulation::set_directed(bool directed) { scheduler_->network().set_directed(directed); }
-
-void Simulation::hold(StreamId stream, bool held) { scheduler_->network().hold(stream, held); }
-
 void Simulation::hold_port(std::uint16_t port, bool held) {
   scheduler_->network().hold_port(port, held);
 }
@@ -200,12 +192,6 @@ std::vector<const Stream*> Simulation::streams(HostId from, HostId to) const {
 
 const Stream* Simulation::find_stream(StreamId stream) const {
   return scheduler_->network().find_stream(stream);
-}
-
-void Simulation::deliver(StreamId stream) { scheduler_->network().deliver(stream); }
-
-void Simulation::deliver_bytes(StreamId stream, std::size_t count) {
-  scheduler_->network().deliver_bytes(stream, count);
 }
 
 void Simulation::reset(StreamId stream) { scheduler_->network().reset(stream); }

@@ -96,7 +96,6 @@ class Simulation {
   void advance_clock(HostId host, Duration time);
   // Moves only its CLOCK_REALTIME, in either direction. Waits in progress keep their length.
   void step_wall_clock(HostId host, std::int64_t step_us);
-  Instant clock(HostId host) const;
   // Replaces the source of future latencies and entropy, typically after restore().
   void reseed(std::uint64_t seed, const LatencyProfile& latency = {});
   void set_hang_cpu_time(Duration limit);
@@ -113,7 +112,8 @@ class Simulation {
   // Returns the connections on which data or a closure has arrived since their last read().
   const std::set<StreamId>& readable() const;
   // While intercepting, the caller accepts every connection that a program opens, in place of its
-  // destination. accept() returns them, oldest first, and never waits.
+  // destination. accept() returns them, oldest first, and never waits. There is no latency, so
+  // settle() completes a request without advancing any clock.
   void set_intercepting(bool intercepting);
   std::optional<AcceptedConnection> accept();
   // Counts the arrivals of data, and the closures, on connections that are not immediate.
@@ -126,21 +126,12 @@ class Simulation {
   // Discards the next data that the listener on `port` sends to `client`, and resets that
   // connection.
   void drop_next_reply(std::uint16_t port, HostId client, IpAddress ip = kSharedIp);
-  // In directed mode, segments between hosts arrive only through deliver(). The caller's own
-  // connections have no latency, so settle() completes a request without advancing any clock.
-  void set_directed(bool directed);
-  // In either mode, held segments arrive only through deliver().
-  void hold(StreamId stream, bool held);
-  void hold_port(std::uint16_t port, bool held);  // both directions, including future connections
+  // Keeps the segments of present and future connections to `port` in flight, in both directions.
+  void hold_port(std::uint16_t port, bool held);
   // Returns the streams from one host to another by increasing ID. A connection exists until both
   // sockets are closed. The pointers are valid until the next non-const call.
   std::vector<const Stream*> streams(HostId from, HostId to) const;
   const Stream* find_stream(StreamId stream) const;  // null if it no longer exists
-  // Delivers the oldest segment, even on a blocked link. REQUIRES: there is one.
-  void deliver(StreamId stream);
-  // Delivers the next `count` bytes and any handshake before them, splitting a segment if needed.
-  // REQUIRES: that many bytes are in flight.
-  void deliver_bytes(StreamId stream, std::size_t count);
   // Fails both sockets with ECONNRESET, and discards the segments in flight.
   void reset(StreamId stream);
 

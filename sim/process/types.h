@@ -31,10 +31,9 @@ inline constexpr HostId kExternalHost = 0;  // the caller's end of Simulation::c
 inline constexpr std::int64_t kStartUnixSeconds = 1'700'000'000;
 
 struct Program {
-  std::string path;                           // a dynamically linked x86-64 glibc executable
-  std::vector<std::string> args = {};         // including argv[0]
-  std::vector<std::string> environment = {};  // "NAME=value"; nothing is inherited
-  std::string input = {};                     // the contents of standard input
+  std::string path;                    // a dynamically linked x86-64 glibc executable
+  std::vector<std::string> args = {};  // including argv[0]
+  std::string input = {};              // the contents of standard input
 };
 
 // The end of a program that the caller did not crash, or a fatal error in one of its children.
@@ -88,10 +87,9 @@ struct Segment {
 struct Stream {
   StreamId id = 0;
   HostId from = kExternalHost, to = kExternalHost;
-  std::uint16_t port = 0;        // the port to which the initiator connected
-  bool sender_closed = false;    // the sender has closed its socket or received a reset
-  bool receiver_closed = false;  // likewise; delivered data is discarded
-  bool held = false;
+  std::uint16_t port = 0;             // the port to which the initiator connected
+  bool sender_closed = false;         // the sender has closed its socket or received a reset
+  bool receiver_closed = false;       // likewise; delivered data is discarded
   std::list<Segment> in_flight = {};  // oldest first
 };
 

@@ -91,21 +91,16 @@ TEST_F(Guests, SeeStepsOfTheWallClockWithoutWaking) {
   EXPECT_PRED_FORMAT2(IsSubstring, "\n1699996400 ", sim_.output(host));
 }
 
-TEST_F(Guests, ReceiveOnlyWhatIsDeliveredInDirectedMode) {
-  sim_.set_directed(true);
+TEST_F(Guests, LoseHeldSegmentsInAReset) {
   const HostId server = start("serve"), client = start("send");
-  const StreamId stream = sim_.streams(client, server).at(0)->id;
-  sim_.deliver(stream);
-  sim_.deliver(reverse(stream));
-  sim_.advance(seconds(11));
-  EXPECT_EQ(sim_.find_stream(stream)->in_flight.front().bytes, "hello");
-  for (const std::size_t count : {3u, 5u}) {
-    sim_.deliver_bytes(stream, count);
-    sim_.settle();
-  }
-  sim_.reset(stream);
+  sim_.advance(seconds(1));
+  sim_.hold_port(80, true);
+  sim_.advance(seconds(10));
+  const Stream& stream = *sim_.streams(client, server).at(0);
+  ASSERT_EQ(stream.in_flight.size(), 1u);
+  sim_.reset(stream.id);
   sim_.settle();
-  EXPECT_EQ(sim_.output(server), "[hel][lohel]Connection reset by peer");
+  EXPECT_EQ(sim_.output(server), "[hello]Connection reset by peer");
 }
 
 TEST_F(Guests, CanBeIntercepted) {

@@ -110,7 +110,6 @@ void ServerGroup::start_all() {
     servers_ = started_->servers;
     return;
   }
-  simulation_.set_directed(true);      // the replay's connections have no latency
   simulation_.set_intercepting(true);  // connections that servers open go to the replay
   for (const ActorId node : model_.nodes()) {
     ReplayedServer& server = at(node);

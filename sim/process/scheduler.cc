@@ -1,10 +1,10 @@
-#include "sim/process/scheduler.h"
-
+// The processes and the event loop of a Simulation.
 #include <algorithm>
 #include <csignal>
 #include <cstring>
 
 #include "sim/base/assert.h"
+#include "sim/process/simulation.h"
 
 namespace slotlab::sim::process {
 namespace {
@@ -34,27 +34,11 @@ int encode_wait_status(const Termination& end) {
 
 void fail_simulation(const char* reason) { throw SimulationError(reason); }
 
-Scheduler::Scheduler(const SimulationOptions& options)
-    : pool_(GuestPool::create(options.debuggable, options.interrupt)),
-      kernel_(pool_->kernel()),
-      hang_cpu_time_(options.hang_cpu_time),
-      state_{Network(kernel_)} {
-  kernel_.start_unix_seconds = options.start_unix_seconds;
-  add_host();  // kExternalHost
-}
-
-HostId Scheduler::add_host() {
-  Machine& added = kernel_.create<Machine>();
-  kernel_.create_file(added, "").is_directory = true;
-  state_.hosts.push_back({kernel_.ref(added)});
-  return static_cast<HostId>(state_.hosts.size() - 1);
-}
-
-void Scheduler::start(HostId host, const Program& program) {
-  SIM_ASSERT(host != kExternalHost && state_.hosts.at(host).status == Status::down);
+void Simulation::start(HostId host, const Program& program) {
+  SIM_ASSERT(host != kExternalHost && hosts_.at(host).status == Status::down);
   std::unique_ptr<Guest> guest = pool_->load(program);
   Task& task = kernel_.create<Task>();
-  task.machine = state_.hosts[host].machine;
+  task.machine = hosts_[host].machine;
   task.pid = kernel_.next_pid++;
   File& input = kernel_.open(task.machine, File::Kind::input);
   kernel_.append(input.input, program.input.data(), program.input.size());
@@ -62,36 +46,36 @@ void Scheduler::start(HostId host, const Program& program) {
   task.files[1] = kernel_.ref(kernel_.open(task.machine, File::Kind::output));
   task.files[2] = kernel_.ref(kernel_.open(task.machine, File::Kind::output));
   processes_.push_back({host, kernel_.ref(task), std::move(guest)});
-  state_.hosts[host].status = Status::up;
-  network().set_powered(host, true);
+  hosts_[host].status = Status::up;
+  network_.set_powered(host, true);
   run_host(host);
 }
 
-void Scheduler::crash(HostId host, CrashKind kind) {
+void Simulation::crash(HostId host, CrashKind kind) {
   if (kind == CrashKind::power_loss) {
-    network().set_powered(host, false);
+    network_.set_powered(host, false);
     kernel_.drop_unsynced(machine(host));
   }
   for (std::size_t i = processes_.size(); i-- > 0;) {
     if (processes_[i].host == host) remove_process(i);
   }
-  state_.hosts.at(host).status = Status::down;
+  hosts_.at(host).status = Status::down;
 }
 
-void Scheduler::send_signal(HostId host, int signal) {
+void Simulation::send_signal(HostId host, int signal) {
   const auto it = std::ranges::find(processes_, host, &ScheduledProcess::host);
   SIM_ASSERT(it != processes_.end() && signal >= 1 && signal <= 64);
   kernel_[it->task].pending_signals |= std::uint64_t{1} << (signal - 1);
   ++machine(host).changes;
 }
 
-int Scheduler::pid(HostId host) const {
+int Simulation::pid(HostId host) const {
   const auto it = std::ranges::find(processes_, host, &ScheduledProcess::host);
   return it == processes_.end() ? 0 : it->guest->pid();
 }
 
-std::int64_t Scheduler::find_wake_time(const ScheduledProcess& process) {
-  if (state_.hosts[process.host].status != Status::up) return kNoDeadline;
+std::int64_t Simulation::find_wake_time(const ScheduledProcess& process) const {
+  if (hosts_[process.host].status != Status::up) return kNoDeadline;
   const Task& task = kernel_[process.task];
   const Machine& host = kernel_[task.machine];
   if (task.seen_changes != host.changes) return kernel_.now;
@@ -99,16 +83,16 @@ std::int64_t Scheduler::find_wake_time(const ScheduledProcess& process) {
   return std::max(kernel_.now, task.wake_time - host.clock_offset);
 }
 
-std::optional<Instant> Scheduler::next_due() {
+std::optional<Instant> Simulation::next_due() const {
   std::int64_t time = kNoDeadline;
-  if (network().find_next() != nullptr) time = static_cast<std::int64_t>(network().next_due().us);
+  if (network_.find_next() != nullptr) time = static_cast<std::int64_t>(network_.next_due().us);
   for (const ScheduledProcess& process : processes_) time = std::min(time, find_wake_time(process));
   if (time == kNoDeadline) return std::nullopt;
   return Instant{static_cast<std::uint64_t>(std::max(time, kernel_.now))};
 }
 
 // At equal times, processes precede segments, and older processes precede newer ones.
-bool Scheduler::step(Instant deadline) {
+bool Simulation::step(Instant deadline) {
   std::int64_t time = kNoDeadline;
   std::size_t next = 0;
   for (std::size_t i = 0; i < processes_.size() && time > kernel_.now; ++i) {
@@ -117,21 +101,21 @@ bool Scheduler::step(Instant deadline) {
       next = i;
     }
   }
-  const Stream* const stream = time > kernel_.now ? network().find_next() : nullptr;
+  const Stream* const stream = time > kernel_.now ? network_.find_next() : nullptr;
   const std::int64_t arrival =
-      stream == nullptr ? kNoDeadline : static_cast<std::int64_t>(network().next_due().us);
+      stream == nullptr ? kNoDeadline : static_cast<std::int64_t>(network_.next_due().us);
   const std::int64_t first = std::min(time, arrival);
   if (first == kNoDeadline || static_cast<std::uint64_t>(first) > deadline.us) return false;
   kernel_.now = std::max(kernel_.now, first);
   if (arrival < time) {
-    network().deliver(stream->id);
+    network_.deliver(stream->id);
   } else {
     activate(next);
   }
   return true;
 }
 
-void Scheduler::run_host(HostId host) {
+void Simulation::run_host(HostId host) {
   const auto is_runnable = [&](const ScheduledProcess& process) {
     return process.host == host && find_wake_time(process) == kernel_.now;
   };
@@ -142,56 +126,55 @@ void Scheduler::run_host(HostId host) {
   }
 }
 
-void Scheduler::flush(StreamId connection) {
-  const Stream& request = *network().find_stream(connection);
-  const Stream& reply = *network().find_stream(reverse(connection));
+void Simulation::flush(StreamId connection) {
+  const Stream& request = *network_.find_stream(connection);
+  const Stream& reply = *network_.find_stream(reverse(connection));
   while (!request.in_flight.empty() || !reply.in_flight.empty()) {
-    while (!request.in_flight.empty()) network().deliver(request.id);
-    while (!reply.in_flight.empty()) network().deliver(reply.id);
+    while (!request.in_flight.empty()) network_.deliver(request.id);
+    while (!reply.in_flight.empty()) network_.deliver(reply.id);
     run_host(request.to);
   }
 }
 
-void Scheduler::activate(std::size_t index) {
+void Simulation::activate(std::size_t index) {
   const ScheduledProcess& process = processes_[index];
-  ++state_.activations;
-  ++state_.hosts[process.host].activations;
+  ++hosts_[process.host].activations;
   std::optional<Termination> end = process.guest->run(process.task, hang_cpu_time_);
   handle_requests(process.host, process.guest.get());
   if (end) handle_termination(index, std::move(*end));
 }
 
-void Scheduler::handle_requests(HostId host, Guest* sender) {
+void Simulation::handle_requests(HostId host, Guest* sender) {
   for (Request request; kernel_.consume(kernel_.requests, &request, sizeof request) > 0;) {
     std::string payload(std::min(request.size, kernel_.requests.size()), '\0');
     kernel_.consume(kernel_.requests, payload.data(), payload.size());
     if (request.type == Request::Type::output) {
-      std::string& output = state_.hosts[host].output;
+      std::string& output = hosts_[host].output;
       output += payload;
       if (output.size() > kMaxOutputBytes) output.erase(0, output.size() - kMaxOutputBytes / 2);
     } else if (request.type == Request::Type::fork) {
       SIM_ASSERT(sender != nullptr);
       add_child(host, {request.object}, *sender);
     } else {
-      network().handle(host, request, std::move(payload));
+      network_.handle(host, request, std::move(payload));
     }
   }
 }
 
 // The child starts after a random delay, or as soon as anything happens on its host.
-void Scheduler::add_child(HostId host, Ref<Task> task, Guest& parent) {
-  const auto delay = static_cast<std::int64_t>(network().sample_latency().us);
+void Simulation::add_child(HostId host, Ref<Task> task, Guest& parent) {
+  const auto delay = static_cast<std::int64_t>(network_.sample_latency().us);
   kernel_[task].wake_time = kernel_.now + machine(host).clock_offset + delay;
   kernel_[task].seen_changes = machine(host).changes;
   processes_.push_back({host, task, parent.copy()});
 }
 
-void Scheduler::handle_termination(std::size_t index, Termination end) {
+void Simulation::handle_termination(std::size_t index, Termination end) {
   const Ref<Task> task = processes_[index].task;
   end.host = processes_[index].host;
   end.is_child = kernel_[task].parent_pid != 0;
   end.time = {static_cast<std::uint64_t>(kernel_.now)};
-  if (!end.is_child || is_fatal_error(end)) state_.terminations.push_back(end);
+  if (!end.is_child || is_fatal_error(end)) terminations_.push_back(end);
   if (!end.is_child) return crash(end.host, CrashKind::process_kill);
   for (const ScheduledProcess& process : processes_) {
     for (Task::Child& child : kernel_[process.task].children) {
@@ -202,7 +185,7 @@ void Scheduler::handle_termination(std::size_t index, Termination end) {
   remove_process(index);
 }
 
-void Scheduler::remove_process(std::size_t index) {
+void Simulation::remove_process(std::size_t index) {
   const HostId host = processes_[index].host;
   Task& task = kernel_[processes_[index].task];
   processes_.erase(processes_.begin() + static_cast<std::ptrdiff_t>(index));
@@ -213,17 +196,28 @@ void Scheduler::remove_process(std::size_t index) {
   handle_requests(host, nullptr);
 }
 
-std::shared_ptr<const Simulation::Snapshot> Scheduler::save() {
+struct Simulation::Snapshot {
+  const Kernel* origin;
+  std::string kernel;
+  Network network;
+  std::vector<HostState> hosts;
+  std::vector<Termination> terminations;
+  std::vector<ScheduledProcess> processes;
+};
+
+std::shared_ptr<const Simulation::Snapshot> Simulation::save() {
   std::string bytes(reinterpret_cast<const char*>(&kernel_), kernel_.used);
-  return std::make_shared<const Simulation::Snapshot>(
-      Simulation::Snapshot{&kernel_, std::move(bytes), state_, copy_processes(processes_)});
+  return std::make_shared<const Snapshot>(Snapshot{&kernel_, std::move(bytes), network_, hosts_,
+                                                   terminations_, copy_processes(processes_)});
 }
 
-void Scheduler::restore(const Simulation::Snapshot& snapshot) {
+void Simulation::restore(const Snapshot& snapshot) {
   SIM_ASSERT(snapshot.origin == &kernel_);
   processes_.clear();
   std::memcpy(static_cast<void*>(&kernel_), snapshot.kernel.data(), snapshot.kernel.size());
-  state_ = snapshot.state;
+  network_ = snapshot.network;
+  hosts_ = snapshot.hosts;
+  terminations_ = snapshot.terminations;
   processes_ = copy_processes(snapshot.processes);
 }
 

@@ -21,6 +21,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/process/guest_pool.h"
+#include "sim/process/network.h"
 #include "sim/process/types.h"
 #include "sim/system/actor.h"
 #include "sim/system/environment.h"
@@ -38,13 +40,23 @@ struct SimulationOptions {
   std::int64_t start_unix_seconds = kStartUnixSeconds;
 };
 
-class Scheduler;
+struct HostState {
+  Ref<Machine> machine;
+  Status status = Status::down;
+  std::string output = {};
+  std::uint64_t activations = 0;
+};
+
+struct ScheduledProcess {
+  HostId host;
+  Ref<Task> task;
+  std::unique_ptr<Guest> guest;
+};
 
 class Simulation {
  public:
   // ERRORS: throws SimulationError on platforms other than Linux on x86-64.
   explicit Simulation(const SimulationOptions& options = {});
-  ~Simulation();
   Simulation(const Simulation&) = delete;
   Simulation& operator=(const Simulation&) = delete;
 
@@ -151,7 +163,27 @@ class Simulation {
   std::uint64_t activation_count(HostId host) const;
 
  private:
-  std::unique_ptr<Scheduler> scheduler_;
+  Machine& machine(HostId host) const { return kernel_[hosts_.at(host).machine]; }
+  // Runs the next event. Returns false if there is none up to `deadline`.
+  bool step(Instant deadline);
+  // Delivers both directions of an immediate connection, and runs its host, until both are idle.
+  void flush(StreamId connection);
+  std::int64_t find_wake_time(const ScheduledProcess& process) const;
+  void run_host(HostId host);
+  void activate(std::size_t index);
+  void handle_requests(HostId host, Guest* sender);
+  void add_child(HostId host, Ref<Task> task, Guest& parent);
+  void handle_termination(std::size_t index, Termination end);
+  void remove_process(std::size_t index);
+
+  std::shared_ptr<GuestPool> pool_;
+  Duration hang_cpu_time_;
+  // A snapshot has a copy of each of the following.
+  Kernel& kernel_;
+  Network network_;
+  std::vector<HostState> hosts_;
+  std::vector<Termination> terminations_;
+  std::vector<ScheduledProcess> processes_;  // oldest first
 };
 
 }  // namespace slotlab::sim::process

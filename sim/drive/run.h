@@ -23,8 +23,8 @@ struct RunStep {
 enum class StopReason : std::uint8_t {
   no_enabled_action,  // No action is enabled, or none is scheduled.
   condition_met,      // The caller's stop condition returned true.
-  quiescent,          // Timed driver: nothing changed for the requested period.
-  horizon,            // Timed driver: the virtual time limit was reached.
+  quiescent,          // Nothing changed for the requested period.
+  horizon,            // The virtual time limit was reached.
   event_limit,        // The maximum number of events was reached.
 };
 std::string_view to_text(StopReason reason);  // For example, "no action is enabled".
@@ -37,9 +37,9 @@ using StepObserver = std::function<void(const World&, const RunStep&)>;
 struct RunResult {
   std::vector<RunStep> steps;  // Empty unless RecordOptions::keep_steps is set.
   std::uint64_t events = 0;    // Number of events executed, even if `steps` is empty.
-  Instant end;                 // Timed driver: the time at which the run stopped.
+  Instant end;                 // The time at which the run stopped.
   StopReason stop_reason = StopReason::no_enabled_action;
-  // Timed driver: indices in TimedOptions::plan of the events that were not enabled when due.
+  // Indices in TimedOptions::plan of the events that were not enabled when due.
   std::vector<std::size_t> skipped;
 };
 

@@ -78,23 +78,27 @@ class TimedDriver::Impl {
   }
 
   RunResult run(Duration length, const RecordOptions& record) {
-    Recorder recorder(world_, record);
-    recorder_ = &recorder;
-    const StopReason reason = run_until(saturating_add(now_, length));
-    recorder_ = nullptr;
-    RunResult result = recorder.finish(reason, now_);
+    RunResult result;
+    result.stop_reason = run_until(saturating_add(now_, length), record, result);
+    result.end = now_;
     result.skipped = std::exchange(skipped_, {});
     return result;
   }
 
-  void execute(Action action) {
-    const ActionContext context = prepare(action);
-    update_timers(action, context, world_.take(action));
+  World::Event execute(Action action, TraceLevel level) {
+    if (action.kind() == ActionKind::deliver) links_.take_head(action.a());
+    if (action.kind() == ActionKind::step || action.kind() == ActionKind::drop_reply) {
+      steps_.remove(action.actor(), action.b());
+    }
+    const std::uint64_t used_before = step_budget_used();
+    World::Event event = world_.take(action, level);
+    update_timers(action, event, step_budget_used() != used_before);
+    return event;
   }
 
   void call(ActorId from, ActorId to, MessagePtr message) {
-    const ActionContext context{.is_actor_step = false, .budget_used = step_budget_used()};
-    update_timers(make_step_action(from, 0), context, world_.call(from, to, std::move(message)));
+    const World::Event event = world_.call(from, to, std::move(message));
+    update_timers(make_step_action(from, 0), event, /*consumed_budget=*/false);
   }
 
   Instant now() const { return now_; }
@@ -103,10 +107,11 @@ class TimedDriver::Impl {
   }
 
  private:
-  StopReason run_until(Instant horizon) {
+  StopReason run_until(Instant horizon, const RecordOptions& record, RunResult& result) {
+    const bool needs_notes = record.keep_steps || record.observer;
     while (true) {
-      if (recorder_->should_stop()) return StopReason::condition_met;
-      if (recorder_->events() >= options_.max_events) return StopReason::event_limit;
+      if (record.until && record.until(world_)) return StopReason::condition_met;
+      if (result.events >= options_.max_events) return StopReason::event_limit;
       if (schedule_.empty()) return StopReason::no_enabled_action;
       const auto quiescent_at = quiescence_time();
       if (quiescent_at && *quiescent_at <= horizon && *quiescent_at < schedule_.next_time()) {
@@ -119,10 +124,12 @@ class TimedDriver::Impl {
       }
       const auto [handle, due] = schedule_.pop();
       now_ = handle.at;
-      if (const std::optional<Action> action = resolve(due)) {
-        const ActionContext context = prepare(*action);
-        update_timers(*action, context, recorder_->take(*action, now_));
-      }
+      const std::optional<Action> action = resolve(due);
+      if (!action) continue;
+      RunStep step{now_, execute(*action, needs_notes ? TraceLevel::notes : TraceLevel::none)};
+      ++result.events;
+      if (record.observer) record.observer(world_, step);
+      if (record.keep_steps) result.steps.push_back(std::move(step));
     }
   }
 
@@ -168,33 +175,18 @@ class TimedDriver::Impl {
                                               : action;
   }
 
-  struct ActionContext {
-    bool is_actor_step = false;
-    std::uint64_t budget_used = 0;
-  };
   // Returns the total usage of all step budgets.
   std::uint64_t step_budget_used() const {
     const std::vector<std::uint8_t>& used = world_.environment().steps_used;
     return std::accumulate(used.begin(), used.end(), std::uint64_t{0});
   }
 
-  // Removes the action's timer before the action is executed.
-  ActionContext prepare(Action action) {
-    const bool is_actor_step =
-        action.kind() == ActionKind::step || action.kind() == ActionKind::drop_reply;
-    if (action.kind() == ActionKind::deliver) links_.take_head(action.a());
-    if (is_actor_step) steps_.remove(action.actor(), action.b());
-    return {.is_actor_step = is_actor_step, .budget_used = step_budget_used()};
-  }
-
   // Updates the link, step and fault timers after an event.
-  void update_timers(Action action, const ActionContext& context, const World::Event& event) {
+  void update_timers(Action action, const World::Event& event, bool consumed_budget) {
     touched_ = event.touched;
-    if (context.is_actor_step) touched_.push_back(action.actor());
     std::sort(touched_.begin(), touched_.end());
     touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
 
-    const bool consumed_budget = step_budget_used() != context.budget_used;
     // A dropped reply is both a step and a fault.
     const bool fault = action.kind() != ActionKind::deliver && action.kind() != ActionKind::step;
     if (fault || consumed_budget) {
@@ -243,7 +235,6 @@ class TimedDriver::Impl {
 
   const TimedOptions options_;
   World& world_;
-  Recorder* recorder_ = nullptr;  // Set only during run().
   Instant now_;
   EventSchedule schedule_;
   LinkClocks links_;
@@ -266,7 +257,7 @@ RunResult TimedDriver::run(Duration length, const RecordOptions& record) {
   return impl_->run(length, record);
 }
 
-void TimedDriver::take(Action action) { impl_->execute(action); }
+void TimedDriver::take(Action action) { impl_->execute(action, TraceLevel::notes); }
 
 void TimedDriver::call(ActorId from, ActorId to, MessagePtr message) {
   impl_->call(from, to, std::move(message));

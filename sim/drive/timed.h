@@ -22,7 +22,6 @@
 #include <variant>
 #include <vector>
 
-#include "sim/drive/recorder.h"
 #include "sim/drive/run.h"
 #include "sim/time/instant.h"
 
@@ -33,6 +32,12 @@ namespace slotlab::sim {
 struct PlannedEvent {
   Instant at;
   std::variant<Fault, EventId> event;
+};
+
+struct RecordOptions {
+  bool keep_steps = true;  // If false, keep only the count.
+  StopCondition until;     // Optional.
+  StepObserver observer;   // Optional.
 };
 
 struct TimedOptions {

@@ -1,7 +1,7 @@
 // The interfaces of a system's participants, such as cluster nodes, operators and clients.
 //
 // A Process handles one input at a time (a message, an internal step, a crash) and appends its
-// outputs to `Effects`. The timed, random and replay drivers need nothing more.
+// outputs to `Effects`. The timed and replay drivers need nothing more.
 //
 // An Actor is a Process whose state can also be copied and compared. The exhaustive search keeps
 // one immutable instance per distinct local state and calls handlers on clones, once per (local

@@ -1,5 +1,5 @@
-// The mutable state of one simulated run: actors, environment and in-flight messages. The timed,
-// random and replay drivers operate on a World and differ only in which enabled action they take
+// The mutable state of one simulated run: actors, environment and in-flight messages. The timed
+// and replay drivers operate on a World and differ only in which enabled action they take
 // next. World and SystemSpace share the rules in System, so every run is a path in the state graph
 // that the exhaustive search explores.
 #pragma once

@@ -74,8 +74,8 @@ RC_GTEST_PROP(Drivers, RunsFollowStateGraphAndReplay, ()) {
   sim::SystemSpace space(compiled.system, compiled.properties);
   std::vector<std::uint32_t> state = space.intern_state(sim::World(compiled.system));
   sim::World random(compiled.system);
-  const sim::RunResult random_run = sim::run_random(
-      random, seed, /*max_steps=*/60, {.until = {}, .observer = make_edge_checker(space, state)});
+  const sim::RunResult random_run =
+      sim::run_random(random, seed, /*max_steps=*/60, make_edge_checker(space, state));
   RC_ASSERT(random_run.events > 0u);
   check_replay_round_trip(text, random_run, "random");
 

@@ -1,4 +1,4 @@
-// Checks that every run of the timed and random drivers is a path in the graph that the exhaustive
+// Checks that every timed or random run of a World is a path in the graph that the exhaustive
 // search explores. Each event must be an edge between the world's states before and after it, and
 // the edges that leave the new state must be exactly the world's enabled actions.
 #include <gtest/gtest.h>
@@ -142,8 +142,7 @@ TEST(DriverSoundness, EveryRandomRunIsAPathOfTheGraph) {
       const auto system = make_system(spec);
       PathChecker path(system);
       World world(system);
-      const RunResult result =
-          run_random(world, seed, /*max_steps=*/300, {.until = {}, .observer = path.observer()});
+      const RunResult result = run_random(world, seed, /*max_steps=*/300, path.observer());
       ASSERT_FALSE(HasFatalFailure());
       EXPECT_EQ(path.checked(), result.events);
       EXPECT_GT(result.events, 0u);

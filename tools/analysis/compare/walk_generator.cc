@@ -7,7 +7,7 @@
 #include "models/node/step_codes.h"
 #include "models/protocol/rules.h"
 #include "models/scenario/default_checks.h"
-#include "sim/drive/random.h"
+#include "sim/system/world.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/fuzz/scenario_generator.h"
 
@@ -160,11 +160,11 @@ std::string classify_event(const sim::EventId& id) {
 // Selects a kind of event by weight, then an event of that kind. Each walk has its own weights, as
 // in swarm testing. A uniform choice would spend most of a short walk on heartbeats.
 // SOURCE: Groce et al., Swarm Testing, ISSTA 2012.
-class SwarmChooser final : public sim::Chooser {
+class SwarmChooser {
  public:
   explicit SwarmChooser(std::uint64_t seed) : random_(sim::Random(seed).stream("walk")) {}
 
-  std::size_t choose(const sim::World& world, const std::vector<sim::Action>& enabled) override {
+  std::size_t choose(const sim::World& world, const std::vector<sim::Action>& enabled) {
     std::map<std::string, std::vector<std::size_t>> by_kind;
     for (std::size_t i = 0; i < enabled.size(); ++i) {
       const bool is_idle = is_idle_heartbeat(world, enabled[i]);
@@ -199,8 +199,11 @@ Walk generate_walk(std::uint64_t seed, const std::string& dialect, std::size_t e
   Walk walk{make_target(make_walk_scenario(seed, dialect), {}, SearchKind::full), {}};
   sim::World world(walk.target.system);
   SwarmChooser chooser(seed);
-  for (const sim::RunStep& step : sim::run_with_chooser(world, chooser, events, {}).steps) {
-    walk.actions.push_back(step.event.action);
+  while (walk.actions.size() < events) {
+    const std::vector<sim::Action> enabled = world.enabled_actions();
+    if (enabled.empty()) break;
+    walk.actions.push_back(enabled.at(chooser.choose(world, enabled)));
+    world.take(walk.actions.back());
   }
   return walk;
 }

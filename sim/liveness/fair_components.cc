@@ -2,77 +2,40 @@
 // without copying it. Each component is then checked for fairness.
 #include "sim/liveness/fair_components.h"
 
+#include <algorithm>
 #include <boost/graph/strong_components.hpp>
 #include <boost/iterator/counting_iterator.hpp>
-#include <boost/iterator/iterator_facade.hpp>
 #include <boost/property_map/property_map.hpp>
 
 namespace slotlab::sim {
 
 namespace {
 
-// The induced subgraph that is passed to Boost.Graph.
+// The view that is passed to Boost.Graph. A state that is not inside has no outgoing edges, so it
+// is on no cycle.
 struct Subgraph {
   const StateGraph& graph;
   const std::vector<std::uint8_t>& inside;
 };
 
-struct SubgraphEdge {
-  std::uint32_t from = 0;
-  std::uint32_t edge = 0;
-  bool operator==(const SubgraphEdge&) const = default;
-};
-
-// Iterates over a state's outgoing edges within the subgraph.
-class SubgraphEdgeIterator
-    : public boost::iterator_facade<SubgraphEdgeIterator, SubgraphEdge,
-                                    boost::forward_traversal_tag, SubgraphEdge> {
- public:
-  SubgraphEdgeIterator() = default;
-  SubgraphEdgeIterator(const Subgraph& subgraph, std::uint32_t from, std::uint32_t edge,
-                       std::uint32_t end)
-      : subgraph_(&subgraph), current_{from, edge}, end_(end) {
-    skip_outside();
-  }
-
- private:
-  friend class boost::iterator_core_access;
-  void increment() {
-    ++current_.edge;
-    skip_outside();
-  }
-  void skip_outside() {
-    while (current_.edge < end_ && subgraph_->inside[subgraph_->graph.target[current_.edge]] == 0)
-      ++current_.edge;
-  }
-  bool equal(const SubgraphEdgeIterator& other) const {
-    return current_.edge == other.current_.edge;
-  }
-  SubgraphEdge dereference() const { return current_; }
-
-  const Subgraph* subgraph_ = nullptr;
-  SubgraphEdge current_;
-  std::uint32_t end_ = 0;
-};
+using IndexIterator = boost::counting_iterator<std::uint32_t>;  // over states or edges
+using IndexRange = std::pair<IndexIterator, IndexIterator>;
 
 // Functions required by Boost.Graph's VertexListGraph and IncidenceGraph concepts.
-std::pair<boost::counting_iterator<std::uint32_t>, boost::counting_iterator<std::uint32_t>>
-vertices(const Subgraph& subgraph) {
-  return {boost::counting_iterator<std::uint32_t>(0),
-          boost::counting_iterator<std::uint32_t>(subgraph.graph.state_count())};
-}
+IndexRange vertices(const Subgraph& subgraph) { return {0u, subgraph.graph.state_count()}; }
 std::uint32_t num_vertices(const Subgraph& subgraph) { return subgraph.graph.state_count(); }
-std::pair<SubgraphEdgeIterator, SubgraphEdgeIterator> out_edges(std::uint32_t state,
-                                                                const Subgraph& subgraph) {
+IndexRange out_edges(std::uint32_t state, const Subgraph& subgraph) {
   const std::uint32_t end = subgraph.graph.first_edge[state + 1];
   const std::uint32_t begin = subgraph.inside[state] != 0 ? subgraph.graph.first_edge[state] : end;
-  return {SubgraphEdgeIterator(subgraph, state, begin, end),
-          SubgraphEdgeIterator(subgraph, state, end, end)};
+  return {begin, end};
 }
-std::uint32_t target(const SubgraphEdge& edge, const Subgraph& subgraph) {
-  return subgraph.graph.target[edge.edge];
+std::uint32_t target(std::uint32_t edge, const Subgraph& subgraph) {
+  return subgraph.graph.target[edge];
 }
-std::uint32_t source(const SubgraphEdge& edge, const Subgraph&) { return edge.from; }
+std::uint32_t source(std::uint32_t edge, const Subgraph& subgraph) {
+  const std::vector<std::uint32_t>& first = subgraph.graph.first_edge;
+  return static_cast<std::uint32_t>(std::ranges::upper_bound(first, edge) - first.begin() - 1);
+}
 std::uint32_t out_degree(std::uint32_t state, const Subgraph& subgraph) {
   const auto [begin, end] = out_edges(state, subgraph);
   return static_cast<std::uint32_t>(std::distance(begin, end));
@@ -85,12 +48,12 @@ std::uint32_t out_degree(std::uint32_t state, const Subgraph& subgraph) {
 template <>
 struct boost::graph_traits<slotlab::sim::Subgraph> {
   using vertex_descriptor = std::uint32_t;
-  using edge_descriptor = slotlab::sim::SubgraphEdge;
+  using edge_descriptor = std::uint32_t;
   using directed_category = boost::directed_tag;
   using edge_parallel_category = boost::allow_parallel_edge_tag;
   struct traversal_category : boost::vertex_list_graph_tag, boost::incidence_graph_tag {};
   using vertex_iterator = boost::counting_iterator<std::uint32_t>;
-  using out_edge_iterator = slotlab::sim::SubgraphEdgeIterator;
+  using out_edge_iterator = boost::counting_iterator<std::uint32_t>;
   using vertices_size_type = std::uint32_t;
   using edges_size_type = std::uint32_t;
   using degree_size_type = std::uint32_t;

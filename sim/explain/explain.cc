@@ -333,32 +333,25 @@ std::optional<std::vector<std::uint32_t>> find_cheapest_run(
   using QueueEntry = std::tuple<Cost, std::uint32_t>;
   const Cost infinite{kNoGraphIndex, kNoGraphIndex};
   std::vector<Cost> cost(graph.state_count(), infinite);
-  std::vector<std::uint32_t> parent_edge(graph.state_count(), kNoGraphIndex),
-      parent(graph.state_count(), kNoGraphIndex);
+  SearchTree tree(graph.state_count());
   std::priority_queue<QueueEntry, std::vector<QueueEntry>, std::greater<>> frontier;
   for (const std::uint32_t s : from) {
     cost[s] = {0, 0};
+    tree.add_root(s);
     frontier.emplace(cost[s], s);
   }
   while (!frontier.empty()) {
     const auto [current_cost, s] = frontier.top();
     frontier.pop();
     if (current_cost != cost[s]) continue;
-    if (targets[s] != 0) {
-      std::vector<std::uint32_t> edges;
-      for (std::uint32_t at = s; parent_edge[at] != kNoGraphIndex; at = parent[at])
-        edges.push_back(parent_edge[at]);
-      std::reverse(edges.begin(), edges.end());
-      return edges;
-    }
+    if (targets[s] != 0) return tree.list_edges_to(s);
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
       if (!can_traverse(graph, outcome, allowed, s, e)) continue;
       const Cost next{current_cost.first + graph.fault[graph.label[e]], current_cost.second + 1};
       const std::uint32_t to = graph.target[e];
       if (!(next < cost[to])) continue;
       cost[to] = next;
-      parent_edge[to] = e;
-      parent[to] = s;
+      tree.set_parent(to, s, e);
       frontier.emplace(next, to);
     }
   }

@@ -87,56 +87,45 @@ class Product {
     SIM_ASSERT(can_build_product(graph, orderings.size()),
                std::string("the product graph is too large"));
     for (std::size_t i = 0; i < orderings.size(); ++i) codes_ *= 3;
-    parent_.assign(std::size_t{graph.state_count()} * codes_, kNoGraphIndex);
-    parent_edge_.assign(parent_.size(), kNoGraphIndex);
   }
 
-  // Searches breadth-first and returns the first node for which stop(state, code) is true.
+  // Searches breadth-first and returns the edges to the first node with stop(state, code).
   template <class Stop>
-  std::optional<std::size_t> search(const Stop& stop) {
-    std::vector<std::size_t> frontier;
-    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) {
-      const std::size_t node = s * codes_;
-      parent_[node] = static_cast<std::uint32_t>(node);
-      frontier.push_back(node);
-    }
+  std::optional<std::vector<std::uint32_t>> search(const Stop& stop) const {
+    SearchTree tree(graph_.state_count() * codes_);
+    std::vector<std::uint32_t> frontier;
+    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) frontier.push_back(s * codes_);
+    for (const std::uint32_t node : frontier) tree.add_root(node);
     for (std::size_t i = 0; i < frontier.size(); ++i) {
-      const std::size_t node = frontier[i];
-      const auto s = static_cast<std::uint32_t>(node / codes_);
-      if (stop(s, node % codes_)) return node;
+      const std::uint32_t node = frontier[i];
+      const std::uint32_t s = node / codes_;
+      if (stop(s, node % codes_)) return tree.list_edges_to(node);
       for (std::uint32_t e = graph_.first_edge[s]; e < graph_.first_edge[s + 1]; ++e) {
         if (!can_traverse(graph_, outcome_, allowed_, s, e)) continue;
-        const std::size_t next = graph_.target[e] * codes_ + step(node % codes_, graph_.label[e]);
-        if (parent_[next] != kNoGraphIndex) continue;
-        parent_[next] = static_cast<std::uint32_t>(node);
-        parent_edge_[next] = e;
+        const std::uint32_t next = graph_.target[e] * codes_ + step(node % codes_, graph_.label[e]);
+        if (tree.contains(next)) continue;
+        tree.set_parent(next, node, e);
         frontier.push_back(next);
       }
     }
     return std::nullopt;
   }
 
-  bool holds(std::size_t code, std::size_t ordering) const {
+  bool holds(std::uint32_t code, std::size_t ordering) const {
     for (std::size_t i = 0; i < ordering; ++i) code /= 3;
     return code % 3 == 1;
   }
-  bool all_hold(std::size_t code) const {
+  bool all_hold(std::uint32_t code) const {
     for (std::size_t i = 0; i < orderings_.size(); ++i) {
       if (!holds(code, i)) return false;
     }
     return true;
   }
-  std::vector<std::uint32_t> path_to(std::size_t node) const {
-    std::vector<std::uint32_t> edges;
-    for (; parent_[node] != node; node = parent_[node]) edges.push_back(parent_edge_[node]);
-    std::reverse(edges.begin(), edges.end());
-    return edges;
-  }
 
  private:
-  std::size_t step(std::size_t code, LabelId label) const {
-    std::size_t next = code;
-    std::size_t digit_weight = 1;
+  std::uint32_t step(std::uint32_t code, LabelId label) const {
+    std::uint32_t next = code;
+    std::uint32_t digit_weight = 1;
     for (const Ordering& ordering : orderings_) {
       if (code / digit_weight % 3 == 0) {
         if (ordering.before == label) next += digit_weight;
@@ -151,9 +140,7 @@ class Product {
   const Outcome& outcome_;
   const LabelMask& allowed_;
   const std::vector<Ordering>& orderings_;
-  std::size_t codes_ = 1;
-  std::vector<std::uint32_t> parent_;       // Parent of each node; a root is its own parent.
-  std::vector<std::uint32_t> parent_edge_;  // Edge from the parent to each node.
+  std::uint32_t codes_ = 1;
 };
 
 }  // namespace
@@ -220,11 +207,9 @@ std::optional<std::vector<std::uint32_t>> find_run_satisfying(
     const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
     const std::vector<std::uint8_t>& targets, const std::vector<Ordering>& orderings) {
   Product product(graph, outcome, allowed, orderings);
-  const auto node = product.search([&](std::uint32_t state, std::size_t code) {
+  return product.search([&](std::uint32_t state, std::uint32_t code) {
     return targets[state] != 0 && product.all_hold(code);
   });
-  if (!node) return std::nullopt;
-  return product.path_to(*node);
 }
 
 bool groups_are_exact(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
@@ -232,7 +217,7 @@ bool groups_are_exact(const EventGraph& graph, const Outcome& outcome, const Lab
   std::vector<Ordering> all;
   for (const auto& group : groups) all.insert(all.end(), group.begin(), group.end());
   Product product(graph, outcome, allowed, all);
-  const auto predicts_violation = [&](std::size_t code) {
+  const auto predicts_violation = [&](std::uint32_t code) {
     std::size_t at = 0;
     for (const auto& group : groups) {
       bool holds = true;
@@ -242,7 +227,7 @@ bool groups_are_exact(const EventGraph& graph, const Outcome& outcome, const Lab
     }
     return false;
   };
-  return !product.search([&](std::uint32_t state, std::size_t code) {
+  return !product.search([&](std::uint32_t state, std::uint32_t code) {
     return (outcome.violating[state] != 0 && !predicts_violation(code)) ||
            (outcome.safe[state] != 0 && predicts_violation(code));
   });

@@ -13,36 +13,6 @@ namespace slotlab::sim {
 
 namespace {
 
-// Breadth-first search tree that stores each node's parent and incoming edge.
-struct BfsTree {
-  explicit BfsTree(std::size_t nodes)
-      : via(nodes, kNoGraphIndex), from(nodes, kNoGraphIndex), reached(nodes, 0) {}
-  std::vector<std::uint32_t> via;
-  std::vector<std::uint32_t> from;
-  std::vector<std::uint8_t> reached;
-
-  // The edges from a root of the tree to `node`; sets `root`.
-  std::vector<std::uint32_t> path_to(std::uint32_t node, std::uint32_t& root) const {
-    std::vector<std::uint32_t> edges;
-    for (; from[node] != kNoGraphIndex; node = from[node]) edges.push_back(via[node]);
-    std::reverse(edges.begin(), edges.end());
-    root = node;
-    return edges;
-  }
-};
-
-// Returns the depth of each state. One pass suffices because states are in breadth-first order.
-std::vector<std::uint32_t> compute_depths(const StateGraph& graph) {
-  std::vector<std::uint32_t> depth(graph.state_count(), kNoGraphIndex);
-  std::fill_n(depth.begin(), graph.initial_count, 0u);
-  for (std::uint32_t state = 0; state < graph.state_count(); ++state) {
-    for (const std::uint32_t next : graph.targets(state)) {
-      if (depth[next] == kNoGraphIndex) depth[next] = depth[state] + 1;
-    }
-  }
-  return depth;
-}
-
 // Builds a fair cycle through `start` within its component.
 class CycleBuilder {
  public:
@@ -56,8 +26,7 @@ class CycleBuilder {
         must_visit_(std::move(must_visit)),
         visited_(!must_visit_),
         satisfied_(graph.class_count, 1),
-        from_(graph.state_count(), kNoGraphIndex),
-        via_(graph.state_count(), kNoGraphIndex) {
+        tree_(graph.state_count()) {
     for (const std::uint32_t state : components.members(component_)) {
       for (const std::uint16_t fairness_class : graph.classes(state)) {
         if (fairness_class != kUnfair) satisfied_[fairness_class] = 0;
@@ -111,20 +80,20 @@ class CycleBuilder {
   // Appends a shortest non-empty path whose last edge satisfies `goal`. Returns its final state.
   std::uint32_t walk(std::uint32_t begin, const std::function<bool(std::uint32_t)>& goal) {
     std::vector<std::uint32_t> reached = {begin};
-    from_[begin] = begin;
+    tree_.add_root(begin);
     for (std::size_t i = 0; i < reached.size(); ++i) {
       const std::uint32_t state = reached[i];
       for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
         const std::uint32_t next = graph_.target[e];
         if (components_.component[next] != component_) continue;
         if (goal(e)) {
-          append_path(begin, state, e);
-          for (const std::uint32_t touched : reached) from_[touched] = kNoGraphIndex;
+          for (const std::uint32_t edge : tree_.list_edges_to(state)) append_edge(edge);
+          append_edge(e);
+          for (const std::uint32_t touched : reached) tree_.remove(touched);
           return next;
         }
-        if (from_[next] != kNoGraphIndex) continue;
-        from_[next] = state;
-        via_[next] = e;
+        if (tree_.contains(next)) continue;
+        tree_.set_parent(next, state, e);
         reached.push_back(next);
       }
     }
@@ -132,15 +101,10 @@ class CycleBuilder {
     return kNoGraphIndex;
   }
 
-  void append_path(std::uint32_t begin, std::uint32_t state, std::uint32_t last_edge) {
-    std::vector<std::uint32_t> path = {last_edge};
-    for (; state != begin; state = from_[state]) path.push_back(via_[state]);
-    std::reverse(path.begin(), path.end());
-    for (const std::uint32_t edge : path) {
-      edges_.push_back(edge);
-      if (graph_.fairness[edge] != kUnfair) satisfied_[graph_.fairness[edge]] = 1;
-      record_state(graph_.target[edge]);
-    }
+  void append_edge(std::uint32_t edge) {
+    edges_.push_back(edge);
+    if (graph_.fairness[edge] != kUnfair) satisfied_[graph_.fairness[edge]] = 1;
+    record_state(graph_.target[edge]);
   }
 
   const StateGraph& graph_;
@@ -150,8 +114,7 @@ class CycleBuilder {
   const std::function<bool(std::uint32_t)> must_visit_;
   bool visited_;
   std::vector<std::uint8_t> satisfied_;  // by class: taken or disabled somewhere on the cycle
-  std::vector<std::uint32_t> from_;      // by state: parent in the current walk()
-  std::vector<std::uint32_t> via_;
+  SearchTree tree_;                      // of the current walk()
   std::vector<std::uint32_t> edges_;
 };
 
@@ -166,20 +129,19 @@ void append_cycle(const StateGraph& graph, const FairComponents& components, std
 
 // Returns a shortest path from an initial state to `goal`.
 Lasso find_shortest_stem(const StateGraph& graph, std::uint32_t goal) {
-  BfsTree tree(graph.state_count());
-  std::fill_n(tree.reached.begin(), graph.initial_count, std::uint8_t{1});
-  for (std::uint32_t state = 0; tree.reached[goal] == 0; ++state) {
+  SearchTree tree(graph.state_count());
+  for (std::uint32_t state = 0; state < graph.initial_count; ++state) tree.add_root(state);
+  // No queue is needed, because the states are in breadth-first order.
+  for (std::uint32_t state = 0; !tree.contains(goal); ++state) {
     for (std::uint32_t e = graph.first_edge[state]; e < graph.first_edge[state + 1]; ++e) {
-      const std::uint32_t next = graph.target[e];
-      if (tree.reached[next] != 0) continue;
-      tree.reached[next] = 1;
-      tree.from[next] = state;
-      tree.via[next] = e;
+      if (!tree.contains(graph.target[e])) tree.set_parent(graph.target[e], state, e);
     }
   }
-  Lasso lasso;
-  lasso.edges = tree.path_to(goal, lasso.initial);
-  return lasso;
+  return {.initial = tree.find_root(goal), .edges = tree.list_edges_to(goal)};
+}
+
+std::uint32_t find_depth(const StateGraph& graph, std::uint32_t state) {
+  return static_cast<std::uint32_t>(find_shortest_stem(graph, state).edges.size());
 }
 
 }  // namespace
@@ -194,13 +156,12 @@ LivenessResult check_eventually_always(const StateGraph& graph, std::size_t prop
       bad[components.component[state]] = 1;
   }
   LivenessResult result;
-  const auto depth = compute_depths(graph);
   std::uint32_t entry = kNoGraphIndex;
   for (std::uint32_t state = 0; state < graph.state_count(); ++state) {
     if (bad[components.component[state]] == 0) continue;
     if (entry == kNoGraphIndex) entry = state;
     if (!fails(state)) continue;
-    if (result.states++ == 0) result.depth = depth[state];
+    if (result.states++ == 0) result.depth = find_depth(graph, state);
   }
   if (entry == kNoGraphIndex) return result;
   result.counterexample = find_shortest_stem(graph, entry);
@@ -225,11 +186,10 @@ class LeadsToCheck {
     LivenessResult result;
     result.vacuous = true;
     const auto avoids = find_avoiding_components();
-    const auto depth = compute_depths(graph_);
     for (std::uint32_t s = 0; s < graph_.state_count(); ++s) {
       if (graph_.holds(s, property_)) result.vacuous = false;
       if (!triggers(s) || avoids[components_.component[s]] == 0) continue;
-      if (result.states++ == 0) result.depth = depth[s];
+      if (result.states++ == 0) result.depth = find_depth(graph_, s);
     }
     if (result.states == 0) return result;
     result.counterexample = Lasso{};
@@ -262,31 +222,26 @@ class LeadsToCheck {
   // pending if it has held and Q has not held since. The search is breadth-first over pairs (state,
   // pending), encoded as 2 * state + pending.
   std::uint32_t find_stem(Lasso& lasso) const {
-    const std::size_t nodes = std::size_t{graph_.state_count()} * 2;
-    BfsTree tree(nodes);
-    std::vector<std::uint32_t> queue;
-    const auto reach = [&](std::uint32_t state, bool was_pending, std::uint32_t from,
-                           std::uint32_t via) {
+    const auto to_node = [&](std::uint32_t state, bool was_pending) {
       const bool is_pending = pending_[state] != 0 && (was_pending || triggers(state));
-      const std::uint32_t node = state * 2 + (is_pending ? 1 : 0);
-      if (tree.reached[node] != 0) return;
-      tree.reached[node] = 1;
-      tree.from[node] = from;
-      tree.via[node] = via;
-      queue.push_back(node);
+      return state * 2 + (is_pending ? 1 : 0);
     };
-    for (std::uint32_t s = 0; s < graph_.initial_count; ++s)
-      reach(s, false, kNoGraphIndex, kNoGraphIndex);
+    SearchTree tree(std::size_t{graph_.state_count()} * 2);
+    std::vector<std::uint32_t> queue;
+    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) queue.push_back(to_node(s, false));
+    for (const std::uint32_t node : queue) tree.add_root(node);
     for (std::size_t i = 0; i < queue.size(); ++i) {
       const std::uint32_t node = queue[i];
       const std::uint32_t state = node / 2;
       if (node % 2 == 1 && components_.is_in_fair_component(state)) {
-        lasso.edges = tree.path_to(node, lasso.initial);
-        lasso.initial /= 2;
+        lasso = {.initial = tree.find_root(node) / 2, .edges = tree.list_edges_to(node)};
         return state;
       }
       for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
-        reach(graph_.target[e], node % 2 == 1, node, e);
+        const std::uint32_t next = to_node(graph_.target[e], node % 2 == 1);
+        if (tree.contains(next)) continue;
+        tree.set_parent(next, node, e);
+        queue.push_back(next);
       }
     }
     SIM_ASSERT(false, "no Q-avoiding path found from a violating state");

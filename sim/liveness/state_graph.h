@@ -3,6 +3,7 @@
 // single-threaded pass over the Space, which is abandoned if it exceeds the budget.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <span>
@@ -41,6 +42,36 @@ struct StateGraph {
   bool goal_holds(std::uint32_t state, std::size_t property) const {
     return (bits[state] >> (kMaxProperties + property) & 1) != 0;
   }
+};
+
+// The parent and the incoming edge of each node that a graph search has reached.
+class SearchTree {
+ public:
+  explicit SearchTree(std::size_t nodes) : parent_(nodes, kNoGraphIndex), edge_(nodes) {}
+
+  bool contains(std::uint32_t node) const { return parent_[node] != kNoGraphIndex; }
+  void add_root(std::uint32_t node) { parent_[node] = node; }
+  void set_parent(std::uint32_t node, std::uint32_t parent, std::uint32_t edge) {
+    parent_[node] = parent;
+    edge_[node] = edge;
+  }
+  void remove(std::uint32_t node) { parent_[node] = kNoGraphIndex; }
+
+  // REQUIRES (both functions): contains(node).
+  std::uint32_t find_root(std::uint32_t node) const {
+    while (parent_[node] != node) node = parent_[node];
+    return node;
+  }
+  std::vector<std::uint32_t> list_edges_to(std::uint32_t node) const {
+    std::vector<std::uint32_t> edges;
+    for (; parent_[node] != node; node = parent_[node]) edges.push_back(edge_[node]);
+    std::ranges::reverse(edges);
+    return edges;
+  }
+
+ private:
+  std::vector<std::uint32_t> parent_;  // a root is its own parent
+  std::vector<std::uint32_t> edge_;
 };
 
 // Returns a clause that explains why graph construction was abandoned.

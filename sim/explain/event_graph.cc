@@ -14,28 +14,17 @@ namespace {
 constexpr std::uint32_t kLabelBudgetCheckInterval = 256;  // In states.
 
 // Assigns consecutive IDs to distinct event identities.
-class LabelInterner {
- public:
-  LabelInterner(EventGraph& graph, bool has_faults) : graph_(graph), has_faults_(has_faults) {}
-
-  LabelId intern(EventLabel event_label, ActionKind kind) {
-    const auto [at, inserted] =
-        ids_.try_emplace(event_label.id, static_cast<LabelId>(graph_.event_labels.size()));
-    if (inserted) {
-      graph_.event_labels.push_back(std::move(event_label));
-      graph_.kind.push_back(kind);
-      graph_.fault.push_back(has_faults_ && is_fault(kind) ? 1 : 0);
-    } else if (std::string& step = graph_.event_labels[at->second].step; step != event_label.step) {
-      step.clear();  // Ambiguous: two steps of the procedure send the same command.
-    }
-    return at->second;
+LabelId intern_label(EventLabel label, ActionKind kind, std::map<EventId, LabelId>& ids,
+                     EventGraph& graph) {
+  const auto [at, inserted] = ids.try_emplace(label.id, static_cast<LabelId>(ids.size()));
+  if (inserted) {
+    graph.event_labels.push_back(std::move(label));
+    graph.kind.push_back(kind);
+  } else if (std::string& step = graph.event_labels[at->second].step; step != label.step) {
+    step.clear();  // Ambiguous: two steps of the procedure send the same command.
   }
-
- private:
-  EventGraph& graph_;
-  bool has_faults_;
-  std::map<EventId, LabelId> ids_;
-};
+  return at->second;
+}
 
 // Reconstructs the states and labels the edges.
 void add_events(const Space& space, const EventGraphOptions& options, EventGraph& graph) {
@@ -47,7 +36,7 @@ void add_events(const Space& space, const EventGraphOptions& options, EventGraph
   };
   std::uint32_t stored = 0;
   for (const auto& state : space.initial()) store(stored++, state);
-  LabelInterner labels(graph, options.has_faults);
+  std::map<EventId, LabelId> ids;
   Successors successors;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
     if (s % kLabelBudgetCheckInterval == 0) options.budget.check();
@@ -58,13 +47,15 @@ void add_events(const Space& space, const EventGraphOptions& options, EventGraph
     for (const auto& entry : successors.entries) {
       graph.action.push_back(entry.action);
       graph.label.push_back(
-          labels.intern(space.describe(state, entry.action), entry.action.kind()));
+          intern_label(space.describe(state, entry.action), entry.action.kind(), ids, graph));
       if (graph.target[edge] == stored) {
         store(stored++, successor_state(state, successors, entry));
       }
       ++edge;
     }
   }
+  for (const ActionKind kind : graph.kind)
+    graph.fault.push_back(options.has_faults && is_fault(kind));
 }
 
 }  // namespace

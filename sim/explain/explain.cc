@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::size_t kMaxOrderingPairs = 200'000;  // Above this, `after` candidates are filtered.
 constexpr std::size_t kMaxDecisiveOrderings = 16;   // Limits FaultCase::decisive.
+constexpr std::size_t kMaxFaultSets = 100;          // Limits the candidate sets examined.
 
 // Explains the violations for one fault set. It first considers only the events up to the point of
 // no return. If those do not separate violating runs from safe ones, it considers complete runs.
@@ -192,57 +193,35 @@ class CaseExplainer {
   std::vector<std::uint32_t> violating_position_, safe_position_;  // Indexed by label.
 };
 
-// Enumerates the minimal fault sets that allow a violation, in order of size.
-class FaultSets {
- public:
-  FaultSets(const EventGraph& graph, const ExplainOptions& options)
-      : graph_(graph), options_(options) {
-    for (LabelId label = 0; label < graph.event_labels.size(); ++label) {
-      if (graph.fault[label] != 0) faults_.push_back(label);
+// Adds a case for each minimal fault set that allows a violation, in order of size. Returns false
+// if a limit ended the enumeration.
+bool add_fault_cases(const EventGraph& graph, const ExplainOptions& options,
+                     std::vector<FaultCase>& cases) {
+  std::size_t tried = 0;
+  std::queue<std::vector<LabelId>> sets;
+  sets.emplace();  // no faults
+  for (; !sets.empty(); sets.pop()) {
+    const std::vector<LabelId> set = sets.front();
+    const auto is_subset = [&](const FaultCase& known) {
+      return std::ranges::includes(set, known.faults);
+    };
+    if (std::ranges::any_of(cases, is_subset)) continue;
+    if (tried++ == kMaxFaultSets || options.budget.exhausted()) return false;
+    Outcome outcome =
+        compute_outcome(graph, options.property, options.violation_kind, allow_faults(graph, set));
+    if (outcome.any_violating) {
+      cases.push_back(CaseExplainer(graph, options, set, std::move(outcome)).explain());
+      if (options.budget.exhausted()) return false;  // the case may have been truncated
+      continue;
+    }
+    for (LabelId label = set.empty() ? 0 : set.back() + 1; label < graph.fault.size(); ++label) {
+      if (graph.fault[label] == 0) continue;
+      sets.push(set);
+      sets.back().push_back(label);
     }
   }
-
-  // Calls visit(set, outcome) for each minimal set. Returns false if a limit ended the enumeration.
-  template <class Visit>
-  bool for_each(const Visit& visit) {
-    std::vector<std::vector<LabelId>> sets = {{}};
-    while (!sets.empty()) {
-      std::vector<std::vector<LabelId>> larger;
-      for (const auto& set : sets) {
-        if (is_superset(set)) continue;
-        if (tried_++ == options_.max_fault_sets || options_.budget.exhausted()) return false;
-        Outcome outcome = compute_outcome(graph_, options_.property, options_.violation_kind,
-                                          allow_faults(graph_, set));
-        if (outcome.any_violating) {
-          minimal_.push_back(set);
-          visit(set, std::move(outcome));
-          if (options_.budget.exhausted()) return false;  // the visit may have been truncated
-          continue;
-        }
-        for (const LabelId fault : faults_) {
-          if (!set.empty() && fault <= set.back()) continue;
-          larger.push_back(set);
-          larger.back().push_back(fault);
-        }
-      }
-      sets = std::move(larger);
-    }
-    return true;
-  }
-
- private:
-  bool is_superset(const std::vector<LabelId>& set) const {
-    return std::any_of(minimal_.begin(), minimal_.end(), [&](const auto& subset) {
-      return std::includes(set.begin(), set.end(), subset.begin(), subset.end());
-    });
-  }
-
-  const EventGraph& graph_;
-  const ExplainOptions& options_;
-  std::vector<LabelId> faults_;
-  std::vector<std::vector<LabelId>> minimal_;
-  std::size_t tried_ = 0;
-};
+  return true;
+}
 
 std::vector<std::uint32_t> path_states(const EventGraph& graph,
                                        const std::vector<std::uint32_t>& run) {
@@ -372,11 +351,7 @@ std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions
   std::sort(
       explanation.unavoidable.begin(), explanation.unavoidable.end(),
       [&](LabelId a, LabelId b) { return std::pair(position[a], a) < std::pair(position[b], b); });
-  explanation.cases_complete =
-      FaultSets(graph, options).for_each([&](const auto& faults, Outcome case_outcome) {
-        explanation.cases.push_back(
-            CaseExplainer(graph, options, faults, std::move(case_outcome)).explain());
-      });
+  explanation.cases_complete = add_fault_cases(graph, options, explanation.cases);
   check_combined_cases(graph, outcome, all, explanation);
   return explanation;
 }

@@ -57,7 +57,6 @@ struct ExplainOptions {
   std::size_t property = 0;
   ViolationKind violation_kind = ViolationKind::permanent;
   std::optional<std::vector<std::uint32_t>> run = {};  // Edges from initial state 0.
-  std::size_t max_fault_sets = 100;                    // Limit on the candidate sets examined.
   Budget budget = {};
 };
 

@@ -27,29 +27,15 @@ std::uint32_t executing_actor(Action action, const System& system) {
   }
 }
 
-// Executes actions in a state space, skipping those that are not enabled.
-class ActionReplayer {
- public:
-  ActionReplayer(const Space& space, std::size_t initial, const Budget* budget = nullptr)
-      : space_(space), state_(space.initial()[initial]) {
-    successors_.budget = budget;
-  }
-
-  bool take(Action action) {
-    successors_.clear();
-    space_.expand(state_, space_.fingerprint(state_), successors_);
-    const auto at = std::ranges::find(successors_.entries, action, &Successors::Entry::action);
-    if (at == successors_.entries.end()) return false;
-    state_ = successor_state(state_, successors_, *at);
-    return true;
-  }
-  const State& state() const { return state_; }
-
- private:
-  const Space& space_;
-  State state_;
-  Successors successors_;
-};
+// Applies `action` to `state`, or returns false if it is not enabled. Overwrites `successors`.
+bool try_take(const Space& space, State& state, Action action, Successors& successors) {
+  successors.clear();
+  space.expand(state, space.fingerprint(state), successors);
+  const auto at = std::ranges::find(successors.entries, action, &Successors::Entry::action);
+  if (at == successors.entries.end()) return false;
+  state = successor_state(state, successors, *at);
+  return true;
+}
 
 bool holds(const Space& space, const State& state, std::size_t property) {
   return (space.check(state) >> property & 1) != 0;
@@ -124,13 +110,15 @@ class Shrinker {
   bool try_run(const std::vector<Action>& actions, std::size_t cycle_start) {
     Run run{.initial = best_.initial, .actions = {}};
     options_.budget.check();
-    ActionReplayer replayer(space_, best_.initial, &options_.budget);
+    State state = space_.initial()[best_.initial];
+    Successors successors;
+    successors.budget = &options_.budget;
     const bool truncates =
         !options_.accept && space_.property_modality(options_.property) == Modality::always;
     for (std::size_t i = 0; i < actions.size(); ++i) {
       if (i == cycle_start) run.cycle_start = run.actions.size();
-      if (replayer.take(actions[i])) run.actions.push_back(actions[i]);
-      if (truncates && !holds(space_, replayer.state(), options_.property)) break;
+      if (try_take(space_, state, actions[i], successors)) run.actions.push_back(actions[i]);
+      if (truncates && !holds(space_, state, options_.property)) break;
     }
     if (!(cost(run) < cost_)) return false;
     auto part = extract_counterexample(space_, run, options_.property);

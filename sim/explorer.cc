@@ -234,9 +234,7 @@ class Exploration {
       return;
     StateGraph graph;
     std::string reason;
-    if (options_.skip_liveness) {
-      reason = "liveness was not checked in this search";
-    } else if (!result_.complete) {
+    if (!result_.complete) {
       reason = "the search stopped " + describe_search_stop(*result_.stopped_by) +
                ", and this property needs the complete state graph";
     } else {

@@ -27,7 +27,7 @@ LevelSearch::LevelSearch(const Space& space, const ExploreOptions& options, std:
     if (modality == Modality::always) always_ |= bit;
     if (modality == Modality::sometimes) sometimes_ |= bit;
     if (modality == Modality::eventually_always || modality == Modality::leads_to) {
-      needs_whole_graph_ = !options.skip_liveness;
+      needs_whole_graph_ = true;
     }
   }
 }

@@ -34,9 +34,6 @@ struct ExploreOptions {
   // Stop at the end of a level once every always property is violated and every sometimes property
   // is reached. Has no effect if there are no such properties or liveness must be checked.
   bool stop_when_decided = false;
-  // Leave eventually_always and leads_to properties inconclusive. Checking them takes a second pass
-  // and about 10 bytes per transition.
-  bool skip_liveness = false;
   // Connects the single-threaded processes of a distributed search. Null for a single process.
   Communicator* communicator = nullptr;
   // Called about twice a second from the calling thread.

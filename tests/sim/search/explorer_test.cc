@@ -213,20 +213,6 @@ TEST(Explorer, StopsWhenDecidedAtTheEndOfALevel) {
   EXPECT_EQ(full.properties[2].verdict, Verdict::holds);
 }
 
-TEST(Explorer, SkipsLivenessOnRequest) {
-  GraphSpace space = chain(50);
-  space.properties = {
-      {.name = "converges",
-       .modality = Modality::eventually_always,
-       .holds_in = {50},
-       .then_in = {}},
-      {.name = "at 5", .modality = Modality::sometimes, .holds_in = {5}, .then_in = {}}};
-  const ExploreResult result = explore(space, {.stop_when_decided = true, .skip_liveness = true});
-  EXPECT_EQ(result.stopped_by, StopCause::decided);
-  EXPECT_EQ(result.properties[0].verdict, Verdict::inconclusive);
-  EXPECT_EQ(result.properties[0].explanation, "liveness was not checked in this search");
-}
-
 TEST(Explorer, RestartsUntilReductionsAreValid) {
   GraphSpace space = diamond();
   space.rounds_needed = 3;

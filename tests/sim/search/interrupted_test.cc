@@ -33,7 +33,7 @@ Property make_received_property(const char* name, Modality modality, std::size_t
 }
 
 // Three actors exchange heartbeats, and one may crash and lose its state (about 5,000 states). For
-// each modality, one property holds and one is violated.
+// `always` and `sometimes`, one property holds and one is violated.
 class InterruptibleSpace : public SystemSpace {
  public:
   // `interrupt` is called before each expansion that is subject to a budget.
@@ -42,11 +42,7 @@ class InterruptibleSpace : public SystemSpace {
                     {make_received_property("always 0", Modality::always, 0),
                      make_received_property("always 1", Modality::always, 1),
                      make_received_property("reaches 4", Modality::sometimes, 4),
-                     make_received_property("reaches 5", Modality::sometimes, 5),
-                     make_received_property("converges", Modality::eventually_always, 2),
-                     make_received_property("converges to 4", Modality::eventually_always, 4),
-                     make_received_property("leads to 4", Modality::leads_to, 1, 4),
-                     make_received_property("leads to 5", Modality::leads_to, 1, 5)}),
+                     make_received_property("reaches 5", Modality::sometimes, 5)}),
         interrupt_(std::move(interrupt)) {}
   void expand(std::span<const std::uint32_t> state, const Fingerprint& fingerprint,
               Successors& out) const override {
@@ -66,7 +62,7 @@ class InterruptibleSpace : public SystemSpace {
 
 TEST(InterruptedSearch, ContinuesWithAnyThreadCount) {
   InterruptibleSpace uninterrupted;
-  const ExploreResult expected = explore(uninterrupted, {.skip_liveness = true});
+  const ExploreResult expected = explore(uninterrupted, {});
   EXPECT_TRUE(expected.complete);
   EXPECT_GT(expected.states, 4000u);
   for (const unsigned threads : {1u, 2u, 3u}) {
@@ -75,8 +71,7 @@ TEST(InterruptedSearch, ContinuesWithAnyThreadCount) {
       InterruptibleSpace space([&] {
         if (++count % interval == 0) throw BudgetExceeded{StopCause::interrupt};
       });
-      const ExploreResult result =
-          explore(space, {.threads = threads, .parallel_threshold = 100, .skip_liveness = true});
+      const ExploreResult result = explore(space, {.threads = threads, .parallel_threshold = 100});
       EXPECT_GT(count, static_cast<int>(expected.states));
       expect_same_result(result, expected);
       for (std::size_t i = 0; i < expected.statistics.size(); ++i) {
@@ -107,7 +102,7 @@ TEST(SearchProgress, IsReportedFromTheCallingThreadOnly) {
     if (++expansions != 100) return;
     for (const os::Stopwatch delay; delay.seconds() < 0.6;) std::this_thread::yield();
   });
-  ExploreOptions options{.threads = 3, .parallel_threshold = 1, .skip_liveness = true};
+  ExploreOptions options{.threads = 3, .parallel_threshold = 1};
   options.progress = [&, caller = std::this_thread::get_id()](const Progress& progress) {
     EXPECT_EQ(std::this_thread::get_id(), caller);
     EXPECT_GT(progress.states, 0u);

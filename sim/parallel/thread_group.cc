@@ -52,24 +52,17 @@ Communicator& ThreadGroup::rank(unsigned rank) { return *ranks_[rank]; }
 void ThreadGroup::run(const std::function<void(unsigned)>& task) {
   arrived_ = 0;
   failed_ = false;
-  failure_ = nullptr;
   pool_.run(size(), [&](std::size_t rank) {
     try {
       task(static_cast<unsigned>(rank));
     } catch (const Cancelled&) {  // another rank has failed
     } catch (...) {
-      fail(std::current_exception());
+      failed_ = true;
+      ++generation_;
+      generation_.notify_all();
+      throw;
     }
   });
-  if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
-}
-
-void ThreadGroup::fail(std::exception_ptr failure) {
-  const std::lock_guard lock(failure_mutex_);
-  if (!failure_) failure_ = std::move(failure);
-  failed_ = true;
-  ++generation_;
-  generation_.notify_all();
 }
 
 void ThreadGroup::wait_at_barrier() {

@@ -2,10 +2,8 @@
 #pragma once
 
 #include <atomic>
-#include <exception>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "sim/parallel/communicator.h"
@@ -30,15 +28,12 @@ class ThreadGroup {
   struct Cancelled {};  // thrown at a barrier after another rank has failed
 
   void wait_at_barrier();  // blocks until all ranks have arrived
-  void fail(std::exception_ptr failure);
 
   WorkerPool pool_;
   std::vector<std::unique_ptr<ThreadCommunicator>> ranks_;
   std::atomic<std::uint32_t> arrived_{0};
   std::atomic<std::uint32_t> generation_{0};  // incremented to release the barrier
   std::atomic<bool> failed_{false};
-  std::mutex failure_mutex_;
-  std::exception_ptr failure_;
 };
 
 }  // namespace slotlab::sim

@@ -86,15 +86,15 @@ void SystemSpace::compute_missing(std::string_view missing) {
 
 PropertyBits SystemSpace::check(std::span<const std::uint32_t> state) const {
   SystemTables& tables = *tables_;
-  for (;;) {
-    {
-      const std::shared_lock lock(tables.mutex);
-      const auto found = tables.checks.find(tables.check_key(state));
-      if (found != tables.checks.end()) return found->second;
-    }
-    const std::lock_guard lock(tables.mutex);
-    tables.compute({.kind = CacheMiss::Kind::check}, state);
+  {
+    const std::shared_lock lock(tables.mutex);
+    const auto found = tables.checks.find(tables.check_key(state));
+    if (found != tables.checks.end()) return found->second;
   }
+  const std::lock_guard lock(tables.mutex);
+  const PropertyBits bits = tables.evaluate_properties(state);
+  tables.checks.emplace(tables.check_key(state), bits);
+  return bits;
 }
 
 std::size_t SystemSpace::property_count() const { return tables_->properties.size(); }

@@ -382,9 +382,6 @@ void SystemTables::compute(const CacheMiss& miss, std::span<const std::uint32_t>
     case CacheMiss::Kind::filter:
       compute_filter(miss.link, miss.a, miss.b);
       break;
-    case CacheMiss::Kind::check:
-      checks.emplace(check_key(state), evaluate_properties(state));
-      break;
     default:
       break;
   }

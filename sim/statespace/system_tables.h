@@ -127,8 +127,7 @@ struct CacheMiss {
     fast_path,
     faults,
     push,
-    filter,
-    check,
+    filter
   };
   Kind kind = Kind::none;
   ActorId actor = kNoActor;

@@ -5,14 +5,7 @@
 #include <cmath>
 
 namespace slotlab {
-std::string format_number(std::uint64_t n) {
-  std::string text = std::to_string(n);
-  for (std::size_t position = text.size(); position > 3;) {
-    position -= 3;
-    text.insert(position, ",");
-  }
-  return text;
-}
+std::string format_number(std::uint64_t n) { return fmt::format("{}", fmt::group_digits(n)); }
 
 std::string format_bytes(std::uint64_t n) {
   if (n < 1024) return fmt::format("{} B", n);

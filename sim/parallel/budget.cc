@@ -1,27 +1,15 @@
 #include "sim/parallel/budget.h"
 
+#include <array>
+
 #include "sim/os/memory.h"
 
 namespace slotlab::sim {
 
 const char* to_text(StopCause cause) {
-  switch (cause) {
-    case StopCause::interrupt:
-      return "interrupt";
-    case StopCause::time:
-      return "time";
-    case StopCause::memory:
-      return "memory";
-    case StopCause::depth:
-      return "depth";
-    case StopCause::states:
-      return "states";
-    case StopCause::decided:
-      return "decided";
-    case StopCause::delays:
-      return "delays";
-  }
-  return "";
+  constexpr std::array kNames = {"interrupt", "time",    "memory", "depth",
+                                 "states",    "decided", "delays"};
+  return kNames.at(static_cast<std::size_t>(cause));
 }
 
 std::optional<StopCause> Budget::exhausted() const {

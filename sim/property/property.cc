@@ -3,27 +3,15 @@
 namespace slotlab::sim {
 
 std::vector<Fact> collect_local_views(const SystemView& view) {
+  constexpr std::string_view kStatusNames[] = {"up", kPaused, "down", "permanently down"};
   std::vector<Fact> facts;
   const System& system = view.system();
   for (std::size_t a = 0; a < system.actor_count(); ++a) {
     const std::size_t first = facts.size();
-    const auto add_status = [&](std::string_view text) {
+    if (const Status status = view.environment().status[a]; status != Status::up) {
+      const std::string text(kStatusNames[static_cast<std::size_t>(status)]);
       facts.push_back(
-          {.subject = std::string(kStatus), .value = std::string(text), .text = std::string(text)});
-      facts.back().essential = true;
-    };
-    switch (view.environment().status[a]) {
-      case Status::up:
-        break;
-      case Status::paused:
-        add_status(kPaused);
-        break;
-      case Status::down:
-        add_status("down");
-        break;
-      case Status::permanently_down:
-        add_status("permanently down");
-        break;
+          {.subject = std::string(kStatus), .value = text, .text = text, .essential = true});
     }
     for (Fact& fact : view.process(ActorId{static_cast<std::uint8_t>(a)}).local_view()) {
       facts.push_back(std::move(fact));

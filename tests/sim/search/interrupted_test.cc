@@ -16,8 +16,7 @@ namespace interrupted_test {
 
 using namespace toys;
 
-Property make_received_property(const char* name, Modality modality, std::size_t p,
-                                std::size_t q = 0) {
+Property make_received_property(const char* name, Modality modality, std::size_t p) {
   const auto received_at_least = [](std::size_t count) {
     return [count](const SystemView& view) {
       return as<HeartbeatSender>(view, 0).sender_count() +
@@ -28,7 +27,7 @@ Property make_received_property(const char* name, Modality modality, std::size_t
   return {.name = name,
           .modality = modality,
           .holds = received_at_least(p),
-          .then = received_at_least(q),
+          .then = nullptr,
           .explain = nullptr};
 }
 

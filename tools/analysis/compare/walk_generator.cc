@@ -7,6 +7,7 @@
 #include "models/node/step_codes.h"
 #include "models/protocol/rules.h"
 #include "models/scenario/default_checks.h"
+#include "sim/random/random.h"
 #include "sim/system/world.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/fuzz/scenario_generator.h"

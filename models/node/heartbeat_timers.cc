@@ -85,11 +85,9 @@ std::string format_heartbeat_step(const NodeState&, const NodeSettings& settings
 
 }  // namespace
 
-std::span<const TimerHandler> heartbeat_steps() {
-  static constexpr TimerHandler kHandlers[] = {
-      {StepKind::heartbeat, enable_heartbeats, send_heartbeat, format_heartbeat_step},
-      {StepKind::ping, enable_pings, send_heartbeat, format_heartbeat_step}};
-  return kHandlers;
+std::vector<TimerHandler> heartbeat_steps() {
+  return {{StepKind::heartbeat, enable_heartbeats, send_heartbeat, format_heartbeat_step},
+          {StepKind::ping, enable_pings, send_heartbeat, format_heartbeat_step}};
 }
 
 void ping_all_peers(Context& context) {

@@ -1,13 +1,13 @@
 // Timers that send each peer a PING or a merged heartbeat, and the initial PINGs after startup.
 #pragma once
 
-#include <span>
+#include <vector>
 
 #include "models/node/handlers.h"
 
 namespace slotlab::node {
 
-std::span<const TimerHandler> heartbeat_steps();
+std::vector<TimerHandler> heartbeat_steps();
 
 // Sends PING to every known peer. A server does this on its first cron tick, before its peers
 // detect that it has restarted.

@@ -31,7 +31,7 @@ namespace slotlab::node {
 namespace {
 
 struct Module {
-  std::span<const TimerHandler> (*steps)() = nullptr;
+  std::vector<TimerHandler> (*steps)() = nullptr;
   std::vector<MessageHandler> (*messages)() = nullptr;
   std::vector<CommandSpec> (*commands)() = nullptr;
 };

@@ -47,10 +47,8 @@ void invalidate_replica_data(NodeState& state, const NodeSettings& settings) {
   state.memory.data_too_old = settings.replica_validity_factor != 0;
 }
 
-std::span<const TimerHandler> replica_validity_steps() {
-  static constexpr TimerHandler kHandlers[] = {
-      {StepKind::validity_timeout, enable_validity_timeout, expire_data, format_validity_step}};
-  return kHandlers;
+std::vector<TimerHandler> replica_validity_steps() {
+  return {{StepKind::validity_timeout, enable_validity_timeout, expire_data, format_validity_step}};
 }
 
 }  // namespace slotlab::node

@@ -10,6 +10,6 @@ namespace slotlab::node {
 // SOURCE: Redis 7.0.15, repl_down_since in src/replication.c.
 void invalidate_replica_data(NodeState& state, const NodeSettings& settings);
 
-std::span<const TimerHandler> replica_validity_steps();
+std::vector<TimerHandler> replica_validity_steps();
 
 }  // namespace slotlab::node

@@ -354,12 +354,10 @@ std::size_t count_setslot_replicas(const NodeState& state) {
   return count;
 }
 
-std::span<const TimerHandler> replication_steps() {
-  static constexpr TimerHandler kHandlers[] = {
-      {StepKind::full_sync, enable_sync, request_sync, format_sync_step},
-      {StepKind::load_snapshot, enable_loading, finish_loading, format_loading_step},
-      {StepKind::detached, enable_detach, drop_replica, format_detach_step}};
-  return kHandlers;
+std::vector<TimerHandler> replication_steps() {
+  return {{StepKind::full_sync, enable_sync, request_sync, format_sync_step},
+          {StepKind::load_snapshot, enable_loading, finish_loading, format_loading_step},
+          {StepKind::detached, enable_detach, drop_replica, format_detach_step}};
 }
 
 std::vector<MessageHandler> replication_messages() {

@@ -56,7 +56,7 @@ bool has_reached_paused_offset(const NodeState& state);
 std::size_t count_setslot_replicas(const NodeState& state);
 
 // Handlers for sync and disconnection. commands/replicated_setslot.h receives the stream.
-std::span<const TimerHandler> replication_steps();
+std::vector<TimerHandler> replication_steps();
 std::vector<MessageHandler> replication_messages();
 
 // The result of apply_replicated(). For `run_setslot`, the caller must run and acknowledge the

@@ -46,10 +46,8 @@ std::string format_unpause_step(const NodeState&, const NodeSettings&, sim::Step
 
 }  // namespace
 
-std::span<const TimerHandler> client_pause_steps() {
-  static constexpr TimerHandler kHandlers[] = {
-      {StepKind::unpause, enable_unpause, unpause, format_unpause_step}};
-  return kHandlers;
+std::vector<TimerHandler> client_pause_steps() {
+  return {{StepKind::unpause, enable_unpause, unpause, format_unpause_step}};
 }
 
 std::vector<CommandSpec> client_pause_commands() {

@@ -5,7 +5,7 @@
 
 namespace slotlab::node {
 
-std::span<const TimerHandler> client_pause_steps();
+std::vector<TimerHandler> client_pause_steps();
 std::vector<CommandSpec> client_pause_commands();
 
 }  // namespace slotlab::node

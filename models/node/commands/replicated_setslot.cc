@@ -125,10 +125,9 @@ void apply_stream(Context& context, const std::vector<protocol::StreamEntry>& en
   }
 }
 
-std::span<const TimerHandler> replicated_setslot_steps() {
-  static constexpr TimerHandler kHandlers[] = {{StepKind::setslot_timeout, enable_setslot_timeouts,
-                                                on_setslot_timeout, format_setslot_timeout}};
-  return kHandlers;
+std::vector<TimerHandler> replicated_setslot_steps() {
+  return {{StepKind::setslot_timeout, enable_setslot_timeouts, on_setslot_timeout,
+           format_setslot_timeout}};
 }
 
 std::vector<MessageHandler> replicated_setslot_messages() {

@@ -4,7 +4,6 @@
 // receives the other replicated commands.
 #pragma once
 
-#include <span>
 #include <vector>
 
 #include "models/node/handlers.h"
@@ -12,7 +11,7 @@
 
 namespace slotlab::node {
 
-std::span<const TimerHandler> replicated_setslot_steps();
+std::vector<TimerHandler> replicated_setslot_steps();
 std::vector<MessageHandler> replicated_setslot_messages();
 
 // Executes a SETSLOT that the replicas have acknowledged, and replies. While writes are paused, it

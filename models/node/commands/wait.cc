@@ -110,10 +110,9 @@ std::string format_wait_timeout_step(const NodeState& state, const NodeSettings&
 
 }  // namespace
 
-std::span<const TimerHandler> wait_steps() {
-  static constexpr TimerHandler kHandlers[] = {
+std::vector<TimerHandler> wait_steps() {
+  return {
       {StepKind::wait_timeout, enable_wait_timeouts, on_wait_timeout, format_wait_timeout_step}};
-  return kHandlers;
 }
 
 std::vector<CommandSpec> wait_commands() {

@@ -3,14 +3,13 @@
 // command, and the acknowledgement can be delayed like any other message.
 #pragma once
 
-#include <span>
 #include <vector>
 
 #include "models/node/handlers.h"
 
 namespace slotlab::node {
 
-std::span<const TimerHandler> wait_steps();
+std::vector<TimerHandler> wait_steps();
 std::vector<CommandSpec> wait_commands();
 
 // Parses a timeout in milliseconds, and limits it to about 30 years. Returns the error reply for

@@ -295,70 +295,69 @@ std::string format_replica_migration_step(StateRef, SettingsRef settings, Code c
 
 }  // namespace
 
-std::span<const TimerHandler> failover_steps() {
-  static constexpr TimerHandler kHandlers[] = {
-      {StepKind::suspect, enable_suspicions,
-       [](Context& context, Code code) { suspect(context, step_node(code)); },
-       format_suspicion_step},
-      {StepKind::report_timeout, enable_report_timeouts,
-       [](Context& context, Code code) {
-         update_peer_state(context, step_node(code), [&](PeerState& memory) {
-           memory.fail_reports.erase(NodeId{step_b(code)});
-         });
-       },
-       format_report_timeout_step},
-      {StepKind::fail_undo_timeout, enable_fail_undo_timeouts,
-       [](Context& context, Code code) {
-         update_peer_state(context, step_node(code),
-                           [](PeerState& memory) { memory.fail_undo_elapsed = true; });
-       },
-       format_fail_undo_step},
-      {StepKind::vote_cooldown, enable_vote_cooldowns,
-       [](Context& context, Code code) {
-         update_peer_state(context, step_node(code),
-                           [](PeerState& memory) { memory.voted_recently = false; });
-       },
-       format_vote_cooldown_step},
-      {StepKind::election_scheduled, enable_election,
-       [](Context& context, Code) {
-         manual_failover_step(context);
-         election_step(context);
-       },
-       format_election_step},
-      {StepKind::election_due, enable_election_due,
-       [](Context& context, Code) { on_election_due(context); }, format_election_due_step},
-      {StepKind::election_timeout, enable_election_timeout,
-       [](Context& context, Code code) {
-         step_b(code) == kElectionTimeout ? on_election_timeout(context)
-                                          : on_election_retry(context);
-       },
-       format_election_timeout_step},
-      {StepKind::manual_failover_timeout, enable_manual_failover_timeout,
-       [](Context& context, Code) { on_manual_failover_timeout(context); },
-       format_manual_timeout_step},
-      {StepKind::update_cluster_state, enable_state_update,
-       [](Context& context, Code code) {
-         if (step_b(code) == kRejoinDelayElapsed) context.memory().rejoin_delay = RejoinDelay::none;
-         context.todo.update_state = true;
-       },
-       format_state_update_step},
-      {StepKind::membership_timeout, enable_membership_timeouts,
-       [](Context& context, Code code) {
-         if (step_b(code) == kHandshake) return expire_handshake(context, step_node(code));
-         if (step_b(code) == kUnknownNode) return repeat_meet(context, step_node(code));
-         context.memory().blacklist.erase(step_node(code));
-       },
-       [](StateRef, SettingsRef settings, Code code) {
-         const char* const text = step_b(code) == kHandshake ? "times out in the handshake with {}"
-                                  : step_b(code) == kUnknownNode
-                                      ? "sends MEET to {}"
-                                      : "expires the blacklist entry for {}";
-         return fmt::format(fmt::runtime(text), name(settings, code));
-       }},
-      {StepKind::migrate_replica, enable_replica_migration,
-       [](Context& context, Code code) { migrate_replica(context, step_node(code)); },
-       format_replica_migration_step}};
-  return kHandlers;
+std::vector<TimerHandler> failover_steps() {
+  return {{StepKind::suspect, enable_suspicions,
+           [](Context& context, Code code) { suspect(context, step_node(code)); },
+           format_suspicion_step},
+          {StepKind::report_timeout, enable_report_timeouts,
+           [](Context& context, Code code) {
+             update_peer_state(context, step_node(code), [&](PeerState& memory) {
+               memory.fail_reports.erase(NodeId{step_b(code)});
+             });
+           },
+           format_report_timeout_step},
+          {StepKind::fail_undo_timeout, enable_fail_undo_timeouts,
+           [](Context& context, Code code) {
+             update_peer_state(context, step_node(code),
+                               [](PeerState& memory) { memory.fail_undo_elapsed = true; });
+           },
+           format_fail_undo_step},
+          {StepKind::vote_cooldown, enable_vote_cooldowns,
+           [](Context& context, Code code) {
+             update_peer_state(context, step_node(code),
+                               [](PeerState& memory) { memory.voted_recently = false; });
+           },
+           format_vote_cooldown_step},
+          {StepKind::election_scheduled, enable_election,
+           [](Context& context, Code) {
+             manual_failover_step(context);
+             election_step(context);
+           },
+           format_election_step},
+          {StepKind::election_due, enable_election_due,
+           [](Context& context, Code) { on_election_due(context); }, format_election_due_step},
+          {StepKind::election_timeout, enable_election_timeout,
+           [](Context& context, Code code) {
+             step_b(code) == kElectionTimeout ? on_election_timeout(context)
+                                              : on_election_retry(context);
+           },
+           format_election_timeout_step},
+          {StepKind::manual_failover_timeout, enable_manual_failover_timeout,
+           [](Context& context, Code) { on_manual_failover_timeout(context); },
+           format_manual_timeout_step},
+          {StepKind::update_cluster_state, enable_state_update,
+           [](Context& context, Code code) {
+             if (step_b(code) == kRejoinDelayElapsed)
+               context.memory().rejoin_delay = RejoinDelay::none;
+             context.todo.update_state = true;
+           },
+           format_state_update_step},
+          {StepKind::membership_timeout, enable_membership_timeouts,
+           [](Context& context, Code code) {
+             if (step_b(code) == kHandshake) return expire_handshake(context, step_node(code));
+             if (step_b(code) == kUnknownNode) return repeat_meet(context, step_node(code));
+             context.memory().blacklist.erase(step_node(code));
+           },
+           [](StateRef, SettingsRef settings, Code code) {
+             const char* const text =
+                 step_b(code) == kHandshake     ? "times out in the handshake with {}"
+                 : step_b(code) == kUnknownNode ? "sends MEET to {}"
+                                                : "expires the blacklist entry for {}";
+             return fmt::format(fmt::runtime(text), name(settings, code));
+           }},
+          {StepKind::migrate_replica, enable_replica_migration,
+           [](Context& context, Code code) { migrate_replica(context, step_node(code)); },
+           format_replica_migration_step}};
 }
 
 }  // namespace slotlab::node

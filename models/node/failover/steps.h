@@ -7,7 +7,7 @@
 // handler (a manual failover that has caught up) is not charged, as it occurs once per command.
 #pragma once
 
-#include <span>
+#include <vector>
 
 #include "models/node/handlers.h"
 
@@ -16,6 +16,6 @@ namespace slotlab::node {
 inline constexpr std::uint8_t kSuspicionBudget = 0;  // index into SystemSpec::step_budgets
 inline constexpr std::uint8_t kElectionBudget = 1;   // only used without timed guards
 
-std::span<const TimerHandler> failover_steps();
+std::vector<TimerHandler> failover_steps();
 
 }  // namespace slotlab::node

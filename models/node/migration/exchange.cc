@@ -459,22 +459,20 @@ void begin_import(Context& context, Job& job) {
   replicate_job(context, job);
 }
 
-std::span<const TimerHandler> job_steps() {
-  static constexpr TimerHandler kHandlers[] = {
-      {StepKind::job_resume, enable_job_resume,
-       [](Context& context, sim::StepCode code) {
-         continue_job(context, job_for_step(context, code));
-       },
-       format_job_step},
-      {StepKind::job_pause_timeout, enable_pause_timeout, on_pause_timeout, format_job_step},
-      {StepKind::job_disconnect, enable_job_disconnect, on_peer_down, format_job_step},
-      {StepKind::job_timeout, enable_job_timeout, on_job_timeout, format_job_step},
-      {StepKind::job_start, enable_import_start,
-       [](Context& context, sim::StepCode code) {
-         begin_import(context, job_for_step(context, code));
-       },
-       format_job_step}};
-  return kHandlers;
+std::vector<TimerHandler> job_steps() {
+  return {{StepKind::job_resume, enable_job_resume,
+           [](Context& context, sim::StepCode code) {
+             continue_job(context, job_for_step(context, code));
+           },
+           format_job_step},
+          {StepKind::job_pause_timeout, enable_pause_timeout, on_pause_timeout, format_job_step},
+          {StepKind::job_disconnect, enable_job_disconnect, on_peer_down, format_job_step},
+          {StepKind::job_timeout, enable_job_timeout, on_job_timeout, format_job_step},
+          {StepKind::job_start, enable_import_start,
+           [](Context& context, sim::StepCode code) {
+             begin_import(context, job_for_step(context, code));
+           },
+           format_job_step}};
 }
 
 std::vector<MessageHandler> job_messages() {

@@ -7,7 +7,6 @@
 // In both, the source learns of the new owner through the cluster bus.
 #pragma once
 
-#include <span>
 #include <vector>
 
 #include "models/node/handlers.h"
@@ -15,7 +14,7 @@
 
 namespace slotlab::node {
 
-std::span<const TimerHandler> job_steps();
+std::vector<TimerHandler> job_steps();
 std::vector<MessageHandler> job_messages();
 
 // Redis: starts or restarts an import from the current owner in the local view.

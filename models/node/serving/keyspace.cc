@@ -235,10 +235,8 @@ std::vector<std::string> listed_keys(const Context& context) {
   return names;
 }
 
-std::span<const TimerHandler> expiry_steps() {
-  static constexpr TimerHandler kHandlers[] = {
-      {StepKind::key_expiry, enable_key_expiry, on_key_expiry, format_expiry_step}};
-  return kHandlers;
+std::vector<TimerHandler> expiry_steps() {
+  return {{StepKind::key_expiry, enable_key_expiry, on_key_expiry, format_expiry_step}};
 }
 
 }  // namespace slotlab::node

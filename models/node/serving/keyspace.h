@@ -3,9 +3,9 @@
 #pragma once
 
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "models/node/handlers.h"
 
@@ -58,6 +58,6 @@ bool can_list_keys(const Context& context, SlotClass slot);
 std::vector<std::string> listed_keys(const Context& context);
 
 // Expiry timers. A key first expires logically; a master's active expiry cycle then deletes it.
-std::span<const TimerHandler> expiry_steps();
+std::vector<TimerHandler> expiry_steps();
 
 }  // namespace slotlab::node

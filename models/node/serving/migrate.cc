@@ -373,19 +373,17 @@ std::vector<CommandSpec> migrate_commands() {
            .arg_kind = CommandSpec::ArgKind::migrate}};
 }
 
-std::span<const TimerHandler> migrate_steps() {
+std::vector<TimerHandler> migrate_steps() {
   static constexpr auto make_handler = [](StepKind kind,
                                           decltype(TimerHandler::append_enabled) append_enabled) {
     return TimerHandler{kind, append_enabled, take_migrate_step, format_migrate_step, true};
   };
-  static constexpr TimerHandler kHandlers[] = {
-      make_handler(StepKind::migrate_connect, enable_connect),
-      make_handler(StepKind::migrate_refused, enable_connection_refused),
-      make_handler(StepKind::migrate_connect_timeout, enable_connect_timeout),
-      make_handler(StepKind::migrate_read_timeout, enable_read_timeout),
-      make_handler(StepKind::migrate_slow_target, enable_slow_target_timeout),
-      make_handler(StepKind::migrate_reset, enable_connection_reset)};
-  return kHandlers;
+  return {make_handler(StepKind::migrate_connect, enable_connect),
+          make_handler(StepKind::migrate_refused, enable_connection_refused),
+          make_handler(StepKind::migrate_connect_timeout, enable_connect_timeout),
+          make_handler(StepKind::migrate_read_timeout, enable_read_timeout),
+          make_handler(StepKind::migrate_slow_target, enable_slow_target_timeout),
+          make_handler(StepKind::migrate_reset, enable_connection_reset)};
 }
 
 std::vector<MessageHandler> migrate_messages() {

@@ -3,7 +3,6 @@
 // SOURCE: Redis 7.0.15, migrateCommand in src/cluster.c.
 #pragma once
 
-#include <span>
 #include <vector>
 
 #include "models/node/handlers.h"
@@ -16,7 +15,7 @@ std::vector<CommandSpec> migrate_commands();
 
 // Timer and message handlers for a MIGRATE in progress. They set Context::migrate_reply when it
 // ends.
-std::span<const TimerHandler> migrate_steps();
+std::vector<TimerHandler> migrate_steps();
 std::vector<MessageHandler> migrate_messages();
 
 }  // namespace slotlab::node

@@ -17,8 +17,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-
 bool has_work(const Todo& todo) {
   return todo.save || todo.update_state || todo.broadcast || todo.handle_failover ||
          todo.handle_manual_failover || todo.reconcile_jobs || !todo.cancel_jobs_reason.empty();

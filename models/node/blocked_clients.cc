@@ -8,8 +8,6 @@
 
 namespace slotlab::node {
 
-using protocol::Rule;
-
 void update_write_offset(Context& context, const Caller& caller, bool has_propagated) {
   VolatileState& memory = context.memory();
   if (!context.settings.uses_wait || caller.is_node || memory.offset == 0) return;

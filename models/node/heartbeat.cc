@@ -15,8 +15,6 @@ namespace {
 using protocol::GossipEntry;
 using protocol::Header;
 using protocol::Packet;
-using protocol::PacketType;
-using protocol::Rule;
 
 // Returns 0 unless the receiver uses the offset, because each distinct value adds states.
 std::uint64_t advertised_offset(const Context& context, bool paused) {

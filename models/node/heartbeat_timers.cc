@@ -12,8 +12,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::PacketType;
-
 bool is_peer(const NodeState& state, NodeId id, const NodeRecord& record) {
   return id != state.config.me && !record.no_addr;
 }

@@ -20,8 +20,6 @@ namespace {
 
 using protocol::Header;
 using protocol::Packet;
-using protocol::PacketType;
-using protocol::Rule;
 
 // The packet being processed.
 struct IncomingPacket {

@@ -19,7 +19,6 @@ namespace slotlab::node {
 namespace {
 
 using protocol::ReplicatedCommand;
-using protocol::Rule;
 
 // True if SETSLOT or WAIT may depend on the attached replicas.
 bool counts_replicas(const NodeSettings& settings) {

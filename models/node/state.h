@@ -19,9 +19,11 @@
 #include "models/node/client_state.h"
 #include "models/node/job_state.h"
 #include "models/node/replication_state.h"
+#include "models/protocol/dialect.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/handover.h"
 #include "models/protocol/node_set.h"
+#include "models/protocol/packet.h"
 #include "models/protocol/slot_map.h"
 #include "models/protocol/slots.h"
 #include "sim/base/flat_map.h"
@@ -32,8 +34,14 @@ using protocol::Epoch;
 using protocol::kNoNode;
 using protocol::NodeId;
 using protocol::NodeSet;
+using protocol::PacketType;
+using protocol::Release;
+using protocol::Rule;
+using protocol::ServerString;
+using protocol::Slot;
 using protocol::SlotClass;
 using protocol::SlotMap;
+using protocol::SlotRange;
 using protocol::SlotSet;
 
 // The persistent fields of a node table entry.

@@ -11,9 +11,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-using protocol::ServerString;
-
 const std::vector<const CommandSpec*>& specs_by_name() {
   static const std::vector<const CommandSpec*> kSorted = [] {
     std::vector<const CommandSpec*> specs;

@@ -20,9 +20,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-using protocol::ServerString;
-
 Reply unknown_command(const Context& context, const Args& args) {
   const std::string_view name = std::string_view(args[0]).substr(0, 128);
   if (args.size() == 1)

@@ -23,9 +23,6 @@ namespace slotlab::node {
 
 namespace {
 
-using protocol::Rule;
-using protocol::SlotRange;
-
 struct OwnedRange {
   SlotRange range;
   NodeId owner = kNoNode;

@@ -26,9 +26,6 @@ namespace slotlab::node {
 
 namespace {
 
-using protocol::Rule;
-using protocol::ServerString;
-
 void replicate_master(Context& context, NodeId master) {
   set_my_master(context, {.master = master, .close_slots = true});
   context.todo.update_state = true;

@@ -16,9 +16,6 @@ namespace slotlab::node {
 
 namespace {
 
-using protocol::Slot;
-using protocol::SlotRange;
-
 enum class Change : std::uint8_t { bind, unbind };
 
 std::optional<NodeId> find_slot_owner(const Context& context, Slot slot) {

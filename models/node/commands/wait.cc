@@ -14,8 +14,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Release;
-
 constexpr std::size_t kMaxWaits = 256;  // a step code has eight bits for the timer number
 constexpr std::int64_t kMaxTimeoutMs = 1'000'000'000'000;  // keeps virtual time from overflowing
 

@@ -15,8 +15,6 @@ namespace slotlab::node {
 
 namespace {
 
-using protocol::Rule;
-
 const std::string& node_name(const Context& context, NodeId node) {
   return context.settings.directory[node].name;
 }

@@ -18,9 +18,6 @@ namespace slotlab::node {
 
 namespace {
 
-using protocol::PacketType;
-using protocol::Rule;
-
 // Counts the other failed masters whose replicas hold their elections first.
 std::uint8_t failed_master_rank(const NodeState& state, const NodeSettings& settings) {
   if (!settings.dialect.has(Rule::shard_ids)) return 0;  // ranked by shard ID

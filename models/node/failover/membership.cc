@@ -13,9 +13,6 @@ namespace slotlab::node {
 
 namespace {
 
-using protocol::PacketType;
-using protocol::Rule;
-
 void remove_node(Context& context, NodeId node) {
   // A server frees the link before it has written the packets of this event.
   std::erase_if(context.effects.outputs, [&](const sim::Output& output) {

@@ -9,7 +9,6 @@ namespace slotlab::node::handover {
 using protocol::HandoverGossip;
 using protocol::HandoverState;
 using protocol::kNoShard;
-using protocol::Rule;
 using protocol::ShardId;
 using protocol::SlotRecord;
 using protocol::SlotState;

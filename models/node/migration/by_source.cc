@@ -15,9 +15,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Slot;
-using protocol::SlotRange;
-
 // Parses command arguments from left to right and stops at the first error.
 struct ArgParser {
   const Context& context;

@@ -14,9 +14,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Slot;
-using protocol::SlotRange;
-
 Reply migration_arity_error() { return wrong_number_of_arguments("cluster|migration"); }
 
 // Parses ranges starting at argument `at`, sorts them and merges adjacent ones. Returns an error

@@ -8,8 +8,6 @@
 
 namespace slotlab::node {
 
-using protocol::Rule;
-
 namespace {
 
 bool keeps_epoch(Context& context) {

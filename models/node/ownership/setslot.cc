@@ -19,10 +19,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Reply;
-using protocol::Rule;
-using protocol::ServerString;
-
 using Request = SetslotRequest;
 using Action = Request::Action;
 

@@ -15,8 +15,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-
 SlotClass slot_class(std::size_t i) { return static_cast<SlotClass>(i); }
 
 // A replica of a replica does not count. SOURCE: Redis 7.0.15, clusterMastersHaveSlaves.

@@ -11,8 +11,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-
 // A claim and the results accumulated while applying it.
 struct Update {
   Context& context;

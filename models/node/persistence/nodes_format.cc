@@ -13,9 +13,6 @@ namespace slotlab::node {
 
 namespace {
 
-using protocol::Rule;
-using protocol::SlotRange;
-
 enum class Form : std::uint8_t { reply, file };
 
 bool has_shard_ids(const NodeSettings& settings) { return settings.dialect.has(Rule::shard_ids); }

@@ -14,8 +14,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-
 Epoch greatest_config_epoch(const DurableState& config) {
   Epoch max = 0;
   for (const auto& [id, record] : config.nodes) max = std::max(max, record.config_epoch);

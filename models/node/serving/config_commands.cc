@@ -14,8 +14,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Release;
-
 constexpr std::uint64_t kMaxOptionValue = 86'400'000;
 
 // A copy of everything that CONFIG can change, so that a failed command changes nothing.

@@ -9,8 +9,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-
 constexpr std::int64_t kDatabases = 16;  // the server's default
 
 // The conditional options of EXPIRE (7.0 and later).

@@ -18,8 +18,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-
 bool is_master(const Context& context) {
   return !context.state.config.nodes.at(context.state.config.me).replica;
 }

@@ -20,7 +20,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
 using Phase = Migration::Phase;
 
 // Connection IDs distinguish late replies on a closed connection from replies on the current one. A

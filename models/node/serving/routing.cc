@@ -15,8 +15,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-
 // The slot state and key presence for one request.
 struct KeyLookup {
   protocol::Slot slot = 0;

@@ -11,9 +11,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Rule;
-using protocol::ServerString;
-
 constexpr std::int64_t kMax = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kMin = std::numeric_limits<std::int64_t>::min();
 

@@ -8,8 +8,6 @@
 namespace slotlab::node {
 namespace {
 
-using protocol::Release;
-
 // See CommandSpec::ArgKind.
 struct KeyPositions {
   ArgKind kind;

@@ -293,93 +293,80 @@ Job& job_for_step(Context& context, sim::StepCode code) {
   return *find_job(context, {.initiator = step_node(code), .number = step_b(code)});
 }
 
-template <class Configure>
-void enable_job_steps(const NodeState& state, const NodeSettings& settings, EnabledSteps& out,
-                      StepKind kind, Configure configure) {
+// `configure` sets the guard and the delay of a job's step, and returns whether it is enabled.
+template <StepKind kind, auto configure>
+void enable_job_steps(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   for (const Job& job : state.jobs.list) {
     if (is_finished(job.phase)) continue;
     sim::EnabledStep step{.code = make_step(kind, job.id.initiator, job.id.number)};
     if (job.peer() != kNoNode) step.peer = settings.directory[job.peer()].actor;
-    if (configure(job, step)) out.push_back(step);
+    if (configure(state, settings, job, step)) out.push_back(step);
   }
 }
 
-void enable_job_resume(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+bool configure_job_resume(const NodeState& state, const NodeSettings&, const Job& job,
+                          sim::EnabledStep& step) {
   const DebugFlags& debug_flags = state.jobs.debug_flags;
-  enable_job_steps(
-      state, settings, out, StepKind::job_resume, [&](const Job& job, sim::EnabledStep& step) {
-        step.peer = sim::kNoActor;
-        step.delay_max = kJobCronPeriod;
-        return job.is_import ? job.phase == JobPhase::granted && !debug_flags.prevent_takeover
-                             : job.phase == JobPhase::streaming && !debug_flags.prevent_pause;
-      });
+  step.peer = sim::kNoActor;
+  step.delay_max = kJobCronPeriod;
+  return job.is_import ? job.phase == JobPhase::granted && !debug_flags.prevent_takeover
+                       : job.phase == JobPhase::streaming && !debug_flags.prevent_pause;
 }
 
 // Without clocks, the pause times out only if the target is unreachable or has disconnected.
 // The dialect `handover` does not rely on that.
-void enable_pause_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  enable_job_steps(
-      state, settings, out, StepKind::job_pause_timeout,
-      [&](const Job& job, sim::EnabledStep& step) {
-        const bool granted = job.phase == JobPhase::granted;
-        step.delay_min = granted ? std::max(settings.write_pause_timeout, sim::seconds(2))
-                                 : settings.write_pause_timeout;
-        step.delay_max = step.delay_min + kJobCronPeriod;
-        if (settings.timed_guards || job.target_disconnected || state.config.handover) {
-          step.peer = sim::kNoActor;
-        } else {
-          step.guard = sim::Guard::unreachable;
-        }
-        return !job.is_import && (granted || job.phase == JobPhase::paused);
-      });
+bool configure_pause_timeout(const NodeState& state, const NodeSettings& settings, const Job& job,
+                             sim::EnabledStep& step) {
+  const bool granted = job.phase == JobPhase::granted;
+  step.delay_min = granted ? std::max(settings.write_pause_timeout, sim::seconds(2))
+                           : settings.write_pause_timeout;
+  step.delay_max = step.delay_min + kJobCronPeriod;
+  if (settings.timed_guards || job.target_disconnected || state.config.handover) {
+    step.peer = sim::kNoActor;
+  } else {
+    step.guard = sim::Guard::unreachable;
+  }
+  return !job.is_import && (granted || job.phase == JobPhase::paused);
 }
 
 bool needs_connection(const Job& job) {
   return job.active() && (job.is_import || job.phase != JobPhase::granted);
 }
 
-void enable_job_disconnect(const NodeState& state, const NodeSettings& settings,
-                           EnabledSteps& out) {
-  enable_job_steps(
-      state, settings, out, StepKind::job_disconnect, [&](const Job& job, sim::EnabledStep& step) {
-        step.guard = sim::Guard::dead;
-        step.delay_min = sim::milliseconds(2);  // after in-flight messages
-        step.delay_max = sim::milliseconds(10);
-        if (needs_connection(job)) return true;
-        // A refused retry changes only the task's status, so searches skip it.
-        step.delay_min = step.delay_max = sim::seconds(1);
-        return settings.timed_guards && job.is_import && job.phase == JobPhase::retry_pending &&
-               find_common_owner(state, job.slots) == job.source;
-      });
+bool configure_job_disconnect(const NodeState& state, const NodeSettings& settings, const Job& job,
+                              sim::EnabledStep& step) {
+  step.guard = sim::Guard::dead;
+  step.delay_min = sim::milliseconds(2);  // after in-flight messages
+  step.delay_max = sim::milliseconds(10);
+  if (needs_connection(job)) return true;
+  // A refused retry changes only the task's status, so searches skip it.
+  step.delay_min = step.delay_max = sim::seconds(1);
+  return settings.timed_guards && job.is_import && job.phase == JobPhase::retry_pending &&
+         find_common_owner(state, job.slots) == job.source;
 }
 
-void enable_job_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  enable_job_steps(state, settings, out, StepKind::job_timeout,
-                   [&](const Job& job, sim::EnabledStep& step) {
-                     step.guard = sim::Guard::unresponsive;
-                     step.delay_min = settings.replication_timeout;
-                     step.delay_max = settings.replication_timeout + sim::seconds(1);
-                     return needs_connection(job);
-                   });
+bool configure_job_timeout(const NodeState&, const NodeSettings& settings, const Job& job,
+                           sim::EnabledStep& step) {
+  step.guard = sim::Guard::unresponsive;
+  step.delay_min = settings.replication_timeout;
+  step.delay_max = settings.replication_timeout + sim::seconds(1);
+  return needs_connection(job);
 }
 
-void enable_import_start(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  enable_job_steps(
-      state, settings, out, StepKind::job_start, [&](const Job& job, sim::EnabledStep& step) {
-        const NodeId owner = find_common_owner(state, job.slots);
-        step.peer = sim::kNoActor;
-        if (owner != kNoNode && owner != state.config.me) {
-          step.guard = sim::Guard::reachable;
-          step.peer = settings.directory[owner].actor;
-        }
-        step.delay_min = sim::milliseconds(job.phase == JobPhase::retry_pending ? 900 : 0);
-        step.delay_max = sim::milliseconds(1000);
-        if (job.retried && !state.memory.attached.empty())
-          step.budget = settings.import_retry_budget;
-        const bool blocked = !state.jobs.pending_trims.empty() || writes_are_paused(state);
-        return job.is_import && !blocked &&
-               (job.phase == JobPhase::pending || job.phase == JobPhase::retry_pending);
-      });
+bool configure_import_start(const NodeState& state, const NodeSettings& settings, const Job& job,
+                            sim::EnabledStep& step) {
+  const NodeId owner = find_common_owner(state, job.slots);
+  step.peer = sim::kNoActor;
+  if (owner != kNoNode && owner != state.config.me) {
+    step.guard = sim::Guard::reachable;
+    step.peer = settings.directory[owner].actor;
+  }
+  step.delay_min = sim::milliseconds(job.phase == JobPhase::retry_pending ? 900 : 0);
+  step.delay_max = sim::milliseconds(1000);
+  if (job.retried && !state.memory.attached.empty()) step.budget = settings.import_retry_budget;
+  const bool blocked = !state.jobs.pending_trims.empty() || writes_are_paused(state);
+  return job.is_import && !blocked &&
+         (job.phase == JobPhase::pending || job.phase == JobPhase::retry_pending);
 }
 
 // The target may still claim the slots, because it reads the grant before the connection closes.
@@ -443,6 +430,11 @@ std::string format_job_step(const NodeState& state, const NodeSettings& settings
   }
 }
 
+template <StepKind kind, auto configure>
+TimerHandler make_job_handler(decltype(TimerHandler::fire) fire) {
+  return {kind, enable_job_steps<kind, configure>, fire, format_job_step};
+}
+
 }  // namespace
 
 void begin_import(Context& context, Job& job) {
@@ -460,19 +452,17 @@ void begin_import(Context& context, Job& job) {
 }
 
 std::vector<TimerHandler> job_steps() {
-  return {{StepKind::job_resume, enable_job_resume,
-           [](Context& context, sim::StepCode code) {
-             continue_job(context, job_for_step(context, code));
-           },
-           format_job_step},
-          {StepKind::job_pause_timeout, enable_pause_timeout, on_pause_timeout, format_job_step},
-          {StepKind::job_disconnect, enable_job_disconnect, on_peer_down, format_job_step},
-          {StepKind::job_timeout, enable_job_timeout, on_job_timeout, format_job_step},
-          {StepKind::job_start, enable_import_start,
-           [](Context& context, sim::StepCode code) {
-             begin_import(context, job_for_step(context, code));
-           },
-           format_job_step}};
+  return {make_job_handler<StepKind::job_resume, configure_job_resume>(
+              [](Context& context, sim::StepCode code) {
+                continue_job(context, job_for_step(context, code));
+              }),
+          make_job_handler<StepKind::job_pause_timeout, configure_pause_timeout>(on_pause_timeout),
+          make_job_handler<StepKind::job_disconnect, configure_job_disconnect>(on_peer_down),
+          make_job_handler<StepKind::job_timeout, configure_job_timeout>(on_job_timeout),
+          make_job_handler<StepKind::job_start, configure_import_start>(
+              [](Context& context, sim::StepCode code) {
+                begin_import(context, job_for_step(context, code));
+              })};
 }
 
 std::vector<MessageHandler> job_messages() {

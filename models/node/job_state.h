@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -51,6 +52,14 @@ struct Job {
   }
   bool operator==(const Job&) const = default;
 };
+
+inline auto make_job_message(const Job& job, protocol::JobMessage::Kind kind) {
+  auto message = std::make_shared<protocol::JobMessage>();
+  message->kind = kind;
+  message->job = job.id;
+  message->attempt = job.attempt;
+  return message;
+}
 
 // DEBUG switches with which tests suspend a migration, as on the server.
 struct DebugFlags {

@@ -24,10 +24,7 @@ void feed_exports(Context& context, const protocol::KeyWrite& write) {
   for (const Job& job : context.state.jobs.list) {
     const bool streaming = job.phase == JobPhase::handshake || job.phase == JobPhase::streaming;
     if (job.is_import || !streaming || !job.slots.has(write.slot)) continue;
-    auto message = std::make_shared<protocol::JobMessage>();
-    message->kind = protocol::JobMessage::Kind::write;
-    message->job = job.id;
-    message->attempt = job.attempt;
+    auto message = make_job_message(job, protocol::JobMessage::Kind::write);
     message->writes = {write};
     context.effects.send(context.actor_of(job.target), protocol::kMigration, std::move(message));
   }

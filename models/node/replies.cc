@@ -23,6 +23,11 @@ void send_reply(Context& context, const Caller& caller, Reply reply) {
   }
 }
 
+void add_field(std::vector<Reply>& fields, std::string_view name, Reply value) {
+  fields.push_back(Reply::bulk(std::string(name)));
+  fields.push_back(std::move(value));
+}
+
 Reply err(std::string_view text) { return Reply::error(fmt::format("ERR {}", text)); }
 Reply wrong_number_of_arguments(std::string_view command) {
   return err(fmt::format("wrong number of arguments for '{}' command", command));

@@ -19,6 +19,9 @@ inline constexpr std::int64_t kMaxMilliseconds = INT64_MAX - 4'102'444'800'000;
 // Sends the reply within the event to a client, or over the data link to a MIGRATE source.
 void send_reply(Context& context, const Caller& caller, Reply reply);
 
+// Appends an entry to the items of a reply that alternates names and values.
+void add_field(std::vector<Reply>& fields, std::string_view name, Reply value);
+
 // Returns an error reply with the prefix ERR.
 Reply err(std::string_view text);
 // Returns the server's arity error. `command` is the name in the command table.

@@ -113,18 +113,14 @@ Reply shard_node(const Context& context, NodeId node) {
   const protocol::Identity& identity = context.settings.directory[node];
   const NodeRecord& record = context.state.config.nodes.at(node);
   std::vector<Reply> out;
-  const auto add = [&](std::string_view name, Reply value) {
-    out.push_back(Reply::bulk(std::string(name)));
-    out.push_back(std::move(value));
-  };
-  add("id", Reply::bulk(identity.id));
-  add("port", Reply::integer(identity.port));
-  add("ip", Reply::bulk(identity.ip));
-  add("endpoint", Reply::bulk(preferred_endpoint(context.settings, node)));
-  if (!identity.hostname.empty()) add("hostname", Reply::bulk(identity.hostname));
-  add("role", Reply::bulk(record.replica ? "replica" : "master"));
-  add("replication-offset", Reply::integer(reported_offset(context, node)));
-  add("health", Reply::bulk(std::string(health(context, node, record))));
+  add_field(out, "id", Reply::bulk(identity.id));
+  add_field(out, "port", Reply::integer(identity.port));
+  add_field(out, "ip", Reply::bulk(identity.ip));
+  add_field(out, "endpoint", Reply::bulk(preferred_endpoint(context.settings, node)));
+  if (!identity.hostname.empty()) add_field(out, "hostname", Reply::bulk(identity.hostname));
+  add_field(out, "role", Reply::bulk(record.replica ? "replica" : "master"));
+  add_field(out, "replication-offset", Reply::integer(reported_offset(context, node)));
+  add_field(out, "health", Reply::bulk(std::string(health(context, node, record))));
   return Reply::array(std::move(out)).as(Reply::WireType::map);
 }
 

@@ -14,10 +14,7 @@ using WireType = Reply::WireType;
 
 Reply make_map_reply(std::vector<std::pair<std::string_view, Reply>> members) {
   std::vector<Reply> items;
-  for (auto& [name, value] : members) {
-    items.push_back(Reply::bulk(std::string(name)));
-    items.push_back(std::move(value));
-  }
+  for (auto& [name, value] : members) add_field(items, name, std::move(value));
   return Reply::array(std::move(items)).as(WireType::map);
 }
 

@@ -181,24 +181,21 @@ Reply list_migrations(Context& context, const Args&) {
   std::vector<Reply> jobs;
   for (const Job& job : context.state.jobs.list) {
     std::vector<Reply> fields;
-    const auto add = [&](const char* name, Reply value) {
-      fields.push_back(Reply::bulk(name));
-      fields.push_back(std::move(value));
-    };
-    add("name", Reply::bulk(protocol::format_job_id(job.id)));
-    add("operation", Reply::bulk(job.is_import ? "IMPORT" : "EXPORT"));
-    add("slot_ranges", Reply::bulk(format_ranges(context, job.slots)));
+    add_field(fields, "name", Reply::bulk(protocol::format_job_id(job.id)));
+    add_field(fields, "operation", Reply::bulk(job.is_import ? "IMPORT" : "EXPORT"));
+    add_field(fields, "slot_ranges", Reply::bulk(format_ranges(context, job.slots)));
     if (job.peer() != kNoNode) {
-      add("target_node", Reply::bulk(context.settings.directory[job.target].id));
-      add("source_node", Reply::bulk(context.settings.directory[job.source].id));
+      add_field(fields, "target_node", Reply::bulk(context.settings.directory[job.target].id));
+      add_field(fields, "source_node", Reply::bulk(context.settings.directory[job.source].id));
     }
     for (const char* time : {"create_time", "last_update_time", "last_ack_time"}) {
-      add(time, Reply::integer(0));
+      add_field(fields, time, Reply::integer(0));
     }
-    add("state", Reply::bulk(std::string(state_name(context.settings.migrations, job))));
-    add("message", Reply::bulk(job.last_error));
-    add("cow_size", Reply::integer(0));
-    add("remaining_repl_size", Reply::integer(0));
+    add_field(fields, "state",
+              Reply::bulk(std::string(state_name(context.settings.migrations, job))));
+    add_field(fields, "message", Reply::bulk(job.last_error));
+    add_field(fields, "cow_size", Reply::integer(0));
+    add_field(fields, "remaining_repl_size", Reply::integer(0));
     jobs.push_back(Reply::array(std::move(fields)));
   }
   return Reply::array(std::move(jobs));

@@ -107,22 +107,19 @@ Reply task_reply(const Context& context, const Job& job) {
   const bool paused = !job.is_import && job.phase == JobPhase::done;
   const auto node = [&](NodeId id) { return Reply::bulk(context.settings.directory[id].id); };
   std::vector<Reply> fields;
-  const auto add = [&](const char* name, Reply value) {
-    fields.push_back(Reply::bulk(name));
-    fields.push_back(std::move(value));
-  };
-  add("id", Reply::bulk(protocol::format_job_id(job.id)));
-  add("slots", Reply::bulk(format_ranges(context, job.slots)));
-  add("source", node(job.source));
-  add("dest", node(job.target));
-  add("operation", Reply::bulk(job.is_import ? "import" : "migrate"));
-  add("state", Reply::bulk(std::string(state_name(context.settings.migrations, job))));
-  add("last_error", Reply::bulk(job.last_error));
-  add("retries", Reply::integer(job.retried ? 1 : 0));
-  add("create_time", Reply::integer(1));
-  add("start_time", Reply::integer(started ? 1 : -1));
-  add("end_time", Reply::integer(is_finished(job.phase) ? 1 : -1));
-  add("write_pause_ms", Reply::integer(paused ? 1 : 0));
+  add_field(fields, "id", Reply::bulk(protocol::format_job_id(job.id)));
+  add_field(fields, "slots", Reply::bulk(format_ranges(context, job.slots)));
+  add_field(fields, "source", node(job.source));
+  add_field(fields, "dest", node(job.target));
+  add_field(fields, "operation", Reply::bulk(job.is_import ? "import" : "migrate"));
+  add_field(fields, "state",
+            Reply::bulk(std::string(state_name(context.settings.migrations, job))));
+  add_field(fields, "last_error", Reply::bulk(job.last_error));
+  add_field(fields, "retries", Reply::integer(job.retried ? 1 : 0));
+  add_field(fields, "create_time", Reply::integer(1));
+  add_field(fields, "start_time", Reply::integer(started ? 1 : -1));
+  add_field(fields, "end_time", Reply::integer(is_finished(job.phase) ? 1 : -1));
+  add_field(fields, "write_pause_ms", Reply::integer(paused ? 1 : 0));
   return Reply::array(std::move(fields));
 }
 

@@ -76,10 +76,7 @@ void continue_job(Context& context, Job& job) {
 
 void send_rejection(Context& context, Sender from, const JobMessage& message,
                     const std::string& reason) {
-  auto rejection = std::make_shared<JobMessage>();
-  rejection->kind = Kind::reject;
-  rejection->job = message.job;
-  rejection->attempt = message.attempt;
+  auto rejection = make_job_message({.id = message.job, .attempt = message.attempt}, Kind::reject);
   rejection->text = "-ERR " + reason;
   context.effects.send(from.actor, protocol::kMigration, std::move(rejection));
 }

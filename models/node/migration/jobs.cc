@@ -53,14 +53,6 @@ void stop_job(Context& context, Job& job, JobPhase phase, bool peer_notified) {
   if (is_source_driven(context)) replicate_job(context, job);
 }
 
-std::shared_ptr<JobMessage> make_job_message(const Job& job, JobMessage::Kind kind) {
-  auto message = std::make_shared<JobMessage>();
-  message->kind = kind;
-  message->job = job.id;
-  message->attempt = job.attempt;
-  return message;
-}
-
 }  // namespace
 
 NodeId find_common_owner(const NodeState& state, const SlotSet& slots) {

@@ -184,8 +184,7 @@ Reply config_get(Context& context, const Args& args) {
       return fnmatch(to_lower(pattern).c_str(), name.c_str(), 0) == 0;
     };
     if (std::none_of(args.begin() + 2, args.end(), matches)) continue;
-    found.push_back(Reply::bulk(name));
-    found.push_back(Reply::bulk(std::visit(OptionFormatter{}, option.value)));
+    add_field(found, name, Reply::bulk(std::visit(OptionFormatter{}, option.value)));
   }
   return Reply::array(std::move(found)).as(Reply::WireType::map);
 }

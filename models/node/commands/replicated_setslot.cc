@@ -32,7 +32,7 @@ void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& 
   if (apply_replicated(context, command) != ApplyResult::run_setslot) return;
   if (context.uses_handover()) return handover::apply_update(context, *command.handover);
   const Reply reply = context.rule(protocol::Rule::setslot_replicated_first)
-                          ? setslot_from_master(context, command.args)
+                          ? run_setslot_now(context, command.args)
                           : setslot(context, command.args);
   if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: {}", reply.text);
   if (!context.settings.uses_wait) acknowledge(context, command.master, command.offset);

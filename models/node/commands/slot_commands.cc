@@ -93,7 +93,8 @@ Reply change_slots(Context& context, Change change, const RequestedSlots& reques
   return Reply::ok();
 }
 
-Reply change_slot_list(Context& context, Change change, const Args& args) {
+template <Change change>
+Reply change_slot_list(Context& context, const Args& args) {
   std::vector<Slot> slots;
   RequestedSlots requested;
   const bool interleaved = !context.rule(protocol::Rule::slots_parsed_first);
@@ -113,7 +114,8 @@ Reply change_slot_list(Context& context, Change change, const Args& args) {
   return change_slots(context, change, requested);
 }
 
-Reply change_slot_ranges(Context& context, Change change, const Args& args) {
+template <Change change>
+Reply change_slot_ranges(Context& context, const Args& args) {
   std::vector<SlotRange> ranges;
   for (std::size_t i = 2; i + 1 < args.size(); i += 2) {
     const auto first = protocol::parse_slot(args[i]);
@@ -146,22 +148,6 @@ std::vector<std::string> keys_in_slot(const Context& context, std::int64_t slot)
     if (single_slot || protocol::key_slot(key) == slot) names.push_back(key);
   }
   return names;
-}
-
-Reply add_slots(Context& context, const Args& args) {
-  return change_slot_list(context, Change::bind, args);
-}
-
-Reply del_slots(Context& context, const Args& args) {
-  return change_slot_list(context, Change::unbind, args);
-}
-
-Reply add_slots_range(Context& context, const Args& args) {
-  return change_slot_ranges(context, Change::bind, args);
-}
-
-Reply del_slots_range(Context& context, const Args& args) {
-  return change_slot_ranges(context, Change::unbind, args);
 }
 
 Reply flush_slots(Context& context, const Args&) {
@@ -203,17 +189,20 @@ Reply cluster_keyslot(Context&, const Args& args) {
 
 std::vector<CommandSpec> slot_commands() {
   constexpr auto k70 = protocol::Release::redis_7_0;
-  return {with_args({"cluster|addslots", -3, "", add_slots}, ArgKind::slots, 2, -1),
-          since(k70, with_args({"cluster|addslotsrange", -4, "", add_slots_range}, ArgKind::ranges,
-                               2, -1, 2)),
-          with_args({"cluster|countkeysinslot", 3, "", count_keys_in_slot}, ArgKind::slots, 2, 2),
-          with_args({"cluster|delslots", -3, "", del_slots}, ArgKind::slots, 2, -1),
-          since(k70, with_args({"cluster|delslotsrange", -4, "", del_slots_range}, ArgKind::ranges,
-                               2, -1, 2)),
-          {"cluster|flushslots", 2, "", flush_slots},
-          with_args({"cluster|getkeysinslot", 4, "", get_keys_in_slot}, ArgKind::slots, 2, 2),
-          {"cluster|keyslot", 3, "", cluster_keyslot},
-          with_args({"cluster|setslot", -4, "", setslot}, ArgKind::setslot, 2, 4)};
+  return {
+      with_args({"cluster|addslots", -3, "", change_slot_list<Change::bind>}, ArgKind::slots, 2,
+                -1),
+      since(k70, with_args({"cluster|addslotsrange", -4, "", change_slot_ranges<Change::bind>},
+                           ArgKind::ranges, 2, -1, 2)),
+      with_args({"cluster|countkeysinslot", 3, "", count_keys_in_slot}, ArgKind::slots, 2, 2),
+      with_args({"cluster|delslots", -3, "", change_slot_list<Change::unbind>}, ArgKind::slots, 2,
+                -1),
+      since(k70, with_args({"cluster|delslotsrange", -4, "", change_slot_ranges<Change::unbind>},
+                           ArgKind::ranges, 2, -1, 2)),
+      {"cluster|flushslots", 2, "", flush_slots},
+      with_args({"cluster|getkeysinslot", 4, "", get_keys_in_slot}, ArgKind::slots, 2, 2),
+      {"cluster|keyslot", 3, "", cluster_keyslot},
+      with_args({"cluster|setslot", -4, "", setslot}, ArgKind::setslot, 2, 4)};
 }
 
 }  // namespace slotlab::node

@@ -47,10 +47,6 @@ void on_connection_lost(Context& context, Job& job, const std::string& reason = 
            peer_notified);
 }
 
-void fail_unexpected_transition(Context& context, Job& job) {
-  fail_job(context, job, "Unexpected state machine transition");
-}
-
 void grant(Context& context, Job& job) {
   job.phase = JobPhase::granted;
   context.schedule_job_reconciliation();
@@ -182,7 +178,7 @@ void advance(Context& context, Job& job, const JobMessage& message) {
     return on_connection_lost(context, job, message.text, true);
   }
   if (job.phase != expected_phase(context, message.kind))
-    return fail_unexpected_transition(context, job);
+    return fail_job(context, job, "Unexpected state machine transition");
   switch (message.kind) {
     case Kind::wait:
       job.phase = JobPhase::pending;

@@ -28,9 +28,7 @@ struct ParseResult {
   std::optional<Reply> error = {};
 };
 
-ParseResult make_parse_error(std::string text) {
-  return {.error = Reply::error("ERR " + std::move(text))};
-}
+ParseResult make_parse_error(std::string_view text) { return {.error = err(text)}; }
 
 // Returns the action, or nullopt for an invalid keyword or argument count. Dialects that support
 // TIMEOUT accept extra arguments.
@@ -65,11 +63,11 @@ const NodeRecord* find_node_record(Context& context, const std::string& id) {
 std::optional<Reply> parse_timeout(const std::vector<std::string>& args, Request& request) {
   const std::size_t at = request.action == Action::stable ? 4 : 5;
   if (args.size() <= at || to_lower(args[at]) != "timeout") return std::nullopt;
-  if (args.size() == at + 1) return Reply::error("ERR Missing timeout value");
+  if (args.size() == at + 1) return err("Missing timeout value");
   const std::optional<std::int64_t> ms = read_number<std::int64_t>(args[at + 1]);
-  if (!ms) return Reply::error("ERR timeout is not an integer or out of range");
-  if (*ms < 0) return Reply::error("ERR timeout is negative");
-  if (*ms > kMaxMilliseconds) return Reply::error("ERR timeout is out of range");
+  if (!ms) return err("timeout is not an integer or out of range");
+  if (*ms < 0) return err("timeout is negative");
+  if (*ms > kMaxMilliseconds) return err("timeout is out of range");
   constexpr std::int64_t kLongestWaitMs = 1'000'000'000'000;  // virtual time must not overflow
   request.timeout_ms = static_cast<std::uint64_t>(std::min(*ms, kLongestWaitMs));
   return std::nullopt;
@@ -251,13 +249,6 @@ bool replicate_first(Context& context, const std::vector<std::string>& args,
   return true;
 }
 
-Reply run(Context& context, const std::vector<std::string>& args) {
-  ParseResult parsed = parse_setslot(context, args);
-  if (parsed.error) return *std::move(parsed.error);
-  execute(context, parsed.request);
-  return Reply::ok();
-}
-
 }  // namespace
 
 void add_pending(Context& context, PendingSetslot pending) {
@@ -271,7 +262,7 @@ void add_pending(Context& context, PendingSetslot pending) {
 
 Reply setslot(Context& context, const std::vector<std::string>& args) {
   if (context.my_record().replica) {
-    return Reply::error("ERR Please use SETSLOT only with masters.");
+    return err("Please use SETSLOT only with masters.");
   }
   ParseResult parsed = parse_setslot(context, args);
   if (parsed.error) return *std::move(parsed.error);
@@ -281,15 +272,18 @@ Reply setslot(Context& context, const std::vector<std::string>& args) {
   return Reply::ok();
 }
 
-Reply setslot_from_master(Context& context, const std::vector<std::string>& args) {
-  return run(context, args);
+Reply run_setslot_now(Context& context, const std::vector<std::string>& args) {
+  ParseResult parsed = parse_setslot(context, args);
+  if (parsed.error) return *std::move(parsed.error);
+  execute(context, parsed.request);
+  return Reply::ok();
 }
 
 Reply resume_setslot(Context& context, const std::vector<std::string>& args) {
   if (context.my_record().replica) {
-    return Reply::error("ERR Please use SETSLOT only with masters.");
+    return err("Please use SETSLOT only with masters.");
   }
-  return run(context, args);
+  return run_setslot_now(context, args);
 }
 
 }  // namespace slotlab::node

@@ -32,8 +32,8 @@ void add_pending(Context& context, PendingSetslot pending);
 // clusterCommandSetSlot in src/cluster_legacy.c.
 protocol::Reply setslot(Context& context, const std::vector<std::string>& args);
 
-// Runs a SETSLOT from the replication stream. The reply is not sent to any client.
-protocol::Reply setslot_from_master(Context& context, const std::vector<std::string>& args);
+// Runs a SETSLOT in any role and without replicating it, such as one from the replication stream.
+protocol::Reply run_setslot_now(Context& context, const std::vector<std::string>& args);
 // Runs a pending SETSLOT on the master after the replicas acknowledge it. Repeats all checks.
 protocol::Reply resume_setslot(Context& context, const std::vector<std::string>& args);
 

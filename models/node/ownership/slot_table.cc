@@ -83,7 +83,6 @@ NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoc
 
 bool has_keys(const NodeState& state, SlotClass slot) { return !state.keys[slot].empty(); }
 
-// SOURCE: Redis 7.0.15, clusterAddSlot.
 bool add_slot(Context& context, NodeId node, SlotClass slot) {
   SIM_ASSERT(node != kNoNode);
   if (context.config().owner[slot] != kNoNode) return false;
@@ -94,7 +93,6 @@ bool add_slot(Context& context, NodeId node, SlotClass slot) {
   return true;
 }
 
-// SOURCE: Redis 7.0.15, clusterDelSlot.
 bool del_slot(Context& context, SlotClass slot) {
   SlotMap::Reference owner = context.config().owner[slot];
   if (owner == kNoNode) return false;
@@ -140,7 +138,6 @@ void record_master(Context& context, NodeId node, NodeId master) {
   }
 }
 
-// SOURCE: Redis 7.0.15, clusterSetNodeAsMaster.
 void set_node_as_master(Context& context, NodeId node) {
   NodeRecord* record = context.find(node);
   SIM_ASSERT(record != nullptr);
@@ -166,7 +163,6 @@ void set_shard(Context& context, NodeId node, NodeId shard) {
   }
 }
 
-// SOURCE: Redis 7.0.15, clusterSetMaster; Valkey 8.0.1, clusterSetPrimary.
 void set_my_master(Context& context, SetMyMaster to) {
   SIM_ASSERT(to.master != context.me() && context.find(to.master) != nullptr);
   if (owns_slots(context.state, context.me())) {
@@ -195,7 +191,6 @@ void set_my_master(Context& context, SetMyMaster to) {
   context.effects.note("became a replica");
 }
 
-// SOURCE: Redis 7.0.15, clusterDelNode.
 void del_node(Context& context, NodeId node) {
   SIM_ASSERT(node != context.me());
   del_node_slots(context, node);

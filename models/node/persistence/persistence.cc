@@ -78,10 +78,6 @@ void restore_unlogged_keys(NodeState& state, const NodeSettings& settings) {
   state.unlogged.clear();
 }
 
-}  // namespace
-
-namespace {
-
 // In-place implementation of to_saved_config().
 void strip_unsaved_state(DurableState& file, const NodeSettings& settings) {
   erase_if(file.nodes, [](const auto& entry) { return entry.second.handshake; });

@@ -28,10 +28,6 @@ std::optional<Payload> parse_payload(std::string_view text) {
   return Payload{*version, std::string(text.substr(colon + 1))};
 }
 
-struct RestoreOptions {
-  bool replace = false;
-};
-
 // Validates an IDLETIME or FREQ value. It is otherwise unused, because eviction is not modelled.
 std::optional<Reply> check_number(const Args& args, std::size_t at, bool idle) {
   const auto number = read_number<std::int64_t>(args[at]);
@@ -43,15 +39,14 @@ std::optional<Reply> check_number(const Args& args, std::size_t at, bool idle) {
   return std::nullopt;
 }
 
-std::optional<Reply> read_options(const Context& context, const Args& args,
-                                  RestoreOptions& options) {
+std::optional<Reply> read_options(const Context& context, const Args& args, bool& replace) {
   const bool only_replace = !context.rule(protocol::Rule::extended_command_options);
   bool idle = false, frequency = false;
   for (std::size_t i = 4; i < args.size(); ++i) {
     const std::string arg = to_lower(args[i]);
     const bool has_next = i + 1 < args.size();
     if (arg == "replace") {
-      options.replace = true;
+      replace = true;
     } else if (only_replace) {
       return err("syntax error");
     } else if (arg == "absttl") {
@@ -75,9 +70,9 @@ Reply dump(Context& context, const Args& args) {
 }
 
 Reply restore(Context& context, const Args& args) {
-  RestoreOptions options;
-  if (auto rejection = read_options(context, args, options)) return *std::move(rejection);
-  if (!options.replace && read_key(context, args[1]) != nullptr) {
+  bool replace = false;
+  if (auto rejection = read_options(context, args, replace)) return *std::move(rejection);
+  if (!replace && read_key(context, args[1]) != nullptr) {
     return Reply::error("BUSYKEY Target key name already exists.");
   }
   const auto ttl = read_number<std::int64_t>(args[2]);

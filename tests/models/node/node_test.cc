@@ -386,7 +386,7 @@ TEST(ReplicatedSetslot, AssigningThirdMasterKeepsReplicaImporting) {
   b1.config().importing_from[kSlot7] = A;
   sim::Effects effects;
   Context context{b1.state, *b1.settings, effects};
-  setslot_from_master(context, {"CLUSTER", "SETSLOT", "7", "NODE", hex_id(C)});
+  run_setslot_now(context, {"CLUSTER", "SETSLOT", "7", "NODE", hex_id(C)});
   EXPECT_EQ(b1.owner(kSlot7), C);
   EXPECT_EQ(b1.config().importing_from[kSlot7], A);
 }

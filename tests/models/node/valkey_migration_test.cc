@@ -77,7 +77,7 @@ TEST(ValkeySetslot, ReplicaRejectsItDuringImportOfItsMaster) {
   MigrationHarness b1(B1, "valkey-9");
   b1.set_phase(JobPhase::replicated).is_import = true;
   b1.run_handler([](Context& context) {
-    EXPECT_EQ(setslot_from_master(context, {"CLUSTER", "SETSLOT", "7", "STABLE"}).text,
+    EXPECT_EQ(run_setslot_now(context, {"CLUSTER", "SETSLOT", "7", "STABLE"}).text,
               "ERR Slot import in progress.");
   });
 }

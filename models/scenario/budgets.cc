@@ -10,7 +10,7 @@ namespace {
 
 constexpr const char* kImportBudgetName = "further import attempt";
 constexpr unsigned kMaxImportAttempts = 3;
-// enable_import_start() charges neither the first attempt nor the first retry.
+// configure_import_start() charges neither the first attempt nor the first retry.
 constexpr unsigned kFreeImportAttempts = 2;
 
 }  // namespace

@@ -11,12 +11,17 @@ std::string_view node_name(const Directory& directory, NodeId node) {
 }
 
 // Hot path: a timed run formats every packet to compute its fingerprint.
+void append_claims(std::string& out, const SlotClasses& classes, SlotSet slots) {
+  for (const SlotClass anchor : classes.anchors) slots.remove(anchor);
+  append_slots(out += " slots {", classes, slots);
+  out += '}';
+}
+
 void append_header(std::string& out, const Header& header, const Directory& directory,
                    const SlotClasses& classes) {
   append_number(out += "currentEpoch ", header.current_epoch);
   append_number(out += " configEpoch ", header.config_epoch);
-  append_slots(out += " slots {", classes, header.slots);
-  out += '}';
+  append_claims(out, classes, header.slots);
   if (header.replica) {
     out += " replica of ";
     out +=
@@ -51,8 +56,8 @@ std::string to_text(const Packet& packet, const Directory& directory, const Slot
   if (packet.header.type == PacketType::update) {
     (out += "about ") += node_name(directory, packet.subject);
     append_number(out += " configEpoch ", packet.subject_epoch);
-    append_slots(out += " slots {", classes, packet.subject_slots);
-    out += "}, ";
+    append_claims(out, classes, packet.subject_slots);
+    out += ", ";
   }
   if (packet.header.type == PacketType::fail) {
     ((out += "of ") += node_name(directory, packet.subject)) += ", ";

@@ -46,6 +46,9 @@ class SlotClasses {
   // Returns the first class after `c` that is not adjacent to its predecessor, or count().
   std::size_t gap_after(std::size_t c) const { return gap_after_[c]; }
 
+  // The classes that exist only so that their master has a slot. A packet's text omits them.
+  std::vector<SlotClass> anchors;
+
  private:
   std::vector<SlotRange> ranges_;         // ascending, disjoint
   std::vector<std::uint16_t> gap_after_;  // indexed by class

@@ -306,6 +306,8 @@ SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
     modelled.insert(modelled.end(), live->slots.begin(), live->slots.end());
     layout.slots = protocol::SlotClasses::partition(modelled);
   }
+  for (const auto& [name, slot] : layout.anchors)
+    layout.slots.anchors.push_back(*layout.slots.find_class(slot));
   return layout;
 }
 

@@ -1,10 +1,10 @@
 // Marks the events of a counterexample that a report may fold. Six heartbeats that change no role,
-// key or owner then take one line: "(events 4 to 9: gossip)".
+// key or owner then take one line: "(events 4 to 9: gossip)". A fact's `subject` is its stable
+// key, not its text.
 #include <algorithm>
 #include <map>
 #include <set>
 
-#include "sim/base/text.h"
 #include "tools/analysis/check/target.h"
 #include "tools/analysis/check/timeline.h"
 
@@ -26,9 +26,6 @@ void hide_anchor_slot(const std::string& slot, TimelineEvent& event) {
   const auto is_hidden = [&](const sim::Fact& fact) { return fact.subject == "owner of " + slot; };
   std::erase_if(event.gained, is_hidden);
   std::erase_if(event.lost, is_hidden);
-  // Heartbeats list their claims as "slots {7,16382}".
-  replace_all(event.label.description, "," + slot + "}", "}");
-  replace_all(event.label.description, "{" + slot + "}", "{}");
 }
 
 // Returns the activity to which an internal step or a message of a node belongs. Returns "" for

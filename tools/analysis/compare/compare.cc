@@ -195,7 +195,7 @@ class SideComparer {
   void measure_new_binary(const std::set<protocol::Rule>& suspects) {
     context_.on_progress("measuring the rules of " + new_.binary->description());
     new_.measured =
-        replay::remeasure_dialect(*new_.binary, *old_.measured, suspects, options_.interrupt);
+        replay::measure_dialect(*new_.binary, options_.interrupt, *old_.measured, suspects);
     new_.dialect = new_.measured->name;
     runner_.check_interrupt();
   }

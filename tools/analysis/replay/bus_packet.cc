@@ -151,6 +151,17 @@ std::vector<std::size_t> list_extension_offsets(std::string_view heartbeat) {
   return offsets;
 }
 
+// A server sends the remaining time of a ban, but in the model the receiver starts a full one.
+void reset_blacklist_ttls(std::string& heartbeat) {
+  for (const std::size_t at : list_extension_offsets(heartbeat)) {
+    const WireField ttl = kForgottenTtl.within(at);
+    if (ttl.offset + ttl.size > heartbeat.size()) return;  // too short to hold a TTL
+    if (read_integer(heartbeat, kExtensionType.within(at)) == kForgottenNodeExtension) {
+      write_integer(heartbeat, ttl, kBlacklistTtlSeconds);
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<BusPacket> take_bus_packets(std::string& input) {
@@ -207,11 +218,6 @@ std::string make_probe_packet() {
   return make_packet(kPingCode, "5107ab5107ab5107ab5107ab5107ab5107ab5107", 0);  // no node's ID
 }
 
-std::string convert_to_pong(std::string ping) {
-  write_integer(ping, kType, kPongCode);
-  return ping;
-}
-
 BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample) {
   std::string& bytes = heartbeat.bytes;
   const std::size_t count = read_integer(sample.bytes, kGossipCount);
@@ -223,18 +229,22 @@ BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample) {
   return heartbeat;
 }
 
-void clear_no_failover(std::string& packet) {
-  write_integer(packet, kNodeFlags, read_integer(packet, kNodeFlags) & ~kNoFailoverFlag);
+bool is_heartbeat(PacketType type) {
+  return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
+         type == PacketType::heartbeat;
 }
 
-void reset_blacklist_ttls(std::string& heartbeat) {
-  for (const std::size_t at : list_extension_offsets(heartbeat)) {
-    const WireField ttl = kForgottenTtl.within(at);
-    if (ttl.offset + ttl.size > heartbeat.size()) return;  // too short to hold a TTL
-    if (read_integer(heartbeat, kExtensionType.within(at)) == kForgottenNodeExtension) {
-      write_integer(heartbeat, ttl, kBlacklistTtlSeconds);
-    }
+BusPacket adapt_to_model(BusPacket sent, const protocol::Header& model, bool is_sender_known) {
+  // The model's type `heartbeat` has the effects of a PONG, but the server may have sent a PING.
+  if (model.type == PacketType::heartbeat && sent.type == PacketType::ping && is_sender_known) {
+    sent.type = PacketType::pong;
+    write_integer(sent.bytes, kType, kPongCode);
   }
+  // The replay sets cluster-replica-no-failover to delay elections. Peers must not see that flag.
+  if (!model.no_failover)
+    write_integer(sent.bytes, kNodeFlags, read_integer(sent.bytes, kNodeFlags) & ~kNoFailoverFlag);
+  if (is_heartbeat(sent.type)) reset_blacklist_ttls(sent.bytes);
+  return sent;
 }
 
 void set_packet_field(std::string& packet, const std::string& name, std::uint64_t value) {
@@ -265,8 +275,8 @@ std::string format_wire_details(const std::string& heartbeat) {
   return text;
 }
 
-std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,
-                                  std::uint64_t capabilities) {
+std::string make_keepalive_packet(const std::string& sender_id, std::uint64_t capabilities,
+                                  protocol::Epoch config_epoch) {
   constexpr std::size_t kEmptyPublishSize = 8;  // the lengths of the channel and the message
   std::string bytes = make_packet(kPublishCode, sender_id, kEmptyPublishSize);
   write_integer(bytes, kConfigEpoch, config_epoch);

@@ -45,7 +45,7 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
 // Returns a PING from an unknown node. A server replies with a PONG and otherwise ignores it.
 std::string make_probe_packet();
 
-std::string convert_to_pong(std::string ping);  // changes only the type
+bool is_heartbeat(protocol::PacketType type);  // PING, PONG or MEET
 // Sets a field that has its name from clusterMsg, such as "ver" or "gossip.flags". A field of the
 // gossip section is set in every entry, and of a node ID only the first byte is set.
 // ERRORS: throws std::out_of_range for an unknown field.
@@ -54,16 +54,13 @@ void set_packet_field(std::string& packet, const std::string& name, std::uint64_
 std::string format_wire_details(const std::string& heartbeat);
 // Returns `heartbeat` with the gossip section of `sample`.
 BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample);
-// Removes the sender's NOFAILOVER flag, which the replay itself causes when it delays an election.
-void clear_no_failover(std::string& packet);
-// Sets the TTL in each forgotten-node extension to the full 60 s. A server sends the remaining
-// time, but in the model the receiver blacklists the node for the whole period.
-void reset_blacklist_ttls(std::string& heartbeat);
+// Changes a server's packet so that it affects the receiver as the model's packet does.
+BusPacket adapt_to_model(BusPacket sent, const protocol::Header& model, bool is_sender_known);
 
 // Returns an empty PUBLISH from `sender_id`. The receiver counts it as traffic from that node and
 // raises that node's config epoch to `config_epoch`, but learns no slots, role or gossip.
-std::string make_keepalive_packet(const std::string& sender_id, protocol::Epoch config_epoch,
-                                  std::uint64_t capabilities);
+std::string make_keepalive_packet(const std::string& sender_id, std::uint64_t capabilities,
+                                  protocol::Epoch config_epoch = 0);
 
 // Returns a PONG that only identifies its sender. It ends a handshake with a node that is known.
 std::string make_handshake_reply(const std::string& sender_id, std::uint16_t port,

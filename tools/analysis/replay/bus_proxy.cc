@@ -1,10 +1,10 @@
 // Example: the model's A sends a PONG to B. collect() gets a PONG from the server A (`sent`),
 // checks it against the model's (`wanted`), and stores it until deliver() writes it to B.
+// A probe is a PING from an unknown node. Its only effect is that the server replies with a PONG.
+// A sample is an extra heartbeat that is requested only for its random choice of gossip.
 #include "tools/analysis/replay/bus_proxy.h"
 
-#include <algorithm>
 #include <stdexcept>
-#include <utility>
 
 #include "models/node/heartbeat.h"
 
@@ -13,12 +13,7 @@ namespace {
 
 using protocol::PacketType;
 
-constexpr int kMaxSamples = 200;  // heartbeats that pair_packet() may request for one packet
-
-bool is_heartbeat(PacketType type) {
-  return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
-         type == PacketType::heartbeat;
-}
+constexpr int kMaxSamples = 200;  // for one packet
 
 // A merged heartbeat matches a PONG, or the PING with which a paused master replies to MFSTART.
 bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
@@ -30,148 +25,23 @@ bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
 // replay has to request such a heartbeat. The server must send all other packets unprompted.
 bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun& model) {
   using node::StepKind;
-  // The server opens its link to a new peer at the next tick.
-  const bool is_new = std::ranges::any_of(activation.after.config.nodes, [&](auto& entry) {
-    return model.actor_of(entry.first) == peer &&
-           (entry.second.handshake || !activation.before.config.nodes.contains(entry.first));
-  });
-  if (is_new || activation.kind == Activation::Kind::restart) return true;
+  // The first heartbeat on a link follows the tick in which the server connects.
+  if (activation.kind == Activation::Kind::restart) return true;
+  for (const auto& [id, record] : activation.after.config.nodes) {
+    const bool is_connecting = record.handshake || !activation.before.config.nodes.contains(id);
+    if (is_connecting && model.actor_of(id) == peer) return true;
+  }
+  // The replay may put off scheduling an election, and its PONGs, until the model requests votes.
   if (activation.is_step(StepKind::election_scheduled))
-    return !activation.after.memory.election.sent;  // unless it requests the votes at once
-  return activation.is_step(StepKind::heartbeat) || activation.is_step(StepKind::ping) ||
-         activation.is_step(StepKind::manual_failover_timeout) ||
-         activation.is_step(StepKind::membership_timeout);
+    return !activation.after.memory.election.sent;
+  // After these timeouts the model sends a heartbeat at once, which stands for a later one.
+  const bool is_timeout = activation.is_step(StepKind::manual_failover_timeout) ||
+                          activation.is_step(StepKind::membership_timeout);
+  return is_timeout || activation.is_step(StepKind::heartbeat) ||
+         activation.is_step(StepKind::ping);
 }
 
 }  // namespace
-
-std::size_t BusProxy::collect(const Activation& activation) {
-  poll(activation.node);
-  std::size_t count = 0;
-  for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
-    const sim::Output& output = activation.outputs[i];
-    const auto* packet = message_as<protocol::Packet>(output.message);
-    if (packet == nullptr || output.to == activation.node) continue;
-    servers_.attempt([&] {  // a replay that only observes goes on after a Divergence
-      const BusPacket wanted = to_bus_packet(*packet, model_.settings());
-      const BusPacket sent = pair_packet(activation, i, wanted);
-      in_flight_[{output.message, output.to}] = sent;
-      if (sent.fields == wanted.fields) return;
-      throw make_divergence(activation.node, output.to, &wanted, &sent);
-    });
-    ++count;
-  }
-  earlier_samples_.clear();
-  // Unpaired packets are a divergence, except heartbeats and packets to a peer that has no link in
-  // the model. The proxy opens a link at once, but the model only with its next heartbeat.
-  std::set<ActorId> unlinked;
-  for (const auto& [id, record] : activation.after.config.nodes) {
-    if (!node::has_link(activation.after, id)) unlinked.insert(model_.actor_of(id));
-  }
-  for (const ActorId peer : model_.nodes()) {
-    for (const BusPacket& sent : std::exchange(links_[{activation.node, peer}].unpaired, {})) {
-      if (!is_heartbeat(sent.type) && !unlinked.contains(peer))
-        servers_.report(make_divergence(activation.node, peer, nullptr, &sent));
-      drop(activation.node, peer, sent);
-    }
-  }
-  return count;
-}
-
-// Returns the server's packet for activation.outputs[output]. A heartbeat gossips about random
-// nodes, so this requests further ones ("samples"), and copies in the gossip closest to `wanted`.
-BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output,
-                                const BusPacket& wanted) {
-  const ActorId from = activation.node, to = activation.outputs[output].to;
-  const bool can_request = !is_blocked(activation.after);  // a server in MIGRATE does not reply
-  if (!is_heartbeat(wanted.type) || !can_request) return take_sent(from, to, wanted);
-  BusPacket best = is_sent_by_timer(activation, to, model_) ? request_heartbeat(from, to, wanted)
-                                                            : take_sent(from, to, wanted);
-  const auto learnable = learnable_.find({activation.number, output});
-  if (learnable == learnable_.end()) return best;  // never delivered, so any gossip will do
-  std::size_t best_distance = measure_gossip_distance(from, to, wanted, best, learnable->second);
-  const auto consider = [&](const BusPacket& other) {
-    const std::size_t distance =
-        measure_gossip_distance(from, to, wanted, other, learnable->second);
-    if (distance < best_distance) best = replace_gossip(std::move(best), other);
-    best_distance = std::min(best_distance, distance);
-  };
-  std::ranges::for_each(earlier_samples_, consider);
-  for (int samples = 0; best_distance > 0 && samples < kMaxSamples; ++samples) {
-    // Replies to probes may never mention some node, because of the order of the server's hash
-    // table. The second half of the attempts therefore uses PINGs on the real link.
-    const bool uses_link =
-        samples >= kMaxSamples / 2 && servers_.is_open(links_[{from, to}].outbound);
-    // Only the gossip of a sample is used, so it needs no extensions, and no link to the receiver.
-    consider(uses_link ? request_ping(from, to, wanted)
-                       : request_heartbeat(from, to, {.type = wanted.type}));
-  }
-  return best;
-}
-
-// Takes the packet that equals `wanted`, or else the latest one of its type.
-BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted) {
-  std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
-  auto best = unpaired.end();
-  for (auto sent = unpaired.begin(); sent != unpaired.end(); ++sent) {
-    if (!has_wanted_type(*sent, wanted)) continue;
-    best = sent;
-    if (sent->fields == wanted.fields) break;
-  }
-  if (best == unpaired.end()) throw make_divergence(from, to, &wanted, nullptr);
-  BusPacket packet = std::move(*best);
-  unpaired.erase(best);
-  return packet;
-}
-
-// Makes the server send a heartbeat now. Where a PONG will do, this sends a probe: a PING from an
-// unknown node, which has no other effect. Some versions reply to it without extensions; if
-// `wanted` has extensions, this makes the server reconnect and send a PING instead.
-BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted) {
-  const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
-  if (wanted.type == PacketType::pong || (is_merged && wanted.type != PacketType::ping)) {
-    Socket& probe = probes_[from];
-    if (!servers_.is_open(probe)) probe = servers_.connect(from, Port::bus);
-    servers_.send(probe, make_probe_packet());
-    const std::vector<BusPacket> replies = read_packets(probe);
-    if (replies.empty()) throw make_divergence(from, to, &wanted, nullptr);
-    if (replies.back().has_extensions || !wanted.has_extensions) return replies.back();
-  }
-  return request_ping(from, to, wanted);
-}
-
-BusPacket BusProxy::request_ping(ActorId from, ActorId to, const BusPacket& wanted) {
-  send_keepalives(from, model_.state(from));  // without an inbound link, Valkey reconnects slowly
-  reconnect(from, to);
-  const std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
-  if (unpaired.empty()) throw make_divergence(from, to, &wanted, nullptr);
-  return unpaired.back();
-}
-
-// Counts the nodes whose presence in the gossip of `sent` would affect the receiver differently
-// from `wanted`. Only two kinds matter: the `learnable` ones, which gossip would add to the
-// receiver, and those that the sender has ever reported as failing.
-std::size_t BusProxy::measure_gossip_distance(ActorId from, ActorId to, const BusPacket& wanted,
-                                              const BusPacket& sent,
-                                              const protocol::NodeSet& learnable) {
-  const protocol::Directory& directory = model_.settings().directory;
-  const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
-  std::set<std::string>& reported = links_[{from, to}].reported;
-  std::size_t distance = 0;
-  for (const protocol::Identity& identity : directory.identities) {
-    if (identity.actor == from || identity.actor == to) continue;
-    const bool is_wanted = wanted.gossip.contains(identity.id);
-    const bool is_sent = sent.gossip.contains(identity.id);
-    if (is_wanted && wanted.gossip.at(identity.id)) reported.insert(identity.id);
-    if (learnable.contains(directory.by_id(identity.id))) {
-      if (is_sent != is_wanted) ++distance;
-    } else if (reported.contains(identity.id)) {
-      // A merged heartbeat withdraws a failure report by omitting the node.
-      if (is_sent != (is_wanted || is_merged)) ++distance;
-    }
-  }
-  return distance;
-}
 
 void BusProxy::anticipate(const Activation& activation) {
   for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
@@ -190,6 +60,155 @@ void BusProxy::anticipate(const Activation& activation) {
   }
 }
 
+// The reply to a PING can gossip about a node that the same PING makes the server forget. No later
+// sample would name that node, so deliver() takes some first, and the next collect() uses them.
+void BusProxy::sample_gossip_before_forget(const Activation& activation) {
+  if (activation.after.memory.blacklist == activation.before.memory.blacklist) return;
+  const BusPacket any_pong{.type = PacketType::pong};
+  while (samples_before_forget_.size() < kMaxSamples / 4) {
+    samples_before_forget_.push_back(request_heartbeat(activation.node, activation.from, any_pong));
+  }
+}
+
+std::size_t BusProxy::collect(const Activation& activation) {
+  poll(activation.node);
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
+    const sim::Output& output = activation.outputs[i];
+    const auto* packet = message_as<protocol::Packet>(output.message);
+    if (packet == nullptr || output.to == activation.node) continue;
+    servers_.catch_and_report([&] {
+      const BusPacket wanted = to_bus_packet(*packet, model_.settings());
+      const BusPacket sent = pair_packet(activation, i, wanted);
+      in_flight_[{output.message, output.to}] = sent;
+      if (sent.fields == wanted.fields) return;
+      throw make_divergence(activation.node, output.to, &wanted, &sent);
+    });
+    ++count;
+  }
+  samples_before_forget_.clear();
+  report_surplus_packets(activation);
+  drop_unpaired(activation.node);
+  return count;
+}
+
+// Unpaired packets are a divergence, except heartbeats and packets to a peer that has no link in
+// the model. The proxy opens a link at once, but the model only with its next heartbeat.
+void BusProxy::report_surplus_packets(const Activation& activation) {
+  std::set<ActorId> unlinked;
+  for (const auto& [id, record] : activation.after.config.nodes) {
+    if (!node::has_link(activation.after, id)) unlinked.insert(model_.actor_of(id));
+  }
+  for (const ActorId peer : model_.nodes()) {
+    for (const BusPacket& sent : links_[{activation.node, peer}].unpaired) {
+      if (!is_heartbeat(sent.type) && !unlinked.contains(peer))
+        servers_.report(make_divergence(activation.node, peer, nullptr, &sent));
+    }
+  }
+}
+
+// Returns the server's packet for activation.outputs[output].
+BusPacket BusProxy::pair_packet(const Activation& activation, std::size_t output,
+                                const BusPacket& wanted) {
+  const ActorId from = activation.node, to = activation.outputs[output].to;
+  const bool can_request = !is_blocked(activation.after);  // a server in MIGRATE does not reply
+  if (!is_heartbeat(wanted.type) || !can_request) return take_sent(from, to, wanted);
+  BusPacket sent = is_sent_by_timer(activation, to, model_) ? request_heartbeat(from, to, wanted)
+                                                            : take_sent(from, to, wanted);
+  const auto learnable = learnable_.find({activation.number, output});
+  if (learnable == learnable_.end()) return sent;  // never delivered, so any gossip will do
+  for (const auto& [id, is_failing] : wanted.gossip) {
+    if (is_failing) links_[{from, to}].reported.insert(id);
+  }
+  const Mentions required = list_required_mentions(from, to, wanted, learnable->second);
+  return improve_gossip(from, to, wanted, std::move(sent), required);
+}
+
+// Gossip about a node matters in two cases: the node is `learnable`, so the receiver would add it,
+// or the sender has reported it as failing, so the receiver would renew or withdraw that report.
+BusProxy::Mentions BusProxy::list_required_mentions(ActorId from, ActorId to,
+                                                    const BusPacket& wanted,
+                                                    const protocol::NodeSet& learnable) {
+  const protocol::Directory& directory = model_.settings().directory;
+  const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
+  Mentions required;
+  for (const protocol::Identity& identity : directory.identities) {
+    if (identity.actor == from || identity.actor == to) continue;
+    if (learnable.contains(directory.by_id(identity.id))) {
+      required[identity.id] = wanted.gossip.contains(identity.id);
+    } else if (links_[{from, to}].reported.contains(identity.id)) {
+      // A merged heartbeat updates every report, which a server's does only by naming the node.
+      required[identity.id] = is_merged || wanted.gossip.contains(identity.id);
+    }
+  }
+  return required;
+}
+
+// Returns `sent` with the gossip of the sample that comes closest to `required`.
+BusPacket BusProxy::improve_gossip(ActorId from, ActorId to, const BusPacket& wanted,
+                                   BusPacket sent, const Mentions& required) {
+  const auto count_errors = [&](const BusPacket& packet) {
+    return std::ranges::count_if(required, [&](const auto& mention) {
+      return packet.gossip.contains(mention.first) != mention.second;
+    });
+  };
+  const auto consider = [&](const BusPacket& sample) {
+    if (count_errors(sample) < count_errors(sent)) sent = replace_gossip(std::move(sent), sample);
+  };
+  std::ranges::for_each(samples_before_forget_, consider);
+  for (int samples = 0; count_errors(sent) > 0 && samples < kMaxSamples; ++samples) {
+    // Replies to probes may never mention some node, because of the order of the server's hash
+    // table. The second half of the attempts therefore uses PINGs on the real link.
+    const bool uses_link =
+        samples >= kMaxSamples / 2 && servers_.is_open(links_[{from, to}].outbound);
+    // Only the gossip of a sample is used, so it needs no extensions, and no link to the receiver.
+    consider(uses_link ? request_ping(from, to, wanted)
+                       : request_heartbeat(from, to, {.type = wanted.type}));
+  }
+  return sent;
+}
+
+// Takes the packet that equals `wanted`, or else the latest one of its type.
+BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted) {
+  std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
+  auto best = unpaired.end();
+  for (auto sent = unpaired.begin(); sent != unpaired.end(); ++sent) {
+    if (!has_wanted_type(*sent, wanted)) continue;
+    best = sent;
+    if (sent->fields == wanted.fields) break;
+  }
+  if (best == unpaired.end()) throw make_divergence(from, to, &wanted, nullptr);
+  BusPacket packet = std::move(*best);
+  unpaired.erase(best);
+  return packet;
+}
+
+// Makes the server send a heartbeat now: a PONG by a probe where that will do, and else a PING.
+// With merged heartbeats, a PONG also does for a MEET, since deliver() substitutes the real one.
+BusPacket BusProxy::request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted) {
+  const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
+  const bool accepts_pong =
+      is_merged ? wanted.type != PacketType::ping : wanted.type == PacketType::pong;
+  if (accepts_pong) {
+    Socket& probe = probes_[from];
+    if (!servers_.is_open(probe)) probe = servers_.connect(from, Port::bus);
+    servers_.send(probe, make_probe_packet());
+    const std::vector<BusPacket> replies = read_packets(probe);
+    if (replies.empty()) throw make_divergence(from, to, &wanted, nullptr);
+    // Some versions omit the extensions in a reply to an unknown node.
+    if (replies.back().has_extensions || !wanted.has_extensions) return replies.back();
+  }
+  return request_ping(from, to, wanted);
+}
+
+BusPacket BusProxy::request_ping(ActorId from, ActorId to, const BusPacket& wanted) {
+  send_keepalives(from, model_.state(from));  // without an inbound link, Valkey reconnects slowly
+  reconnect(from, to);
+  const std::vector<BusPacket>& unpaired = links_[{from, to}].unpaired;
+  if (unpaired.empty()) throw make_divergence(from, to, &wanted, nullptr);
+  return unpaired.back();
+}
+
 Divergence BusProxy::make_divergence(ActorId from, ActorId to, const BusPacket* wanted,
                                      const BusPacket* sent) const {
   const protocol::Directory& nodes = model_.settings().directory;
@@ -206,15 +225,8 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   // collect() has reported it if the server did not send the packet.
   if (!in_flight_.contains({activation.message, activation.node})) return;
   const protocol::NodeId sender = packet.header.sender;
-  // The reply to a PING can gossip about a node that the same PING makes the server forget. Gossip
-  // about that node cannot be requested afterwards, so pair_packet() needs samples from before.
-  if (packet.header.type == PacketType::ping &&
-      activation.after.memory.blacklist != activation.before.memory.blacklist) {
-    const BusPacket any_pong{.type = PacketType::pong};
-    while (earlier_samples_.size() < kMaxSamples / 4) {
-      earlier_samples_.push_back(request_heartbeat(activation.node, activation.from, any_pong));
-    }
-  }
+  if (packet.header.type == PacketType::ping) sample_gossip_before_forget(activation);
+
   // The model repeats MEET during a handshake, but a server sends it once. A receiver that does not
   // know the sender yet gets that one MEET; any other receiver gets the paired heartbeat.
   const std::optional<BusPacket>& meet = links_[{activation.from, activation.node}].last_meet;
@@ -223,20 +235,15 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   if (packet.header.type == PacketType::meet && !knows_sender && meet) {
     return send_inbound(activation.node, sender, replace_gossip(*meet, sent).bytes);
   }
-  // A merged heartbeat has the effects of a PONG, but the server may have sent it as a PING.
-  const bool is_merged_ping =
-      packet.header.type == PacketType::heartbeat && sent.type == PacketType::ping && knows_sender;
-  std::string bytes = is_merged_ping ? convert_to_pong(sent.bytes) : sent.bytes;
-  // The replay sets cluster-replica-no-failover to delay elections. Peers must not see that flag.
-  if (!packet.header.no_failover) clear_no_failover(bytes);
-  if (is_heartbeat(sent.type)) reset_blacklist_ttls(bytes);  // to the full 60 s, as in the model
+
+  const BusPacket adapted = adapt_to_model(sent, packet.header, knows_sender);
   // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
   const bool has_one_link = model_.settings().streams == 1;  // the model merges a pair's two links
   const bool is_on_own_link = has_one_link || activation.stream == protocol::kReplies;
-  const bool is_reply = (sent.type == PacketType::pong || is_merged_ping) && is_on_own_link;
+  const bool is_reply = adapted.type == PacketType::pong && is_on_own_link;
   const Socket& outbound = links_[{activation.node, activation.from}].outbound;
-  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, bytes);
-  send_inbound(activation.node, sender, bytes);
+  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, adapted.bytes);
+  send_inbound(activation.node, sender, adapted.bytes);
 }
 
 std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
@@ -257,7 +264,6 @@ std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
   return packets;
 }
 
-// Accepts new links, and appends the packets that the server has sent to Link::unpaired.
 void BusProxy::poll(ActorId node) {
   const auto read = [&](Link& link, Socket& socket) {
     for (BusPacket& packet : read_packets(socket)) {
@@ -270,7 +276,7 @@ void BusProxy::poll(ActorId node) {
     read(link, link.outbound);  // the last packets of the previous connection
     // A second link to one address belongs to a redundant handshake, which the model omits.
     if (servers_.is_open(link.outbound)) continue;
-    servers_.close(link.outbound);
+    servers_.close(link.outbound);  // frees our end, as the server has closed its own
     link.outbound = std::move(connection.socket);
   }
   for (const ActorId peer : model_.nodes()) {
@@ -285,7 +291,7 @@ void BusProxy::open_links(ActorId node, const node::NodeState& state) {
   for (const auto& [id, record] : state.config.nodes) {
     const ActorId peer = model_.actor_of(id);
     if (peer == node || record.no_addr || servers_.is_open(links_[{node, peer}].outbound)) continue;
-    servers_.advance(node);  // runs one cron tick, in which the server connects
+    servers_.tick(node);  // in which the server connects
     poll(node);
   }
 }
@@ -310,14 +316,17 @@ void BusProxy::close_outbound(ActorId node, ActorId peer) {
 
 void BusProxy::reconnect(ActorId node, ActorId peer) {
   close_outbound(node, peer);
-  servers_.advance(node);
+  servers_.tick(node);
   poll(node);
 }
 
 void BusProxy::close_inbound(ActorId node, protocol::NodeId peer) {
-  Link& link = links_[{node, model_.actor_of(peer)}];
-  servers_.close(link.inbound[peer]);
-  servers_.send(link.outbound, make_keepalive_packet(servers_.id_of(peer), 0, capabilities_));
+  servers_.close(links_[{node, model_.actor_of(peer)}].inbound[peer]);
+}
+
+void BusProxy::send_keepalive_on_outbound(ActorId node, protocol::NodeId peer) {
+  servers_.send(links_[{node, model_.actor_of(peer)}].outbound,
+                make_keepalive_packet(servers_.id_of(peer), capabilities_));
 }
 
 void BusProxy::expect_meet(ActorId from, ActorId to) {
@@ -330,7 +339,7 @@ void BusProxy::expect_meet(ActorId from, ActorId to) {
 void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {
   Socket& socket = links_[{node, model_.actor_of(sender)}].inbound[sender];
   if (!servers_.is_open(socket)) {
-    servers_.close(socket);
+    servers_.close(socket);  // frees our end, if the server has closed its own
     socket = servers_.connect(node, Port::bus);
   }
   servers_.send(socket, bytes);
@@ -340,7 +349,7 @@ void BusProxy::send_keepalives(ActorId node, const node::NodeState& state,
                                protocol::NodeId except) {
   for (const auto& [id, record] : state.config.nodes) {
     if (id == state.config.me || id == except || record.handshake) continue;
-    send_inbound(node, id, make_keepalive_packet(servers_.id_of(id), 0, capabilities_));
+    send_inbound(node, id, make_keepalive_packet(servers_.id_of(id), capabilities_));
   }
 }
 
@@ -349,20 +358,15 @@ void BusProxy::set_initial_epochs(ActorId node) {
   for (const auto& [id, record] : config.nodes) {
     if (id == config.me || !record.replica) continue;
     send_inbound(node, id,
-                 make_keepalive_packet(servers_.id_of(id), record.config_epoch, capabilities_));
+                 make_keepalive_packet(servers_.id_of(id), capabilities_, record.config_epoch));
   }
 }
 
-void BusProxy::drop(ActorId from, ActorId to, const BusPacket& packet) {
-  if (packet.type == PacketType::ping || packet.type == PacketType::meet) return;
-  dropped_[{from, to}].insert(format_bus_packet(packet, model_.settings().directory));
-}
-
-void BusProxy::drop_packets(ActorId node) {
-  poll(node);
+void BusProxy::drop_unpaired(ActorId node) {
   for (const ActorId peer : model_.nodes()) {
     for (const BusPacket& sent : std::exchange(links_[{node, peer}].unpaired, {})) {
-      drop(node, peer, sent);
+      if (sent.type == PacketType::ping || sent.type == PacketType::meet) continue;
+      dropped_[{node, peer}].insert(format_bus_packet(sent, model_.settings().directory));
     }
   }
 }

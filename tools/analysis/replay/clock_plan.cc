@@ -1,141 +1,162 @@
-// A timer's deadline is the `timer_start` of the activation that started it, plus its duration.
-// While the model keeps the timer running, keep_timers_running() moves that start later. When the
-// model fires it, expire() moves the start back as far as is allowed, and makes it final.
+// A timer's deadline is its duration plus the `input_time` of its starter, the activation that
+// started it. Each activation that the timer survives sets a lower bound for that `input_time`. The
+// one that fires it chooses the final value. kMargin is 1 ms, the distance kept from a deadline.
 #include "tools/analysis/replay/clock_plan.h"
-
-#include <algorithm>
-#include <utility>
 
 namespace slotlab::replay {
 namespace {
 
 using node::StepKind;
 
-constexpr WallTime kRejoinDelay = 500;  // CLUSTER_MIN_REJOIN_DELAY
+constexpr Milliseconds kRejoinDelay = 500;  // CLUSTER_MIN_REJOIN_DELAY
 
-// A failure report has no deadline. A server tests its age only when it counts the reports.
+// The expiry of a failure report is a timer of duration 0. Unlike the others, it does not fire by
+// itself: a server removes old reports only when it counts them under a short node timeout.
 bool is_report(sim::StepCode timer) { return node::step_kind(timer) == StepKind::report_timeout; }
+
+bool rejoins_as_master(const Activation& activation) {
+  if (activation.kind == Activation::Kind::restart) return false;  // it has the start-up delay
+  const bool becomes_ok = !activation.before.memory.state_ok && activation.after.memory.state_ok;
+  return becomes_ok && !find_own_record(activation.after).replica;
+}
 
 }  // namespace
 
+void ClockPlan::Entry::move_input_towards(WallTime time) {
+  if (!is_input_time_final) input_time = std::max(earliest_input_time, time);
+}
+
+// If the time is final and too early, one clock cannot produce the run, and the replay may diverge.
+void ClockPlan::Entry::forbid_input_before(WallTime time) {
+  if (is_input_time_final) return;
+  earliest_input_time = std::max(earliest_input_time, time);
+  input_time = std::max(input_time, time);
+}
+
 void ClockPlan::append(const Activation& activation) {
+  const Number current = activation.number;
   Clock& clock = clocks_[activation.node];
   Entry& entry = entries_.emplace_back();
-  entry.timing.before = clock.now;
-  clock.now += find_fixed_delay(activation);  // if it fires a timer that cannot be backdated
-  if (activation.kind == Activation::Kind::step) expire(clock, activation.step, activation.number);
-  if (ends_manual_failover(activation)) expire(clock, kManualFailoverTimer, activation.number);
-  entry.timing.now = entry.timing.timer_start = clock.now;
-  // An activation that fires a timer cannot be backdated, or that timer would not be due.
-  if (clock.now > entry.timing.before) entry.earliest_start = clock.now;
-  track_outage(clock, activation);
-  entry.timing.end = clock.now;
-  track_election(clock, activation);
-  keep_timers_running(clock, activation);
-  update_timers(clock, activation);
-}
+  entry.node = activation.node;
+  entry.is_cluster_ok = activation.after.memory.state_ok;
+  entry.previous_time = clock.now;
 
-// Moves the clock past the deadline of a timer that fires in the activation `current`. Backdates
-// the timer first, so that the clock advances as little as possible.
-void ClockPlan::expire(Clock& clock, sim::StepCode code, Number current) {
-  if (!clock.timers.contains(code)) return;
-  const auto [started_in, duration] = Timer(clock.timers.extract(code).mapped());
-  check_duration(static_cast<std::uint64_t>(duration));  // throws if it is too long
-  Entry& starter = entries_[started_in];
-  if (!starter.is_start_final && !is_report(code)) {
-    starter.timing.timer_start = std::max(starter.earliest_start, clock.now + kMargin - duration);
+  // 1. Advance the clock past the timer that the activation fires.
+  clock.now += find_fixed_delay(activation);  // that of a timer whose start cannot be moved
+  if (activation.kind == Activation::Kind::step) fire_timer(clock, activation.step, current);
+  if (ends_manual_failover(activation)) fire_timer(clock, kManualFailoverTimer, current);
+
+  // 2. Plan the activation itself. If it fires a timer, that must be due when the input arrives.
+  entry.event_time = entry.input_time = clock.now;
+  if (entry.event_time > entry.previous_time) entry.forbid_input_before(entry.event_time);
+  if (rejoins_as_master(activation)) entry.rejoin_time = entry.event_time + kRejoinDelay + kMargin;
+  clock.now = entry.end_time();
+  plan_election(clock, activation, entry);
+
+  // 3. Make all other timers survive it.
+  for (const auto& [code, timer] : clock.timers) {
+    if (is_report(code)) {
+      keep_report_valid(timer, /*subject=*/node::step_node(code), activation);
+    } else {
+      keep_timer_running(timer, current);
+    }
   }
-  starter.is_start_final = true;
-  clock.now = std::max(clock.now, starter.timing.timer_start + duration) + find_expiry_margin(code);
-  if (setslot_waits_.contains(started_in)) setslot_waits_.at(started_in).expires_in = current;
+  start_and_cancel_timers(clock, activation);
 }
 
-// The model's master returns to cluster state ok at once, but a server waits for the rejoin delay.
-void ClockPlan::track_outage(Clock& clock, const Activation& activation) {
-  if (!activation.after.memory.state_ok) return clock.outage.push_back(activation.number);
-  const std::vector<Number> outage = std::exchange(clock.outage, {});
-  if (activation.before.memory.state_ok || activation.kind == Activation::Kind::restart) return;
-  if (find_own_record(activation.after).replica) return;
-  clock.now += kRejoinDelay + kMargin;
-  if (!outage.empty()) outages_[activation.number] = outage;
+void ClockPlan::fire_timer(Clock& clock, sim::StepCode code, Number current) {
+  if (!clock.timers.contains(code)) return;
+  const Timer timer = clock.timers.extract(code).mapped();
+  require_at_most_a_day(static_cast<std::uint64_t>(timer.duration));
+  if (timer.is_setslot_wait) setslot_waits_.at(timer.started_in).expires_in = current;
+  // Backdate the timer, so that the clock advances as little as possible. A report is already due.
+  Entry& starter = entries_[timer.started_in];
+  if (!is_report(code)) starter.move_input_towards(clock.now + kMargin - timer.duration);
+  starter.is_input_time_final = true;
+  const WallTime deadline = starter.input_time + timer.duration;
+  clock.now = std::max(clock.now, deadline) + find_time_to_notice_expiry(code);
 }
 
-void ClockPlan::track_election(Clock& clock, const Activation& activation) {
+void ClockPlan::plan_election(Clock& clock, const Activation& activation, Entry& entry) {
   if (activation.is_step(StepKind::election_timeout)) clock.has_expired_election = true;
   if (activation.kind == Activation::Kind::crash) clock.has_expired_election = false;
   if (!schedules_election(activation)) return;
-  entries_.back().timing.retries_election = std::exchange(clock.has_expired_election, false);
-  // The packet must not be postponed: an election that starts in the future ignores its votes.
-  if (activation.packet() != nullptr) entries_.back().is_start_final = true;
+  entry.retries_election = std::exchange(clock.has_expired_election, false);
+  entry.retries_manual_failover =
+      entry.retries_election && activation.before.memory.manual.can_start;
+  // If a bus packet causes the election, a later `input_time` would date the election in the
+  // future, and the server would ignore its votes.
+  if (activation.packet() != nullptr) entry.is_input_time_final = true;
 }
 
-// Postpones the start of each timer that would otherwise expire during the activation.
-void ClockPlan::keep_timers_running(const Clock& clock, const Activation& activation) {
-  const Timing& current = entries_.back().timing;
-  for (const auto& [code, timer] : clock.timers) {
-    const node::NodeId peer = node::step_node(code);
-    if (is_report(code) && !counts_reports(activation, peer, current.retries_election)) continue;
-    Entry& starter = entries_[timer.started_in];
-    WallTime start = is_report(code) ? current.now : current.end + kMargin - timer.duration;
-    if (setslot_waits_.contains(timer.started_in)) {
-      // SETSLOT need not start in the future, because extend_setslot_timeouts() can lengthen it.
-      setslot_waits_.at(timer.started_in).pending_in.push_back(activation.number);
-      start = std::min(start, starter.timing.now);
-    }
-    if (starter.is_start_final) continue;
-    starter.earliest_start = std::max(starter.earliest_start, start);
-    starter.timing.timer_start = std::max(starter.timing.timer_start, start);
+// If the server may remove old reports about `subject` now, this one must not be old.
+void ClockPlan::keep_report_valid(const Timer& report, node::NodeId subject,
+                                  const Activation& activation) {
+  const Entry& current = entries_[activation.number];
+  if (!may_remove_old_reports(activation, subject, current.retries_election)) return;
+  entries_[report.started_in].forbid_input_before(current.event_time);
+}
+
+void ClockPlan::keep_timer_running(const Timer& timer, Number current) {
+  Entry& starter = entries_[timer.started_in];
+  const WallTime earliest_start = entries_[current].end_time() + kMargin - timer.duration;
+  if (!timer.is_setslot_wait) return starter.forbid_input_before(earliest_start);
+  // A SETSLOT is never dated in the future, because finish() can give it a longer TIMEOUT instead.
+  starter.forbid_input_before(std::min(earliest_start, starter.event_time));
+  setslot_waits_.at(timer.started_in).pending_in.push_back(current);
+}
+
+void ClockPlan::start_and_cancel_timers(Clock& clock, const Activation& activation) {
+  const Number current = activation.number;
+  const std::map<sim::StepCode, Milliseconds> running = list_movable_timers(activation);
+  std::erase_if(clock.timers, [&](const auto& timer) { return !running.contains(timer.first); });
+  for (const sim::StepCode code : list_restarted_timers(activation)) clock.timers.erase(code);
+  // The replay sends another CLUSTER FAILOVER for a retry, which restarts the failover's timer.
+  if (entries_[current].retries_manual_failover) clock.timers.erase(kManualFailoverTimer);
+
+  for (const auto& [code, duration] : running) {
+    if (clock.timers.contains(code)) continue;
+    const bool is_setslot_wait = node::step_kind(code) == StepKind::setslot_timeout &&
+                                 cluster::is_call_of(activation.command(), "CLUSTER SETSLOT");
+    clock.timers[code] = {current, duration, is_setslot_wait};
+    if (is_setslot_wait) setslot_waits_[current] = {clock.timers[code], /*pending_in=*/{current}};
   }
 }
 
-void ClockPlan::update_timers(Clock& clock, const Activation& activation) {
-  std::map<sim::StepCode, Timer> earlier = std::exchange(clock.timers, {});
-  for (const sim::StepCode code : list_restarted_timers(activation)) earlier.erase(code);
-  // To retry the election of a manual failover, the replay starts that failover again.
-  if (entries_.back().timing.retries_election && activation.before.memory.manual.can_start) {
-    earlier.erase(kManualFailoverTimer);
-  }
-  for (const auto& [code, duration] : list_movable_timers(activation)) {  // that can be backdated
-    const bool is_new = !earlier.contains(code);
-    clock.timers[code] = is_new ? Timer{activation.number, duration} : earlier.at(code);
-    const bool starts_wait = is_new && node::step_kind(code) == StepKind::setslot_timeout;
-    if (starts_wait && cluster::is_call_of(activation.command(), "CLUSTER SETSLOT")) {
-      setslot_waits_[activation.number] = {clock.timers[code], /*pending_in=*/{activation.number}};
-    }
-  }
-}
-
-// A master counts its rejoin delay from the latest time that its clock has shown in the outage.
-void ClockPlan::extend_rejoin_delays() {
-  for (const auto& [ended_in, outage] : outages_) {
-    WallTime& end = entries_[ended_in].timing.end;
-    end = std::max(end, find_latest_time(outage) + kRejoinDelay + kMargin);
-  }
-}
-
-// Gives each SETSLOT a TIMEOUT that outlasts all the times that the clock shows while it waits.
-void ClockPlan::extend_setslot_timeouts() {
+// append() may have dated inputs in the future. This lengthens the two waits that are affected if
+// the clock shows such a time even briefly.
+void ClockPlan::finish() {
+  extend_rejoin_delays();
   // Extending a wait postpones its expiry, which other waits must outlast, so sort them by expiry.
   std::multimap<Number, SetslotWait> by_expiry;
   for (const auto& [started_in, wait] : setslot_waits_)
     by_expiry.emplace(wait.expires_in.value_or(SIZE_MAX), wait);
-  for (const auto& [expires_in, wait] : by_expiry) {
-    Timing& setslot = entries_[wait.timer.started_in].timing;
-    const WallTime deadline = find_latest_time(wait.pending_in) + kMargin;
-    if (deadline <= setslot.timer_start + wait.timer.duration) continue;
-    setslot.setslot_timeout = deadline - setslot.timer_start;
-    if (!wait.expires_in) continue;
-    Timing& expiry = entries_[expires_in].timing;  // it must come after the new deadline
-    expiry.timer_start = std::max(expiry.timer_start, deadline + kMargin);
+  for (const auto& [expires_in, wait] : by_expiry) extend_setslot_timeout(wait);
+}
+
+// A master counts its rejoin delay from the latest time that it has seen in cluster state FAIL.
+// Later activations keep their times, so the clock may go back after a rejoin.
+void ClockPlan::extend_rejoin_delays() {
+  std::map<ActorId, WallTime> latest_in_fail;
+  for (Entry& entry : entries_) {
+    WallTime& latest = latest_in_fail[entry.node];
+    if (entry.rejoin_time)
+      entry.rejoin_time = std::max(*entry.rejoin_time, latest + kRejoinDelay + kMargin);
+    latest = entry.is_cluster_ok ? 0 : std::max(latest, entry.latest_time());
   }
 }
 
-WallTime ClockPlan::find_latest_time(const std::vector<Number>& activations) const {
-  WallTime latest = 0;
-  for (const Number number : activations) {
-    latest = std::max({latest, entries_[number].timing.timer_start, entries_[number].timing.end});
-  }
-  return latest;
+// Gives a SETSLOT a TIMEOUT that outlasts all the times that the clock shows while it waits.
+void ClockPlan::extend_setslot_timeout(const SetslotWait& wait) {
+  WallTime deadline = 0;
+  for (const Number pending : wait.pending_in)
+    deadline = std::max(deadline, entries_[pending].latest_time() + kMargin);
+  Entry& starter = entries_[wait.timer.started_in];
+  if (deadline <= starter.input_time + wait.timer.duration) return;
+  starter.setslot_timeout = deadline - starter.input_time;
+  if (!wait.expires_in) return;
+  Entry& expiry = entries_[*wait.expires_in];  // Its input is the cron tick that ends the wait.
+  expiry.input_time = std::max(expiry.input_time, deadline + kMargin);
 }
 
 }  // namespace slotlab::replay

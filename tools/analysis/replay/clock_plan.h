@@ -2,81 +2,86 @@
 // clock shows in each activation: one step, received message, crash or restart of a model node.
 //
 // The model's timers fire in any order, but a server derives all its deadlines from one clock. That
-// clock is therefore paused, and moves only when a timer must fire. The activation that starts a
-// timer runs at an earlier or later time, chosen so that the deadline passes exactly when the model
-// fires it. This needs the whole run in advance.
+// clock is therefore stopped, and advances only when a timer must fire. While the server handles
+// the input that starts a timer, the clock briefly shows an earlier or later time, chosen so that
+// the deadline passes exactly when the model fires the timer. For example, in ms:
 //
-// Example: a 5000 ms timer starts while the clock shows 2000, and the model fires it next. Its
-// input is delivered with the clock set back to -2999, so that the deadline is 2001.
+//   activation           previous_time  event_time  input_time
+//   CLIENT PAUSE 100     2000           2000        2000        the deadline is 2100
+//   WAIT 1 5000          2000           2000        -2999       backdated: the deadline is 2001
+//   the WAIT times out   2000           2002        2002        the shorter pause continues
 #pragma once
-
-#include <map>
-#include <vector>
 
 #include "tools/analysis/replay/server_timers.h"
 
 namespace slotlab::replay {
 
-// The clock readings of one activation. The clock goes from `before` to `now` to `end`. It shows
-// `timer_start` only while the input is delivered: -2999 in the example, where the others are 2000.
+// The plan for one activation.
 struct Timing {
-  WallTime before{};       // where the node's previous activation has left the clock
-  WallTime now{};          // later than `before` if the activation fires a timer
-  WallTime timer_start{};  // the start time of all timers that the input starts
-  WallTime end{};          // later than `now` if a master must wait to return to cluster state ok
-  bool retries_election = false;  // it schedules an election after one has timed out
+  WallTime previous_time{};  // before the deadline of the timer that it fires, if any
+  WallTime event_time{};     // after that deadline
+  WallTime input_time{};     // shown while the server handles the input, so new timers start at it
+  // Set if a master returns to cluster state ok. The model does that at once, but a server only
+  // after its rejoin delay, so the activation ends by advancing the clock to this time.
+  std::optional<WallTime> rejoin_time = {};
   // The TIMEOUT that its SETSLOT needs, if the default would expire while the model still waits.
-  std::optional<WallTime> setslot_timeout = {};
+  std::optional<Milliseconds> setslot_timeout = {};
+  bool retries_election = false;  // It schedules an election after an earlier one has timed out.
+  bool retries_manual_failover = false;  // That retry is part of a manual failover.
+
+  WallTime end_time() const { return rejoin_time.value_or(event_time); }
 };
 
 class ClockPlan {
  public:
-  // Adds the next activation of the run. This may change the `timer_start` of earlier ones.
-  // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than kLongTimeout.
+  // Adds the next activation of the run. This may change the `input_time` of earlier ones.
+  // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than a day.
   void append(const Activation& activation);
-  // Call both in this order after the last append(), to allow for `timer_start`s in the future.
-  void extend_rejoin_delays();
-  void extend_setslot_timeouts();
+  void finish();  // Call it after appending the run, and before reading the plan.
   std::size_t size() const { return entries_.size(); }
-  // REQUIRES: the activation has been appended.
-  const Timing& operator[](const Activation& activation) const {
-    return entries_.at(activation.number).timing;
+  const Timing& operator[](const Activation& appended) const {
+    return entries_.at(appended.number);
   }
 
  private:
   using Number = std::size_t;  // Activation::number, the index into `entries_`
-  struct Entry {
-    Timing timing;
-    WallTime earliest_start = INT64_MIN;  // with an earlier `timer_start`, a timer fires too soon
-    bool is_start_final = false;          // `timer_start` must not change any more
+  struct Entry : Timing {
+    ActorId node = sim::kNoActor;
+    bool is_cluster_ok = true;                 // the node's cluster state after the activation
+    WallTime earliest_input_time = INT64_MIN;  // a lower bound for `input_time`
+    bool is_input_time_final = false;          // The next two functions then do nothing.
+
+    void move_input_towards(WallTime time);  // as far as the lower bound allows
+    void forbid_input_before(WallTime time);
+    WallTime latest_time() const { return std::max(input_time, end_time()); }
   };
   struct Timer {
     Number started_in;
-    WallTime duration;
+    Milliseconds duration;
+    bool is_setslot_wait = false;  // A Valkey master waits for its replicas to acknowledge SETSLOT.
   };
-  struct SetslotWait {  // a Valkey master waits for its replicas to acknowledge SETSLOT
+  struct SetslotWait {
     Timer timer;
     std::vector<Number> pending_in;         // the activations during which it must not expire
     std::optional<Number> expires_in = {};  // the activation in which the model times out
   };
   struct Clock {                    // of one node, after the activations that have been appended
-    WallTime now = kWritableDelay;  // a master that has just started is in state FAIL this long
-    std::map<sim::StepCode, Timer> timers;
-    bool has_expired_election = false;  // the next election that it schedules is a retry
-    std::vector<Number> outage;         // the activations since the cluster state became FAIL
+    WallTime now = kWritableDelay;  // A replay begins after the servers' start-up delay.
+    std::map<sim::StepCode, Timer> timers;  // the running ones, by the step that fires them
+    bool has_expired_election = false;      // The next election that it schedules is a retry.
   };
 
-  void expire(Clock& clock, sim::StepCode code, Number current);
-  void track_outage(Clock& clock, const Activation& activation);
-  void track_election(Clock& clock, const Activation& activation);
-  void keep_timers_running(const Clock& clock, const Activation& activation);
-  void update_timers(Clock& clock, const Activation& activation);  // starts and cancels them
-  WallTime find_latest_time(const std::vector<Number>& activations) const;
+  void fire_timer(Clock& clock, sim::StepCode code, Number current);
+  static void plan_election(Clock& clock, const Activation& activation, Entry& entry);
+  void keep_report_valid(const Timer& report, node::NodeId subject, const Activation& activation);
+  void keep_timer_running(const Timer& timer, Number current);
+  void start_and_cancel_timers(Clock& clock, const Activation& activation);
+  void extend_rejoin_delays();
+  void extend_setslot_timeout(const SetslotWait& wait);
 
   std::vector<Entry> entries_;
   std::map<ActorId, Clock> clocks_;
-  std::map<Number, SetslotWait> setslot_waits_;    // by the activation that receives the SETSLOT
-  std::map<Number, std::vector<Number>> outages_;  // by the activation that ends the outage
+  std::map<Number, SetslotWait> setslot_waits_;  // by the activation that receives the SETSLOT
 };
 
 }  // namespace slotlab::replay

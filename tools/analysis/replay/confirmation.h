@@ -1,9 +1,6 @@
 // Replays the counterexamples of a check, or a saved trace, on a server binary.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "sim/trace/trace.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/replay/replay.h"

@@ -3,7 +3,6 @@
 // On Valkey, the source initiates a job, and opens one connection. On Redis, the target does, and
 // opens one for the stream and one for the snapshot.
 // SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
-#include <algorithm>
 
 #include "sim/base/text.h"
 #include "tools/analysis/replay/data_proxy.h"
@@ -63,14 +62,29 @@ std::string find_handshake_reply(const Args& args) {
 
 }  // namespace
 
+// Returns the oldest first, so Redis's connection for the stream precedes that for the snapshot.
+std::vector<DataConnection*> DataProxy::find_job_connections(const JobMessage& message,
+                                                             ActorId sender, ActorId receiver) {
+  poll();
+  std::vector<DataConnection*> found;
+  for (DataConnection& each : connections_) {
+    if (each.purpose != Purpose::job || !each.is_begun_in_model) continue;
+    if (!each.has_end_at(sender) || !each.has_end_at(receiver)) continue;
+    const bool has_job = each.job == message.job && each.attempt == message.attempt;
+    if (has_job || is_restart_notice(message)) found.push_back(&each);
+  }
+  return found;
+}
+
+// Stores in `in_flight_` the bytes that the server writes for each job message of the model node.
 void DataProxy::collect_jobs(const Activation& activation) {
-  std::map<const Connection*, Messages> messages;
+  std::map<const DataConnection*, Messages> messages;
   for (const sim::Output& output : activation.outputs) {
     const auto* message = message_as<JobMessage>(output.message);
     if (message == nullptr) continue;
     await_job_message(activation, output);
     const MessageKey key{output.message, output.to};
-    for (Connection* connection : find_job_connections(*message, activation.node, output.to)) {
+    for (DataConnection* connection : find_job_connections(*message, activation.node, output.to)) {
       if (ends_job(message->kind)) {  // no bytes: deliver_job() closes the connection
         in_flight_[key].chunks.emplace_back(connection, "");
         continue;
@@ -80,8 +94,8 @@ void DataProxy::collect_jobs(const Activation& activation) {
       if (message->kind != JobKind::start && message->kind != JobKind::snapshot) break;
     }
   }
-  for (Connection& each : connections_) {
-    if (messages.contains(&each)) assign(each, activation.node, messages[&each]);
+  for (DataConnection& each : connections_) {
+    if (messages.contains(&each)) assign_written_bytes(each, activation.node, messages[&each]);
   }
 }
 
@@ -100,26 +114,26 @@ void DataProxy::await_job_message(const Activation& activation, const sim::Outpu
     servers_.report({node, "migration message to " + model_.name(output.to), keyword, "none"});
   }
   // Later writes are sent only after the child that wrote the snapshot has been reaped.
-  if (message.kind == JobKind::snapshot) servers_.advance(node);
+  if (message.kind == JobKind::snapshot) servers_.tick(node);
 }
 
 // Runs the initiator until it has connected to `peer`, and labels the connections with the job.
 void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId peer) {
   // Attempt numbers wrap around, so an old connection may have this one's job and attempt.
-  for (Connection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
+  for (DataConnection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
   // Redis retries an import every tenth tick, and may have connected to the slots' previous owner.
-  for (Connection& each : connections_) {
+  for (DataConnection& each : connections_) {
     const bool is_stale = each.is_new_job_of(initiator) && each.acceptor.node != peer;
     if (is_stale && !is_valkey(model_)) servers_.close(each.initiator);
   }
   const auto adopt_oldest = [&] {
     poll();
-    const auto connection = std::ranges::find_if(connections_, [&](const Connection& each) {
+    const auto connection = std::ranges::find_if(connections_, [&](const DataConnection& each) {
       return each.is_new_job_of(initiator) && each.acceptor.node == peer &&
              servers_.is_open(each.initiator);
     });
     if (connection == connections_.end()) return false;
-    connection->established = true;
+    connection->is_begun_in_model = true;
     connection->job = message.job;
     connection->attempt = message.attempt;
     answer_handshake(*connection);
@@ -130,7 +144,7 @@ void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId p
 }
 
 // Replies in place of the acceptor, so that the initiator writes its whole handshake.
-void DataProxy::answer_handshake(Connection& connection) {
+void DataProxy::answer_handshake(DataConnection& connection) {
   while (true) {
     const std::vector<Frame> frames = split_frames(servers_.receive(connection.initiator));
     if (connection.answered_commands >= frames.size()) return;
@@ -142,7 +156,7 @@ void DataProxy::answer_handshake(Connection& connection) {
 }
 
 // Reads the acceptor's output, and removes the replies that the initiator has already received.
-void DataProxy::discard_handshake_replies(Connection& connection) {
+void DataProxy::discard_handshake_replies(DataConnection& connection) {
   std::string& input = servers_.receive(connection.acceptor);
   std::string& expected = connection.replies_to_discard;
   const auto [in_input, in_expected] = std::ranges::mismatch(input, expected);
@@ -155,7 +169,7 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
   const bool opens_job = message.kind == find_opening_kind(model_);
   if (is_restart_notice(message)) {
     // In the model, the notice of a restart also ends a connection that was opened since.
-    for (Connection* each : find_job_connections(message, activation.from, node)) {
+    for (DataConnection* each : find_job_connections(message, activation.from, node)) {
       servers_.close(each->end_at(node));
     }
   }
@@ -166,43 +180,36 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
       opens_job && is_valkey(model_) && config.owner.slots_of(config.me).overlaps(message.slots);
   for (const auto& [connection, bytes] : in_flight_[{activation.message, node}].chunks) {
     Socket& socket = connection->end_at(node);
-    if (ends_job(message.kind)) servers_.close(socket);
     if (opens_job && !socket.stream) socket = servers_.connect(node, Port::client);
-    if (&socket == &connection->initiator) {  // only the acceptor gets a handshake, handled below
+    if (ends_job(message.kind)) {
+      servers_.close(socket);
+    } else if (node == connection->initiator.node) {
       servers_.send(socket, bytes);
-      continue;
+    } else {
+      send_to_acceptor(*connection, bytes, /*only_handshake=*/is_rejected);
     }
-    for (const Frame& frame : split_frames(bytes)) {
-      if (socket.input.starts_with('-')) break;  // the initiator would have stopped at an error
-      if (is_rejected && find_handshake_reply(frame.args).empty()) break;
-      // AUTH uses a secret that Redis nodes share through heartbeats, which the run need not
-      // contain. The DEBUG command has the same effect without the secret.
-      servers_.send(socket,
-                    frame.args[0] == "AUTH" ? "DEBUG MARK-INTERNAL-CLIENT\r\n" : frame.bytes);
-      discard_handshake_replies(*connection);
-    }
+  }
+}
+
+// Sends one command at a time, and stops at an error reply as the initiator would have done.
+void DataProxy::send_to_acceptor(DataConnection& connection, const std::string& bytes,
+                                 bool only_handshake) {
+  for (const Frame& frame : split_frames(bytes)) {
+    if (connection.acceptor.input.starts_with('-')) return;
+    if (only_handshake && find_handshake_reply(frame.args).empty()) return;
+    // AUTH uses a secret that Redis nodes share through heartbeats, which the run need not
+    // contain. The DEBUG command has the same effect without the secret.
+    servers_.send(connection.acceptor,
+                  frame.args[0] == "AUTH" ? "DEBUG MARK-INTERNAL-CLIENT\r\n" : frame.bytes);
+    discard_handshake_replies(connection);
   }
 }
 
 void DataProxy::disconnect_job(ActorId node, protocol::JobId job) {
-  for (Connection& connection : connections_) {
-    Socket& socket = connection.end_at(node);
-    if (connection.job == job && socket.node == node) servers_.close(socket);
+  for (DataConnection& connection : connections_) {
+    if (connection.job == job && connection.has_end_at(node))
+      servers_.close(connection.end_at(node));
   }
-}
-
-std::vector<DataProxy::Connection*> DataProxy::find_job_connections(const JobMessage& message,
-                                                                    ActorId sender,
-                                                                    ActorId receiver) {
-  poll();
-  std::vector<Connection*> found;
-  for (Connection& each : connections_) {
-    if (each.purpose != Purpose::job || !each.established) continue;
-    if (each.end_at(sender).node != sender || each.end_at(receiver).node != receiver) continue;
-    const bool has_job = each.job == message.job && each.attempt == message.attempt;
-    if (has_job || is_restart_notice(message)) found.push_back(&each);
-  }
-  return found;
 }
 
 }  // namespace slotlab::replay

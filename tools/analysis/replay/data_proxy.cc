@@ -3,9 +3,6 @@
 // A1 receives the message, deliver() writes them to the server A1.
 #include "tools/analysis/replay/data_proxy.h"
 
-#include <algorithm>
-
-#include "models/protocol/reply_reader.h"
 #include "sim/base/text.h"
 
 namespace slotlab::replay {
@@ -79,13 +76,9 @@ void DataProxy::collect(const Activation& activation) {
   collect_jobs(activation);
   for (const ActorId peer : model_.nodes()) {
     collect_replication(activation, peer);
-    // Only MIGRATE's check throws at a difference, which must not end a replay that just records.
-    servers_.attempt([&] {
-      collect_restore_commands(activation, peer);
-      collect_restore_replies(activation, peer);
-    });
+    collect_restore_commands(activation, peer);
+    collect_restore_replies(activation, peer);
   }
-  track_replicas(activation);
 }
 
 // Assigns the node's output to `peer`: ACKs if `peer` is its master, commands if it is its replica.
@@ -93,88 +86,96 @@ void DataProxy::collect_replication(const Activation& activation, ActorId peer) 
   Messages commands;
   for (const auto& [message, to] : select_messages(activation, peer, protocol::kReplication)) {
     if (message_as<protocol::ReplicationAck>(message) != nullptr) {
-      Connection* upstream = find_replication(activation.node, peer);
+      DataConnection* upstream = find_replication(activation.node, peer);
       if (upstream == nullptr) continue;
       // Unless its master requests an ACK, a replica sends one each second.
       servers_.tick_until(activation.node,
-                          [&] { return !servers_.receive(upstream->initiator).empty(); });
-      assign(*upstream, activation.node, {{message, to}});
+                          [&] { return !servers_.receive(upstream->replica_end()).empty(); });
+      assign_written_bytes(*upstream, activation.node, {{message, to}});
     } else if (message_as<protocol::ReplicaDetach>(message) == nullptr) {  // a detach has no bytes
       commands.emplace_back(message, to);
     }
   }
-  Connection* downstream = commands.empty() ? nullptr : find_replication(peer, activation.node);
+  DataConnection* downstream = commands.empty() ? nullptr : find_replication(peer, activation.node);
   if (downstream == nullptr) return;
-  if (downstream->acceptor.input.empty() && !activation.after.memory.syncing.empty()) {
-    // A master withholds the stream until the replica acknowledges the snapshot.
-    servers_.send_commands(downstream->acceptor, {{"REPLCONF", "ACK", "0"}});
+  if (downstream->master_end().input.empty() && !activation.after.memory.syncing.empty()) {
+    // A master withholds the stream until the snapshot is acknowledged, so do that for the replica.
+    servers_.send_commands(downstream->master_end(), {{"REPLCONF", "ACK", "0"}});
   }
-  assign(*downstream, activation.node, commands);
+  assign_written_bytes(*downstream, activation.node, commands);
 }
 
 // Checks and assigns what the source of a MIGRATE sends to the target `peer`.
 void DataProxy::collect_restore_commands(const Activation& activation, ActorId peer) {
   const ActorId node = activation.node;
-  const auto has_output = [&](Connection& each) { return !each.initiator.input.empty(); };
+  const auto has_output = [&](DataConnection& each) { return !each.end_at(node).input.empty(); };
   const Messages commands = select_messages(activation, peer, protocol::kData);
   const bool connects = activation.is_step(node::StepKind::migrate_connect) &&
                         activation.before.memory.migration->target == peer;
   if (commands.empty() && !connects) return;  // if it only connects, the server must send nothing
-  Connection* connection = find(Purpose::migrate, node, peer, has_output);
-  const std::string expected = commands.empty() ? "none" : "RESTORE-ASKING";
-  const std::string sent = connection == nullptr ? "none" : "RESTORE-ASKING";
-  if (sent != expected) throw Divergence{node, "command to " + model_.name(peer), expected, sent};
-  if (connection != nullptr) assign(*connection, node, commands);
+  DataConnection* connection = find(Purpose::migrate, node, peer, has_output);
+  const bool model_sends = !commands.empty(), server_sends = connection != nullptr;
+  if (model_sends != server_sends) {
+    return servers_.report({node, "command to " + model_.name(peer),
+                            model_sends ? "RESTORE-ASKING" : "none",
+                            server_sends ? "RESTORE-ASKING" : "none"});
+  }
+  if (server_sends) assign_written_bytes(*connection, node, commands);
 }
 
 // Checks and assigns what the target of a MIGRATE replies to the source `peer`.
 void DataProxy::collect_restore_replies(const Activation& activation, ActorId peer) {
   const ActorId node = activation.node;
-  const auto has_output = [&](Connection& each) { return !each.end_at(node).input.empty(); };
+  const auto has_output = [&](DataConnection& each) { return !each.end_at(node).input.empty(); };
   const Messages replies = select_messages(activation, peer, protocol::kDataReplies);
   if (replies.empty()) return;
-  Connection* connection = find(Purpose::migrate, peer, node, has_output);
+  DataConnection* connection = find(Purpose::migrate, peer, node, has_output);
   const auto& [last_message, receiver] = replies.back();
   const Reply& last = message_as<protocol::ReplyMessage>(last_message)->reply;
   std::string expected;
   protocol::append_reply(expected, last, 2);  // RESP2
-  const std::string sent =
-      connection == nullptr ? "none yet" : split_frames(connection->acceptor.input).back().bytes;
+  const std::string sent = connection == nullptr
+                               ? "none yet"
+                               : split_frames(connection->end_at(node).input).back().bytes;
   if (sent != expected) {
     servers_.report({node, "reply to RESTORE-ASKING", protocol::to_text(last),
                      sent.substr(0, sent.find('\r'))});
   }
-  if (connection != nullptr) assign(*connection, node, replies);
+  if (connection != nullptr) assign_written_bytes(*connection, node, replies);
 }
 
 // Splits the sender's output into parts, and distributes them over the model's messages:
 //   parts a, b, c for two messages   the first message gets a and b, and the second gets c
 //   one MULTI for two messages       the first is marked as partial, and the second gets it all
-void DataProxy::assign(Connection& connection, ActorId sender, const Messages& messages) {
+void DataProxy::assign_written_bytes(DataConnection& connection, ActorId sender,
+                                     const Messages& messages) {
   std::vector<std::string> parts = split_effects(servers_.take_input(connection.end_at(sender)),
                                                  connection.purpose == Purpose::replication);
   if (parts.size() == messages.size()) order_deletions(parts, messages);
   const bool is_combined = parts.size() < messages.size();
-  std::size_t next = 0;
-  for (std::size_t i = 0; i < messages.size(); ++i) {
-    const std::size_t later_messages = messages.size() - 1 - i;
-    Transfer& transfer = in_flight_[messages[i]];
-    transfer.is_partial = is_combined && later_messages > 0;
-    if (transfer.is_partial) continue;
-    const std::size_t end = parts.size() - later_messages;  // leaves one per later message
-    for (; next < end; ++next) transfer.chunks.emplace_back(&connection, parts[next]);
+  for (const MessageKey& key : messages)
+    in_flight_[key].is_partial = is_combined && key != messages.back();
+  if (is_combined) {
+    for (const std::string& part : parts)
+      in_flight_[messages.back()].chunks.emplace_back(&connection, part);
+    return;
+  }
+  const std::size_t surplus = parts.size() - messages.size();
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const MessageKey& key = i < surplus ? messages.front() : messages[i - surplus];
+    in_flight_[key].chunks.emplace_back(&connection, parts[i]);
   }
 }
 
 void DataProxy::deliver(const Activation& activation) {
   const Transfer& transfer = in_flight_[{activation.message, activation.node}];
-  const Channel channel{
-      .receiver = activation.node, .sender = activation.from, .stream = activation.stream};
+  const Link link{activation.from, activation.stream};
   if (transfer.is_partial) {
-    awaiting_remainder_.insert(channel);
+    partial_commands_[activation.node].insert(link);
     return;
   }
-  if (!transfer.chunks.empty()) awaiting_remainder_.erase(channel);
+  // A message without bytes, such as a detach, does not complete a partial command.
+  if (!transfer.chunks.empty()) partial_commands_[activation.node].erase(link);
   if (const auto* job = message_as<protocol::JobMessage>(activation.message)) {
     return deliver_job(activation, *job);
   }
@@ -184,26 +185,34 @@ void DataProxy::deliver(const Activation& activation) {
     if (activation.stream == protocol::kData && !servers_.is_open(socket)) {
       socket = servers_.connect(activation.node, Port::client);
     }
-    if (connection->purpose == Purpose::replication && &socket == &connection->initiator) {
-      if (has_missed_command(activation)) servers_.close(socket);  // TCP cannot skip bytes
-      servers_.receive(socket).clear();  // discards the ACKs of earlier offsets
+    const bool is_to_replica = connection->purpose == Purpose::replication &&
+                               connection->replica_end().node == activation.node;
+    if (is_to_replica && has_missed_command(activation)) {
+      servers_.close(socket);  // TCP cannot skip bytes.
+      continue;
     }
+    if (is_to_replica) servers_.receive(socket).clear();  // discards its ACKs of earlier offsets
     servers_.send(socket, bytes);
   }
 }
 
-bool DataProxy::awaits_remainder(ActorId node) const {
-  return std::ranges::any_of(awaiting_remainder_,
-                             [&](const Channel& each) { return each.receiver == node; });
+bool DataProxy::has_partial_command(ActorId node) const {
+  return partial_commands_.contains(node) && !partial_commands_.at(node).empty();
+}
+
+void DataProxy::discard_partial_command(ActorId replica) {
+  std::erase_if(partial_commands_[replica],
+                [](const Link& link) { return link.second == protocol::kReplication; });
 }
 
 void DataProxy::reset_migrate(ActorId source, ActorId target) {
-  Connection* connection = find(Purpose::migrate, source, target, [](Connection&) { return true; });
+  DataConnection* connection =
+      find(Purpose::migrate, source, target, [](DataConnection&) { return true; });
   if (connection != nullptr) servers_.close(connection->initiator);
 }
 
-DataProxy::Connection* DataProxy::find(Purpose purpose, ActorId initiator, ActorId acceptor,
-                                       const std::function<bool(Connection&)>& accept) {
+DataConnection* DataProxy::find(Purpose purpose, ActorId initiator, ActorId acceptor,
+                                const std::function<bool(DataConnection&)>& accept) {
   poll();
   for (auto each = connections_.rbegin(); each != connections_.rend(); ++each) {
     const bool has_ends = each->initiator.node == initiator && each->acceptor.node == acceptor;
@@ -218,7 +227,7 @@ void DataProxy::poll() {
   for (InterceptedConnection& accepted : servers_.accept(Port::client)) {
     connections_.push_back({std::move(accepted.socket), {.node = accepted.destination}});
   }
-  for (Connection& connection : connections_) {
+  for (DataConnection& connection : connections_) {
     discard_handshake_replies(connection);
     const std::string& input = servers_.receive(connection.initiator);
     if (connection.purpose != Purpose::unknown || input.empty()) continue;
@@ -233,7 +242,7 @@ void DataProxy::poll() {
 std::vector<Frame> split_frames(std::string_view bytes) {
   std::vector<Frame> frames;
   while (!bytes.empty()) {
-    // Outside an array, a "$" line precedes an RDB file, which is not a string.
+    // Only an array extends beyond its first line. An RDB file is thus split into lines.
     const protocol::RespToken header =
         protocol::scan_token(bytes).value_or(protocol::RespToken{.line = bytes});
     std::size_t size = header.line.size() + 2;  // with CRLF
@@ -241,7 +250,7 @@ std::vector<Frame> split_frames(std::string_view bytes) {
     while (header.line.starts_with('*') && args.size() < header.items && size < bytes.size()) {
       const auto arg = protocol::scan_token(bytes.substr(size));
       args.push_back(arg ? to_upper(arg->data) : "");
-      size += arg ? arg->size : bytes.size();
+      size = arg ? size + arg->size : bytes.size();  // A truncated argument takes the rest.
     }
     if (args.empty()) args.push_back(to_upper(header.line));
     frames.push_back({args, std::string(bytes.substr(0, size))});

@@ -6,6 +6,7 @@
 //   settle                like flush, but also delivers the bus packets in flight
 //   deliver A -> B:       (any other text) takes the first enabled event with this trace prefix
 //
+// A command and `gossip` abbreviate such prefixes of the stable event IDs of trace files.
 // An event that is not enabled is skipped, so one script serves all dialects.
 #pragma once
 

@@ -1,6 +1,7 @@
 // The model's side of a replay: executes events and records what each node received and sent.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <vector>
 
@@ -41,6 +42,10 @@ struct Activation {
   }
   bool has_rule(protocol::Rule rule) const { return settings->dialect.has(rule); }
   const protocol::Packet* packet() const { return message_as<protocol::Packet>(message); }
+  template <class Type>
+  bool sends() const {
+    return std::ranges::any_of(outputs, message_as<Type>, &sim::Output::message);
+  }
   std::vector<std::string> command() const {  // empty unless the input is a command
     const auto* received = message_as<protocol::Command>(message);
     return received == nullptr ? std::vector<std::string>{} : received->args;
@@ -56,6 +61,11 @@ inline bool is_blocked(const node::NodeState& state) { return state.memory.migra
 
 inline const node::NodeRecord& find_own_record(const node::NodeState& state) {
   return state.config.nodes.at(state.config.me);
+}
+
+inline bool has_failed_master(const node::NodeState& state) {
+  const auto master = state.config.nodes.find(find_own_record(state).master);
+  return master != state.config.nodes.end() && master->second.fail;
 }
 
 class ModelRun {

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <array>
 
 #include "models/protocol/node_names.h"
@@ -39,8 +38,8 @@ void describe_slots_reply(const Reply& reply, const Inspection& inspection, Fiel
   for (const Reply& entry : reply.items) {
     if (entry.items.size() < 3) continue;
     std::vector<std::string> nodes;
-    // A replay omits replicas: they are listed only with an offset, which its packets lack.
-    const std::size_t end = inspection.is_replay() ? 3 : entry.items.size();
+    // A server hides replicas that report offset 0, which is arbitrary in a replay, so omit all.
+    const std::size_t end = inspection.is_replay ? 3 : entry.items.size();
     for (std::size_t i = 2; i < end; ++i) {
       const std::vector<Reply>& node = entry.items[i].items;
       if (node.size() < 3) continue;
@@ -62,7 +61,7 @@ void describe_shards_reply(const Reply& reply, const Inspection& inspection, Fie
       if (name.size() == kNodeIdLength) continue;  // a handshake has an ID, but no name
       members[name] = format_map(node, {"id", "replication-offset"});
       // A replica counts as loading while its reported offset is 0, which is arbitrary in a replay.
-      if (inspection.is_replay()) replace_all(members[name], "loading", "online");
+      if (inspection.is_replay) replace_all(members[name], "loading", "online");
     }
     std::string slots, names;
     const Reply bounds = find_map_value(shard, "slots");
@@ -110,7 +109,7 @@ void describe_cluster_info(const Reply& reply, const Inspection& inspection, Fie
   for (const std::string_view line : split_whitespace(reply.text)) {
     const std::vector<std::string_view> parts = split(line, ':');
     // A replay sends packets of its own, so all its counters are arbitrary.
-    const bool is_stable = !inspection.is_replay() && is_stable_counter(parts[0]);
+    const bool is_stable = !inspection.is_replay && is_stable_counter(parts[0]);
     if (parts[0].starts_with("cluster_stats_") && !is_stable) continue;
     fields[fmt::format("CLUSTER INFO: {}", parts[0])] = parts.back();
   }
@@ -136,14 +135,15 @@ Fields select_info_fields(const Reply& info, const std::vector<std::string_view>
 void describe_replication(const Reply& info, const Inspection& inspection, Fields& fields) {
   std::vector<std::string_view> names = {"role", "master_host", "master_port", "master_link_status",
                                          "connected_slaves"};
-  if (inspection.is_replay()) {
+  if (inspection.is_replay) {
     names.insert(names.end(), {"master_repl_offset", "slave_repl_offset", "second_repl_offset",
                                "master_replid", "master_replid2"});
   }
   for (auto [name, value] : select_info_fields(info, names)) {
     if (name.starts_with("master_replid") && value != std::string(kNodeIdLength, '0')) {
-      const std::size_t next = inspection.histories->size() + 1;
-      value = fmt::format("history {}", inspection.histories->emplace(value, next).first->second);
+      auto& numbers = *inspection.replication_id_numbers;
+      numbers.try_emplace(value, numbers.size() + 1);
+      value = fmt::format("history {}", numbers.at(value));
     }
     fields["INFO replication: " + name] = value;
   }
@@ -262,7 +262,7 @@ Fields inspect_server(const Inspection& inspection) {
   };
   add({"CLUSTER", "SLOTS"}, describe_slots_reply);
   add({"CLUSTER", "SHARDS"}, describe_shards_reply);
-  if (!inspection.is_replay()) {  // a replay itself sets flags, opens links and syncs
+  if (!inspection.is_replay) {  // a replay itself sets flags, opens links and syncs
     add({"CLUSTER", "NODES"}, describe_nodes_reply);
     add({"CLUSTER", "LINKS"}, describe_links);
     pipeline.add({"INFO", "stats"}, [&](const Reply& reply) {
@@ -311,32 +311,33 @@ void ReplayObserver::observe(std::size_t event, ActorId node) {
   Inspection inspection{.query = std::bind_front(&ServerGroup::query_all, &servers_, node),
                         .name_of = std::bind_front(&ServerGroup::name_of, &servers_),
                         .keys = select_keys(node),
-                        .histories = &histories_};
+                        .is_replay = true,
+                        .replication_id_numbers = &replication_id_numbers_};
   for (const auto& [id, record] : model_.state(node).config.nodes) {
     inspection.peer_ids.push_back(servers_.id_of(id));
   }
-  log_.update(event, model_.name(node), "replies", inspect_server(inspection));
-  read_files(event, node);
+  observations_.update(event, model_.name(node), "replies", inspect_server(inspection));
+  observe_nodes_conf(event, node);
 }
 
-void ReplayObserver::read_files(std::size_t event, ActorId node) {
+void ReplayObserver::observe_nodes_conf(std::size_t event, ActorId node) {
   const NodeNamer name_of = std::bind_front(&ServerGroup::name_of, &servers_);
   for (const bool is_synced : {false, true}) {
     const std::string text = servers_.read_nodes_conf(node, is_synced);
     if (std::exchange(nodes_confs_[{node, is_synced}], text) == text) continue;
-    log_.update(event, model_.name(node), is_synced ? "synced file" : "file",
-                describe_nodes_conf(text, is_synced, name_of));
+    observations_.update(event, model_.name(node), is_synced ? "synced file" : "file",
+                         describe_nodes_conf(text, is_synced, name_of));
   }
 }
 
-void ReplayObserver::read_logs(std::size_t event) {
+void ReplayObserver::read_server_output(std::size_t event) {
   for (const ActorId node : model_.nodes()) {
     const std::string& log = servers_.log(node);
     const std::size_t known = std::exchange(output_sizes_[node], log.size());
     if (known >= log.size()) continue;
     std::string text = protocol::replace_ids(servers_.to_model_ids(log.substr(known)),
                                              model_.settings().directory.identities);
-    output_.push_back({event, model_.name(node), "log", std::move(text)});
+    server_output_.push_back({event, model_.name(node), "log", std::move(text)});
   }
 }
 

@@ -44,171 +44,159 @@ const std::string kDemotion = kTakeover + "gossip A1 A; gossip A B";
 const std::string kVoteRequest =
     "A1: CLUSTER FAILOVER; deliver A1 -> A:; deliver A -> A1:; step A1: election-start; ";
 
-std::vector<Probe> list_command_probes() {
-  return {
-      {Rule::subcommands_in_table, kOneNode, "A: MULTI; A: CLUSTER UNKNOWN"},
-      {Rule::extended_command_options, kOneNode, "A: SET {b}1 x KEEPTTL"},
-      {Rule::longer_strings_embedded, kOneNode,
-       "A: SET b " + std::string(40, 'x') + "; A: OBJECT ENCODING b"},
-      {Rule::slots_parsed_first, kOneNode, "A: CLUSTER ADDSLOTS 3300 x"},
-      {Rule::slots_listed_in_order, kOneNode, "A: CLUSTER SLOTS"},
-      {Rule::setslot_takes_timeout, kOneNode, "A: CLUSTER SETSLOT 3300 STABLE TIMEOUT 1"},
-      {Rule::setslot_not_to_self, kOneNode, "A: CLUSTER SETSLOT 3300 MIGRATING A"},
-      {Rule::exec_reroutes, kOneNode, "A: MULTI; A: GET {b}1; A: GET {c}1; A: EXEC"},
-      {Rule::cluster_down_checked_first, kOneNode, "A: CLUSTER DELSLOTS 7365; A: GET {c}1"},
-      {Rule::crossslot_first, kOneNode, "A: CLUSTER DELSLOTS 7365; A: MGET {c}1 {b}1"},
-      {Rule::unowned_keys_hidden, kOneNode,
-       "A: CLUSTER DELSLOTS 3300; A: CLUSTER COUNTKEYSINSLOT 3300"},
-      {Rule::ask_with_missing_keys_tryagain, kTwoMasters + kMigrating, "A: MGET {b}1 {b}2"},
-      {Rule::exec_checks_key_presence, kTwoMasters + kMigrating, "A: MULTI; A: GET {b}2"},
-      {Rule::migrate_ttl_per_key, kTwoMasters + "views: {B: {importing: {3300: A}}}",
-       "A: SET {b}1 x EX 9000; A: SET {b}2 y; A: MIGRATE B '' 0 9000 KEYS {b}1 {b}2; "
-       "step A: migrate-connect; deliver/3 A -> B:; deliver/3 A -> B:; deliver/3 A -> B:"},
-      {Rule::replica_epoch_is_masters, kOneShard, "A: CLUSTER NODES"},
-      {Rule::setslot_replicated_first, kOneShard, "A: CLUSTER SETSLOT 3300 STABLE"},
-      {Rule::setslot_checks_replica_target, kTwoShards, "B: CLUSTER SETSLOT 3300 IMPORTING A1"},
-      {Rule::replicas_know_open_slots, kTwoShards + "views: {A1: {migrating: {3300: B}}}",
-       "A1: READONLY; A1: GET {b}2"},
-  };
-}
+const std::vector<Probe> kCommandProbes = {
+    {Rule::subcommands_in_table, kOneNode, "A: MULTI; A: CLUSTER UNKNOWN"},
+    {Rule::extended_command_options, kOneNode, "A: SET {b}1 x KEEPTTL"},
+    {Rule::longer_strings_embedded, kOneNode,
+     "A: SET b " + std::string(40, 'x') + "; A: OBJECT ENCODING b"},
+    {Rule::slots_parsed_first, kOneNode, "A: CLUSTER ADDSLOTS 3300 x"},
+    {Rule::slots_listed_in_order, kOneNode, "A: CLUSTER SLOTS"},
+    {Rule::setslot_takes_timeout, kOneNode, "A: CLUSTER SETSLOT 3300 STABLE TIMEOUT 1"},
+    {Rule::setslot_not_to_self, kOneNode, "A: CLUSTER SETSLOT 3300 MIGRATING A"},
+    {Rule::exec_reroutes, kOneNode, "A: MULTI; A: GET {b}1; A: GET {c}1; A: EXEC"},
+    {Rule::cluster_down_checked_first, kOneNode, "A: CLUSTER DELSLOTS 7365; A: GET {c}1"},
+    {Rule::crossslot_first, kOneNode, "A: CLUSTER DELSLOTS 7365; A: MGET {c}1 {b}1"},
+    {Rule::unowned_keys_hidden, kOneNode,
+     "A: CLUSTER DELSLOTS 3300; A: CLUSTER COUNTKEYSINSLOT 3300"},
+    {Rule::ask_with_missing_keys_tryagain, kTwoMasters + kMigrating, "A: MGET {b}1 {b}2"},
+    {Rule::exec_checks_key_presence, kTwoMasters + kMigrating, "A: MULTI; A: GET {b}2"},
+    {Rule::migrate_ttl_per_key, kTwoMasters + "views: {B: {importing: {3300: A}}}",
+     "A: SET {b}1 x EX 9000; A: SET {b}2 y; A: MIGRATE B '' 0 9000 KEYS {b}1 {b}2; "
+     "step A: migrate-connect; deliver/3 A -> B:; deliver/3 A -> B:; deliver/3 A -> B:"},
+    {Rule::replica_epoch_is_masters, kOneShard, "A: CLUSTER NODES"},
+    {Rule::setslot_replicated_first, kOneShard, "A: CLUSTER SETSLOT 3300 STABLE"},
+    {Rule::setslot_checks_replica_target, kTwoShards, "B: CLUSTER SETSLOT 3300 IMPORTING A1"},
+    {Rule::replicas_know_open_slots, kTwoShards + "views: {A1: {migrating: {3300: B}}}",
+     "A1: READONLY; A1: GET {b}2"},
+};
 
-std::vector<Probe> list_ownership_probes() {
-  // With `stale_owner`, A lists B for slot 7, but only C claims it, with a smaller epoch than B's.
-  const std::string dropped_slot = R"(cluster:
+// With `kStaleOwner`, A lists B for slot 7, but only C claims it, with a smaller epoch than B's.
+const std::string kDroppedSlot = R"(cluster:
   A: {epoch: 2, slots: [anchor]}
   B: {epoch: 3, slots: [8, anchor]}
   C: {epoch: 1, slots: [7, anchor]}
 )";
-  const std::string stale_owner = dropped_slot + "views: {A: {owners: {7: B}}}";
-  const std::string reassign = "gossip B A; A: CLUSTER SETSLOT 7 NODE B; gossip C A";
-  return {
-      {Rule::epoch_change_broadcast, kTwoMasters, "A: CLUSTER BUMPEPOCH"},
-      {Rule::broadcast_after_import, kTwoMasters + "views: {B: {importing: {7365: A}}}",
-       "B: CLUSTER SETSLOT 7365 NODE B"},
-      {Rule::bump_on_import, kTwoMasters + "views: {A: {importing: {8: B}}}",
-       "A: CLUSTER SETSLOT 8 NODE A"},
-      {Rule::epoch_collision_resolved,
-       "cluster: {A: {epoch: 1, slots: [7]}, B: {epoch: 1, slots: [8]}}", "gossip B A"},
-      {Rule::update_to_stale_sender, kTwoMasters + "views: {A: {owners: {8: A}}}", "gossip A B"},
-      {Rule::update_to_replicas, kTwoShards + "views: {A1: {owners: {8: A}}}", "gossip A1 B"},
-      {Rule::not_claiming_remembered, stale_owner, "gossip B A; gossip C A"},
-      {Rule::delslot_clears_not_claiming, stale_owner, reassign},
-      {Rule::addslot_clears_not_claiming, stale_owner, reassign},
-      {Rule::update_masks_not_claiming,
-       dropped_slot + "views: {A: {owners: {9: B}}, C: {owners: {8: C}}}", "gossip B A; gossip C A",
-       Rule::not_claiming_remembered},
-      {Rule::importing_slot_pinned,
-       kTwoMasters + "views: {A: {owners: {8: none}, importing: {8: B}}}", "gossip B A"},
-      {Rule::auto_finalise_import,
-       kTwoMasters + "views: {A: {owners: {7365: none}}, B: {importing: {7365: A}}}", "gossip A B"},
-      {Rule::bus_clears_migrating,
-       kTwoMasters + "views: {A: {migrating: {7365: B}}, B: {owners: {7365: B}}}", "gossip B A"},
-      {Rule::last_slot_demotes_source, kLastSlot, "A: CLUSTER SETSLOT 7 NODE B"},
-      {Rule::demote_within_shard,
-       kLastSlot + kNoReplicaMigration + "views: {B: {owners: {7: B, 8: none}}}", "gossip B A"},
-      {Rule::demote_only_if_all_claimed,
-       kLastSlot + kNoReplicaMigration + "views: {B: {owners: {7: B}}}", "gossip B A"},
-      {Rule::empty_master_deletes_keys,
-       kOneNode + "  B: {epoch: 2, slots: [8]}\n" + kNoReplicaMigration +
-           "views: {B: {owners: {3300: B, 7365: B}}}",
-       "gossip B A"},
-      {Rule::foreign_keys_mark_importing, kOrphanedKey + "faults: [{crash: A}]",
-       "crash A; restart A"},
-      {Rule::dirty_deletion_propagated, kTwoShards + "views: {B: {owners: {3300: B}}}",
-       "gossip B A; deliver/2 A -> A1:"},
-      {Rule::forget_gossiped, kThreeMasters + "network: {heartbeats: ping-pong}",
-       "A: CLUSTER FORGET C; step A: ping B; deliver A -> B:"},
-      {Rule::gossip_adds_nodes, kThreeMasters + "views: {A: {unknown: [C]}}", "gossip B A"},
-      {Rule::meet_without_inbound_link, kTwoMasters + "views: {B: {unknown: [A]}}",
-       "gossip A B; gossip B A; step A: meet B"},
-  };
-}
+const std::string kStaleOwner = kDroppedSlot + "views: {A: {owners: {7: B}}}";
+const std::string kReassign = "gossip B A; A: CLUSTER SETSLOT 7 NODE B; gossip C A";
+const std::vector<Probe> kOwnershipProbes = {
+    {Rule::epoch_change_broadcast, kTwoMasters, "A: CLUSTER BUMPEPOCH"},
+    {Rule::broadcast_after_import, kTwoMasters + "views: {B: {importing: {7365: A}}}",
+     "B: CLUSTER SETSLOT 7365 NODE B"},
+    {Rule::bump_on_import, kTwoMasters + "views: {A: {importing: {8: B}}}",
+     "A: CLUSTER SETSLOT 8 NODE A"},
+    {Rule::epoch_collision_resolved,
+     "cluster: {A: {epoch: 1, slots: [7]}, B: {epoch: 1, slots: [8]}}", "gossip B A"},
+    {Rule::update_to_stale_sender, kTwoMasters + "views: {A: {owners: {8: A}}}", "gossip A B"},
+    {Rule::update_to_replicas, kTwoShards + "views: {A1: {owners: {8: A}}}", "gossip A1 B"},
+    {Rule::not_claiming_remembered, kStaleOwner, "gossip B A; gossip C A"},
+    {Rule::delslot_clears_not_claiming, kStaleOwner, kReassign},
+    {Rule::addslot_clears_not_claiming, kStaleOwner, kReassign},
+    {Rule::update_masks_not_claiming,
+     kDroppedSlot + "views: {A: {owners: {9: B}}, C: {owners: {8: C}}}", "gossip B A; gossip C A",
+     Rule::not_claiming_remembered},
+    {Rule::importing_slot_pinned,
+     kTwoMasters + "views: {A: {owners: {8: none}, importing: {8: B}}}", "gossip B A"},
+    {Rule::auto_finalise_import,
+     kTwoMasters + "views: {A: {owners: {7365: none}}, B: {importing: {7365: A}}}", "gossip A B"},
+    {Rule::bus_clears_migrating,
+     kTwoMasters + "views: {A: {migrating: {7365: B}}, B: {owners: {7365: B}}}", "gossip B A"},
+    {Rule::last_slot_demotes_source, kLastSlot, "A: CLUSTER SETSLOT 7 NODE B"},
+    {Rule::demote_within_shard,
+     kLastSlot + kNoReplicaMigration + "views: {B: {owners: {7: B, 8: none}}}", "gossip B A"},
+    {Rule::demote_only_if_all_claimed,
+     kLastSlot + kNoReplicaMigration + "views: {B: {owners: {7: B}}}", "gossip B A"},
+    {Rule::empty_master_deletes_keys,
+     kOneNode + "  B: {epoch: 2, slots: [8]}\n" + kNoReplicaMigration +
+         "views: {B: {owners: {3300: B, 7365: B}}}",
+     "gossip B A"},
+    {Rule::foreign_keys_mark_importing, kOrphanedKey + "faults: [{crash: A}]",
+     "crash A; restart A"},
+    {Rule::dirty_deletion_propagated, kTwoShards + "views: {B: {owners: {3300: B}}}",
+     "gossip B A; deliver/2 A -> A1:"},
+    {Rule::forget_gossiped, kThreeMasters + "network: {heartbeats: ping-pong}",
+     "A: CLUSTER FORGET C; step A: ping B; deliver A -> B:"},
+    {Rule::gossip_adds_nodes, kThreeMasters + "views: {A: {unknown: [C]}}", "gossip B A"},
+    {Rule::meet_without_inbound_link, kTwoMasters + "views: {B: {unknown: [A]}}",
+     "gossip A B; gossip B A; step A: meet B"},
+};
 
-std::vector<Probe> list_failover_probes() {
-  return {
-      {Rule::forced_failover_immediate, kOneShard, "A1: CLUSTER FAILOVER FORCE"},
-      {Rule::replica_reloads_masters_epoch, kOneShard + "faults: [{crash: A1}]",
-       "crash A1; restart A1; A1: CLUSTER BUMPEPOCH"},
-      {Rule::replicate_broadcasts, kTwoShards, "A1: CLUSTER REPLICATE B"},
-      {Rule::immediate_manual_failover, kOneShard,
-       "A1: CLUSTER FAILOVER; deliver A1 -> A:; deliver A -> A1:"},
-      {Rule::stale_election_restarts, kTwoShards,
-       "A1: CLUSTER FAILOVER FORCE; step A1: election-start; A1: CLUSTER FAILOVER FORCE; "
-       "step A1: election-start"},
-      {Rule::same_shard_keeps_slots, kTwoShards, kDemotion},
-      {Rule::stale_role_ignored, kTwoShards,
-       kTakeover + "gossip A1 A; gossip A1 B; B: CLUSTER BUMPEPOCH; gossip B A1; "
-                   "A1: CLUSTER BUMPEPOCH; gossip A1 B; gossip A B",
-       Rule::same_shard_keeps_slots},
-      {Rule::failover_moves_slots, kTwoShards, kDemotion, Rule::same_shard_keeps_slots},
-      {Rule::open_slots_follow_failover, kTwoShards + "views: {B: {migrating: {8: A}}}",
-       kTakeover + "gossip A1 B"},
-      {Rule::same_shard_keeps_open_slots,
-       kTwoShards + "views: {A: {importing: {8: B}}, A1: {importing: {8: B}}}",
-       kTakeover + "gossip A1 A"},
-      {Rule::promotion_checks_keys, kOrphanedKey + "  A1: {replica-of: A}",
-       "A1: CLUSTER FAILOVER TAKEOVER"},
-      {Rule::demotion_keeps_blocked_clients, kOneShard,
-       "A: WAIT 2 0; " + kTakeover + "gossip A1 A"},
-      {Rule::grand_master_at_role_change, kEmptyMaster, "A: CLUSTER REPLICATE B; gossip A A1"},
-      {Rule::follow_grand_master, kEmptyMaster,
-       "A: CLUSTER REPLICATE B; gossip A A1; B: CLUSTER DELSLOTS 8; gossip B A1"},
-      {Rule::failover_pause_persists, kOneShard,
-       "A1: CLUSTER FAILOVER; deliver A1 -> A:; step A1: manual-failover-timeout; gossip A1 A; "
-       "A: SET {b}1 x"},
-  };
-}
+const std::vector<Probe> kFailoverProbes = {
+    {Rule::forced_failover_immediate, kOneShard, "A1: CLUSTER FAILOVER FORCE"},
+    {Rule::replica_reloads_masters_epoch, kOneShard + "faults: [{crash: A1}]",
+     "crash A1; restart A1; A1: CLUSTER BUMPEPOCH"},
+    {Rule::replicate_broadcasts, kTwoShards, "A1: CLUSTER REPLICATE B"},
+    {Rule::immediate_manual_failover, kOneShard,
+     "A1: CLUSTER FAILOVER; deliver A1 -> A:; deliver A -> A1:"},
+    {Rule::stale_election_restarts, kTwoShards,
+     "A1: CLUSTER FAILOVER FORCE; step A1: election-start; A1: CLUSTER FAILOVER FORCE; "
+     "step A1: election-start"},
+    {Rule::same_shard_keeps_slots, kTwoShards, kDemotion},
+    {Rule::stale_role_ignored, kTwoShards,
+     kTakeover + "gossip A1 A; gossip A1 B; B: CLUSTER BUMPEPOCH; gossip B A1; "
+                 "A1: CLUSTER BUMPEPOCH; gossip A1 B; gossip A B",
+     Rule::same_shard_keeps_slots},
+    {Rule::failover_moves_slots, kTwoShards, kDemotion, Rule::same_shard_keeps_slots},
+    {Rule::open_slots_follow_failover, kTwoShards + "views: {B: {migrating: {8: A}}}",
+     kTakeover + "gossip A1 B"},
+    {Rule::same_shard_keeps_open_slots,
+     kTwoShards + "views: {A: {importing: {8: B}}, A1: {importing: {8: B}}}",
+     kTakeover + "gossip A1 A"},
+    {Rule::promotion_checks_keys, kOrphanedKey + "  A1: {replica-of: A}",
+     "A1: CLUSTER FAILOVER TAKEOVER"},
+    {Rule::demotion_keeps_blocked_clients, kOneShard, "A: WAIT 2 0; " + kTakeover + "gossip A1 A"},
+    {Rule::grand_master_at_role_change, kEmptyMaster, "A: CLUSTER REPLICATE B; gossip A A1"},
+    {Rule::follow_grand_master, kEmptyMaster,
+     "A: CLUSTER REPLICATE B; gossip A A1; B: CLUSTER DELSLOTS 8; gossip B A1"},
+    {Rule::failover_pause_persists, kOneShard,
+     "A1: CLUSTER FAILOVER; deliver A1 -> A:; step A1: manual-failover-timeout; gossip A1 A; "
+     "A: SET {b}1 x"},
+};
 
-std::vector<Probe> list_election_probes() {
-  return {
-      {Rule::vote_persisted, kTwoShards + "faults: [{crash: B, power-loss: true}]",
-       kVoteRequest + "deliver A1 -> B:; crash B; restart B"},
-      {Rule::denied_vote_updates, kTwoShards + "views: {B: {owners: {7365: B}}}",
-       kVoteRequest + "deliver A1 -> B:"},
-      {Rule::votes_rate_limited, kTwoShards + "  A2: {replica-of: A}",
-       kVoteRequest + "deliver A1 -> B:; gossip A1 A2; A2: CLUSTER FAILOVER; "
-                      "deliver A2 -> A:; deliver A -> A2:; step A2: election-start; "
-                      "deliver A2 -> B:"},
-      {Rule::best_replica_skips_delay,
-       kThreeMasters + "  A1: {replica-of: A}\nfaults: [{crash: A}]",
-       "crash A; step B: suspect A; step C: suspect A; step A1: suspect A; "
-       "gossip B A1; gossip C A1; "
-       "step A1: election-start; step A1: election-due"},
-      {Rule::slotless_master_failover, kEmptyMaster,
-       "A1: CLUSTER FAILOVER FORCE; step A1: election-start"},
-  };
-}
+const std::vector<Probe> kElectionProbes = {
+    {Rule::vote_persisted, kTwoShards + "faults: [{crash: B, power-loss: true}]",
+     kVoteRequest + "deliver A1 -> B:; crash B; restart B"},
+    {Rule::denied_vote_updates, kTwoShards + "views: {B: {owners: {7365: B}}}",
+     kVoteRequest + "deliver A1 -> B:"},
+    {Rule::votes_rate_limited, kTwoShards + "  A2: {replica-of: A}",
+     kVoteRequest + "deliver A1 -> B:; gossip A1 A2; A2: CLUSTER FAILOVER; "
+                    "deliver A2 -> A:; deliver A -> A2:; step A2: election-start; "
+                    "deliver A2 -> B:"},
+    {Rule::best_replica_skips_delay, kThreeMasters + "  A1: {replica-of: A}\nfaults: [{crash: A}]",
+     "crash A; step B: suspect A; step C: suspect A; step A1: suspect A; "
+     "gossip B A1; gossip C A1; "
+     "step A1: election-start; step A1: election-due"},
+    {Rule::slotless_master_failover, kEmptyMaster,
+     "A1: CLUSTER FAILOVER FORCE; step A1: election-start"},
+};
 
-std::vector<Probe> list_failure_detection_probes() {
-  return {
-      {Rule::suspicion_counts_reports, kThreeMasters + kFailureDetection + "faults: [{crash: A}]",
-       "crash A; step B: suspect A; gossip B C; step C: suspect A"},
-      {Rule::any_report_checks_quorum,
-       kOneShard + "  B: {replica-of: A}\n  N: {epoch: 4}\nfaults: [{crash: N}]\n"
-                   "views: {A: {suspects: [N]}, B: {suspects: [N]}}",
-       "crash N; gossip A A1; step A1: suspect N; gossip B A1"},
-      {Rule::failed_node_ignores_reports,
-       kThreeMasters + "  N: {epoch: 4}\n" + kFailureDetection + "faults: [{crash: N}]",
-       "crash N; step A: suspect N; step B: suspect N; gossip A B; step C: suspect N; gossip C B; "
-       "B: CLUSTER COUNT-FAILURE-REPORTS N"},
-      {Rule::single_master_marks_fail,
-       kOneNode + "  B: {epoch: 2}\n" + kFailureDetection + "faults: [{crash: B}]",
-       "crash B; step A: suspect B"},
-      {Rule::reports_need_slots,
-       kThreeMasters + "  N: {epoch: 4}\n" + kFailureDetection + "faults: [{crash: C}]",
-       "crash C; step A: suspect C; step N: suspect C; gossip N A"},
-      {Rule::replicas_broadcast_fail, kTwoShards + "  N: {epoch: 4}\nfaults: [{crash: N}]",
-       "crash N; step A: suspect N; step B: suspect N; step A1: suspect N; gossip A A1; "
-       "gossip B A1"},
-  };
-}
+const std::vector<Probe> kFailureDetectionProbes = {
+    {Rule::suspicion_counts_reports, kThreeMasters + kFailureDetection + "faults: [{crash: A}]",
+     "crash A; step B: suspect A; gossip B C; step C: suspect A"},
+    {Rule::any_report_checks_quorum,
+     kOneShard + "  B: {replica-of: A}\n  N: {epoch: 4}\nfaults: [{crash: N}]\n"
+                 "views: {A: {suspects: [N]}, B: {suspects: [N]}}",
+     "crash N; gossip A A1; step A1: suspect N; gossip B A1"},
+    {Rule::failed_node_ignores_reports,
+     kThreeMasters + "  N: {epoch: 4}\n" + kFailureDetection + "faults: [{crash: N}]",
+     "crash N; step A: suspect N; step B: suspect N; gossip A B; step C: suspect N; gossip C B; "
+     "B: CLUSTER COUNT-FAILURE-REPORTS N"},
+    {Rule::single_master_marks_fail,
+     kOneNode + "  B: {epoch: 2}\n" + kFailureDetection + "faults: [{crash: B}]",
+     "crash B; step A: suspect B"},
+    {Rule::reports_need_slots,
+     kThreeMasters + "  N: {epoch: 4}\n" + kFailureDetection + "faults: [{crash: C}]",
+     "crash C; step A: suspect C; step N: suspect C; gossip N A"},
+    {Rule::replicas_broadcast_fail, kTwoShards + "  N: {epoch: 4}\nfaults: [{crash: N}]",
+     "crash N; step A: suspect N; step B: suspect N; step A1: suspect N; gossip A A1; "
+     "gossip B A1"},
+};
 
 }  // namespace
 
 std::vector<Probe> list_probes() {
-  std::vector<Probe> probes = list_command_probes();
-  for (const std::vector<Probe>& more : {list_ownership_probes(), list_failover_probes(),
-                                         list_election_probes(), list_failure_detection_probes()}) {
+  std::vector<Probe> probes = kCommandProbes;
+  for (const std::vector<Probe>& more :
+       {kOwnershipProbes, kFailoverProbes, kElectionProbes, kFailureDetectionProbes}) {
     probes.insert(probes.end(), more.begin(), more.end());
   }
   return probes;

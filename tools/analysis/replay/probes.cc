@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <optional>
 
 #include "models/protocol/rules.h"
 #include "models/scenario/build.h"
@@ -93,7 +92,8 @@ class DialectProber {
     RuleSet on = rules_, off = rules_;
     on[position] = true;
     off[position] = false;
-    if (probe.implies) on[static_cast<std::size_t>(*probe.implies)] = true;  // a prerequisite
+    // If the run with the rule wins, it also corrects an earlier result for its prerequisite.
+    if (probe.implies) on[static_cast<std::size_t>(*probe.implies)] = true;
     const scenario::Scenario scenario =
         add_script_commands(load_script_cluster(probe.scenario), split_script(probe.events));
     const ReplayResult with = replay(probe, scenario, on);
@@ -134,13 +134,8 @@ std::size_t MeasuredDialect::count(RuleEvidence evidence) const {
 }
 
 MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
-                                const std::atomic<bool>* interrupt) {
-  return remeasure_dialect(binary, /*other=*/{}, /*suspects=*/{}, interrupt);
-}
-
-MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
-                                  const std::set<protocol::Rule>& suspects,
-                                  const std::atomic<bool>* interrupt) {
+                                const std::atomic<bool>* interrupt, const MeasuredDialect& other,
+                                const std::set<protocol::Rule>& suspects) {
   MeasuredDialect result;
   os::run_pinned_workers(1, [&](unsigned) {  // replays are faster if the servers share our core
     DialectProber prober(binary, interrupt);

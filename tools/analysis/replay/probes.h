@@ -28,7 +28,7 @@ struct RuleMeasurement {
   bool in_table = false;  // the value that the built-in table has for the binary's version
   RuleEvidence evidence = RuleEvidence::no_probe;
   std::string problem = {};  // why the rule is undecided; may contain untrusted server output
-  bool is_decided_by_count = false;  // both runs agree; the one with more packets and events won
+  bool is_decided_by_count = false;  // both runs agree with the binary, and the longer one won
 };
 
 struct MeasuredDialect {
@@ -41,16 +41,13 @@ struct MeasuredDialect {
 };
 
 // The result is deterministic, and takes a few CPU seconds. After an interrupt, the remaining rules
-// are undecided.
+// are undecided. To save time, `other` may be the dialect of a similar binary. Its measured rules
+// are then copied, except for the `suspects`.
+// REQUIRES: `binary` behaves like the dialect `other` in the probe of each rule not in `suspects`.
 // ERRORS: throws InputError if the binary cannot be simulated.
 MeasuredDialect measure_dialect(const cluster::ServerBinary& binary,
-                                const std::atomic<bool>* interrupt = nullptr);
-
-// Like measure_dialect(), but faster: it copies the rules that were measured for `other`, the
-// dialect of a similar binary, and probes only the remaining ones and the `suspects`.
-// REQUIRES: `binary` behaves like the dialect `other` in the probe of each rule not in `suspects`.
-MeasuredDialect remeasure_dialect(const cluster::ServerBinary& binary, const MeasuredDialect& other,
-                                  const std::set<protocol::Rule>& suspects,
-                                  const std::atomic<bool>* interrupt = nullptr);
+                                const std::atomic<bool>* interrupt = nullptr,
+                                const MeasuredDialect& other = {},
+                                const std::set<protocol::Rule>& suspects = {});
 
 }  // namespace slotlab::replay

@@ -1,23 +1,25 @@
 // The main loop of a replay. For the event "deliver A -> B: PING", for example, it lets the model's
 // B handle that packet, gives the server B the PING that the server A has sent, and compares both.
 // An activation is one call of a model node's handler. A node "is blocked" while it is in MIGRATE.
-// A difference throws Divergence; with `observes`, servers_.attempt() records it and continues.
+// A difference throws Divergence. In an observing replay, catch_and_report() records it instead.
 #include "tools/analysis/replay/replay.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-
-#include <algorithm>
 
 #include "models/protocol/replication.h"
 #include "sim/os/clock.h"
 #include "sim/system/fault_kinds.h"
 #include "tools/analysis/replay/client_proxy.h"
 #include "tools/analysis/replay/observer.h"
+#include "tools/analysis/replay/sync_proxy.h"
 #include "tools/analysis/replay/timer_driver.h"
 
 namespace slotlab::replay {
 namespace {
+
+// Whether a link of the model carries replication, MIGRATE or an atomic migration.
+bool is_data_stream(std::uint8_t stream) { return stream >= protocol::kReplication; }
 
 // Partitions and pauses need no counterpart: a server only ever receives what its model node does.
 class Replayer {
@@ -55,8 +57,8 @@ class Replayer {
     }
     result_.uncompared_replies = comparator_.uncompared_replies();
     record_outputs();
-    result_.observations = observer_.take_observations();
-    result_.logs = observer_.take_logs();
+    result_.observations = observer_.observations().take();
+    result_.logs = observer_.take_server_output();
     return std::move(result_);
   }
 
@@ -74,19 +76,18 @@ class Replayer {
         bus_.anticipate(activation);  // notes which nodes each packet must gossip about
       }
     }
-    clock_plan_.extend_rejoin_delays();
-    clock_plan_.extend_setslot_timeouts();
+    clock_plan_.finish();
   }
 
   void start_cluster() {
     servers_.start_all();
     for (const ActorId node : model_.nodes()) {
-      create_timer_driver(node).warm_up(model_.state(node), kWritableDelay);
+      create_timer_driver(node).warm_up(model_.state(node), /*ready_at=*/WallTime{kWritableDelay});
       bus_.set_initial_epochs(node);  // those of replicas, which nodes.conf does not store
     }
     for (const ActorId node : model_.nodes())
-      servers_.attempt([&] { data_.attach_replicas(node); });  // the initial full syncs
-    for (const ActorId node : model_.nodes()) compare(node, model_.state(node));
+      servers_.catch_and_report([&] { syncs_.sync_initial_replicas(node); });
+    for (const ActorId node : model_.nodes()) compare_or_record(node, model_.state(node));
     observe({model_.nodes().begin(), model_.nodes().end()});
   }
 
@@ -96,6 +97,7 @@ class Replayer {
     return drivers_.at(node);
   }
 
+  // Records what the model does not predict, such as nodes.conf.
   void observe(const std::set<ActorId>& nodes) {
     if (!options_.observes) return;
     for (const ActorId node : nodes) {
@@ -108,21 +110,22 @@ class Replayer {
   // Replies and packets are recorded only where they differ from those of the model.
   void record_outputs() {
     if (!options_.observes) return;
+    ObservationLog& log = observer_.observations();
     for (const Divergence& each : servers_.take_divergences()) {
-      observer_.add({result_.event, model_.name(each.node), each.field, each.server, each.model});
+      log.add({result_.event, model_.name(each.node), each.field, each.server, each.model});
     }
     for (const auto& [link, packets] : bus_.take_dropped()) {  // those that the model does not send
-      observer_.add({.event = result_.event,
-                     .node = model_.name(link.first),
-                     .field = "packets sent to " + model_.name(link.second),
-                     .value = fmt::format("{}", fmt::join(packets, "; ")),
-                     .default_output = "none"});
+      log.add({.event = result_.event,
+               .node = model_.name(link.first),
+               .field = "packets sent to " + model_.name(link.second),
+               .value = fmt::format("{}", fmt::join(packets, "; ")),
+               .default_output = "none"});
     }
     for (Intervention& each : servers_.take_interventions()) {
       each.event = result_.event;
       result_.interventions.push_back(std::move(each));
     }
-    observer_.read_logs(result_.event);
+    observer_.read_server_output(result_.event);
   }
 
   // Whether the node responds while its timers run. A postponed MIGRATE would block it.
@@ -133,19 +136,19 @@ class Replayer {
 
   // A replay fires only the model's timers, so it would miss a server that acts on another one.
   // This lets the servers' own timers run. The first wait exceeds the election delay of rank 0, but
-  // not that of rank 1. The second exceeds the manual failover timeout and the replica migration
-  // delay.
+  // not that of rank 1. The second ends a manual failover and the replica migration delay.
   // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover and CLUSTER_MF_TIMEOUT in src/cluster.h.
   void observe_idle_servers() {
     is_migrating_replica_ = false;
-    for (const WallTime time : {1200, 5000}) {
+    for (const Milliseconds time : {1200, 5000}) {
       start_event({.description = fmt::format("{} ms pass, and no message arrives", time),
                    .id = {.args = {"idle"}}});
       for (const ActorId node : model_.nodes()) {
         if (!can_idle(node)) continue;
         drivers_.at(node).run_freely(time);
-        bus_.drop_packets(node);  // record_outputs() lists them
-        observer_.read_files(result_.event, node);
+        bus_.poll(node);
+        bus_.drop_unpaired(node);  // record_outputs() lists them
+        observer_.observe_nodes_conf(result_.event, node);
       }
       servers_.take_interventions();  // discarded, as they only restore the default settings
       record_outputs();
@@ -171,8 +174,9 @@ class Replayer {
       if (has_packet || activation.before != activation.after) affected.insert(activation.node);
     }
     for (const ActorId node : model_.nodes()) {
-      if (!data_.flush_replication(node)) continue;  // what the model lacks, such as SELECT
-      compare(node, model_.state(node));
+      const bool has_delivered = syncs_.deliver_unmodelled_commands(node);  // such as SELECT
+      if (!has_delivered) continue;
+      compare_or_record(node, model_.state(node));
       affected.insert(node);
     }
     observe(affected);
@@ -192,79 +196,92 @@ class Replayer {
     }
     if (activation.kind == Activation::Kind::restart) {
       servers_.start(node);
-      create_timer_driver(node).warm_up(activation.after, clock_plan_[activation].now);
-      data_.outdate_saved_offset(activation.after);  // the model assumes that a replica lags now
+      create_timer_driver(node).warm_up(activation.after, clock_plan_[activation].event_time);
+      syncs_.put_master_ahead_of(activation.after);  // A replica has missed PINGs while down.
     }
-    apply_input(activation, drivers_.at(node));
+    run_server(activation, drivers_.at(node));
     if (activation.before.config.me != activation.after.config.me) {  // CLUSTER RESET HARD
       servers_.bind_id(model_.settings().directory[activation.after.config.me].id,
                        servers_.execute(node, {"CLUSTER", "MYID"}).text);
     }
     result_.replies += clients_.collect(activation);
-    compare(node, activation.after);
+    compare_or_record(node, activation.after);
     result_.packets += bus_.collect(activation);
     data_.collect(activation);
+    syncs_.update_replica_links(activation);
   }
 
-  // Fires the timer or delivers the message. timers.prepare() first sets the server's clock and
-  // options, and timers.finish() restores them; neither works while MIGRATE blocks the server.
-  void apply_input(const Activation& activation, TimerDriver& timers) {
-    // If the input ends a pause of writes, a MIGRATE that the pause postponed waits for flush().
-    const bool resumes_migrate = clients_.withdraw_migrate(activation);
-    if (!is_blocked(activation.before)) timers.prepare(activation);
-    if (activation.kind == Activation::Kind::step) timers.fire(activation);
-    if (activation.kind == Activation::Kind::receive) {
-      servers_.attempt([&] { deliver(activation); });
+  // timers.prepare() sets the server's clock and options for the input, and timers.finish()
+  // restores them. Both send commands, which a server that is blocked in MIGRATE does not read.
+  void run_server(const Activation& activation, TimerDriver& timers) {
+    if (is_blocked(activation.before)) {
+      give_input(activation, timers);
+      if (!is_blocked(activation.after)) timers.prepare_waiting_commands(activation);
+    } else {
+      // If the input ends a pause of writes, a MIGRATE that waited for that is sent again below.
+      const bool has_requeued = clients_.requeue_postponed_migrate(activation);
+      timers.prepare(activation);
+      give_input(activation, timers);
+      if (has_requeued) timers.finish(activation);  // before that MIGRATE blocks the server
     }
-    if (resumes_migrate) timers.finish(activation);  // now, since flush() will block the server
-    const bool ends_migrate = is_blocked(activation.before) && !is_blocked(activation.after);
-    if (ends_migrate) timers.prepare_commands(activation);
-    clients_.flush(activation);  // sends the queued client commands
+    clients_.send_queued(activation);
     // A manual failover needs the master's exact offset, so deliver the rest of the stream.
-    if (activation.after.memory.manual.offset_known) data_.flush_replication(activation.node);
+    if (activation.after.memory.manual.offset_known)
+      syncs_.deliver_unmodelled_commands(activation.node);
     if (!is_blocked(activation.after)) timers.finish(activation);
   }
 
+  void give_input(const Activation& activation, TimerDriver& timers) {
+    if (activation.kind == Activation::Kind::step) timers.fire(activation);
+    if (activation.kind == Activation::Kind::receive)
+      servers_.catch_and_report([&] { deliver(activation); });
+  }
+
+  // Client commands and the messages of a sync are direct calls in the model, and use no stream.
   void deliver(const Activation& activation) {
     const sim::MessagePtr& message = activation.message;
     const node::VolatileState& after = activation.after.memory;
     if (const auto* packet = message_as<protocol::Packet>(message)) {
       bus_.deliver(activation, *packet);
       bus_.end_redundant_handshakes(activation);  // with nodes that the gossip has just added
-    } else if (activation.stream >= protocol::kReplication) {  // or MIGRATE, or atomic migration
+    } else if (is_data_stream(activation.stream)) {
       data_.deliver(activation);
     } else if (const auto* command = message_as<protocol::Command>(message)) {
       protocol::Command sent = *command;
-      if (const std::optional<WallTime> timeout = clock_plan_[activation].setslot_timeout) {
+      if (const std::optional<Milliseconds> timeout = clock_plan_[activation].setslot_timeout) {
         // Valkey's default timeout for SETSLOT would expire while the model still waits.
         sent.args.insert(sent.args.end(), {"TIMEOUT", std::to_string(*timeout)});
       }
       clients_.enqueue(activation, sent);
+    } else if (const auto* request = message_as<protocol::SyncRequest>(message)) {
+      syncs_.note_sync_request(activation, *request);  // The servers sync when the reply arrives.
     } else if (const auto* snapshot = message_as<protocol::SyncData>(message)) {
-      data_.synchronize(activation, *snapshot);
+      syncs_.sync_fully(activation, *snapshot);
     } else if (message_as<protocol::SyncContinue>(message) != nullptr) {
-      data_.resume_replication(activation.node, activation.from);
+      syncs_.sync_partially(activation.node, activation.from);
     } else if (message_as<protocol::Disconnected>(message) != nullptr) {
       if (activation.before.memory.migration == after.migration) return;  // no MIGRATE was affected
       data_.reset_migrate(activation.node, activation.from);
-    } else if (message_as<protocol::SyncRequest>(message) == nullptr) {
+    } else {
       throw UnsupportedEvent{"the message has no counterpart on a server"};
     }
   }
 
   // The model takes several events for some changes of keys that a server makes at once.
   bool has_keys_in_transition(ActorId node, const node::NodeState& state) const {
-    return data_.awaits_remainder(node) || !state.jobs.pending_trims.empty();
+    return data_.has_partial_command(node) || !state.jobs.pending_trims.empty();
   }
 
+  // Compares the view and the keys of a server with `state`, or records them when observing.
   // What cannot be compared now is compared after a later event, or by complete_comparisons().
-  void compare(ActorId node, const node::NodeState& state, bool is_final = false) {
+  void compare_or_record(ActorId node, const node::NodeState& state, bool is_final = false) {
     if (is_blocked(state)) {
       if (is_final) throw UnsupportedEvent{model_.name(node) + " stays blocked in MIGRATE"};
       return;
     }
     if (options_.observes) {
-      return observer_.update_state(result_.event, node, comparator_.read_state(node, state));
+      return observer_.observations().update(result_.event, model_.name(node), "state",
+                                             comparator_.read_state(node, state));
     }
     if (auto found = comparator_.compare_view(node, state, /*includes_state=*/true)) throw *found;
     if (has_keys_in_transition(node, state) && !is_final) return;
@@ -279,13 +296,14 @@ class Replayer {
       return sim::find_fault_handler(action.fault_kind()).changes_status();  // crash or pause
     }
     if (action.kind() == sim::ActionKind::deliver) {
-      const sim::LinkSpec& link = model_.world().system().spec().links[action.a()];
-      if (link.stream == protocol::kData) return is_blocked(model_.state(link.from));  // MIGRATE
+      const sim::LinkSpec& link = model_.world().system().spec().links[/*link ID*/ action.a()];
+      const bool carries_migrated_keys = link.stream == protocol::kData;
+      if (carries_migrated_keys) return is_blocked(model_.state(link.from));
       return is_blocked(model_.state(link.to)) ||
-             (link.stream >= protocol::kReplication && data_.awaits_remainder(link.to));
+             (is_data_stream(link.stream) && data_.has_partial_command(link.to));
     }
     if (action.kind() != sim::ActionKind::step || !model_.is_node(action.actor())) return false;
-    const node::StepKind step = node::step_kind(action.b());
+    const node::StepKind step = node::step_kind(/*code=*/action.b());
     return is_blocked(model_.state(action.actor())) || step == node::StepKind::load_snapshot;
   }
 
@@ -300,7 +318,7 @@ class Replayer {
       take(*next);
     }
     for (const ActorId node : model_.nodes()) {
-      if (model_.is_alive(node)) compare(node, model_.state(node), /*is_final=*/true);
+      if (model_.is_alive(node)) compare_or_record(node, model_.state(node), /*is_final=*/true);
     }
   }
 
@@ -312,6 +330,7 @@ class Replayer {
   Comparator comparator_{model_, servers_};
   BusProxy bus_{model_, servers_};    // carries cluster bus packets
   DataProxy data_{model_, servers_};  // carries replication, MIGRATE and atomic migration
+  SyncProxy syncs_{model_, servers_, data_};
   ClientProxy clients_{model_, servers_, comparator_};
   std::map<ActorId, TimerDriver> drivers_;
   ReplayObserver observer_{model_, servers_};

@@ -1,5 +1,7 @@
-// Directed replay: executes a run of the model on server binaries, one event at a time, and
-// compares the two after each event. See docs/internals/conformance.md.
+// Directed replay: executes a run of the model on server binaries, one event at a time. See
+// docs/internals/conformance.md. ReplayOptions::observes selects one of two modes:
+//   comparing  Compares the servers with the model after each event, and stops at a Difference.
+//   observing  Records Observations, which the caller compares with those of another binary.
 #pragma once
 
 #include <atomic>
@@ -39,8 +41,8 @@ struct Observation {
   std::string node = {};
   std::string field = {};  // "nodes.conf: config epoch of B"
   std::string value = {};  // "none" if the field no longer exists
-  // Unset for a state, which keeps its value until the next observation. Set for a reply or packet,
-  // which is recorded only if it differs from the model's: this is then the model's value.
+  // For a reply or packet, what the model sends: a server with no observation of this field in this
+  // event has sent the same. Other fields lack it, and keep their value until it changes.
   std::optional<std::string> default_output = {};
 };
 
@@ -84,20 +86,19 @@ struct ReplayOptions {
   std::uint64_t seed = 1;                       // of the servers' entropy
   cluster::ServerBinaries named_binaries = {};  // for the nodes that have a dialect of their own
   const std::atomic<bool>* interrupt = nullptr;
-  // Calls `on_stop` before the event with this 1-based number. The servers wait until it returns.
+  // For a debugger: pauses before the event with this 1-based number, until `on_stop` returns.
   std::optional<std::size_t> stop_at = {};
   std::function<void(const sim::EventLabel&, const std::vector<DebugTarget>&)> on_stop = {};
-  // Record what the servers do (observer.h) instead of comparing it with the model, which then only
-  // chooses the events. The replay diverges only if a server crashes or hangs. Two events are added
-  // to the run, in which time passes and the servers' own timers fire.
+  // An observing replay diverges only if a server crashes or hangs. It adds two events to the run,
+  // in which time passes and the servers' own timers fire.
   bool observes = false;
-  std::size_t last_event = SIZE_MAX;  // stops there, with the clock readings of the whole run
+  std::size_t last_event = SIZE_MAX;  // ends the replay early, without changing the events up to it
   ServerCache* cache = nullptr;       // does not change the result
 };
 
 // Replays any run of `system` on one process of `binary` per node. The result is deterministic. The
 // replay is faster inside os::run_pinned_workers().
-// REQUIRES: `system` was built from `scenario` without BuildOptions::timed_guards, and each action
+// REQUIRES: `system` was built from `scenario` for a search, not for virtual time, and each action
 // is enabled after the preceding ones.
 // ERRORS: throws InputError if the binary cannot be simulated or rejects the scenario's options.
 ReplayResult replay_on_servers(const scenario::Scenario& scenario, const sim::System& system,

@@ -25,9 +25,9 @@ namespace {
 // Keeps periodic work and timeouts from happening between the model's events.
 cluster::ServerConfig make_replay_config() {
   const std::string never = "1000000";  // seconds
-  return {{"cluster-node-timeout", std::to_string(kNodeTimeout.us / 1000)},
+  return {{"cluster-node-timeout", std::to_string(kUsualNodeTimeout)},
           // With this, a server starts in cluster state FAIL, and so evaluates its state again
-          // after TimerDriver::apply_coverage() has set the real value.
+          // after TimerDriver::configure_full_coverage() has set the real value.
           {"cluster-require-full-coverage", "yes"},
           {"hz", "10"},
           {"repl-diskless-sync", "yes"},
@@ -133,6 +133,7 @@ std::uint16_t ServerGroup::port_number(ActorId node, Port port) const {
 
 void ServerGroup::start(ActorId node) {
   ReplayedServer& server = at(node);
+  server.node_timeout = kUsualNodeTimeout;
   const bool is_first_start = !std::exchange(server.has_started, true);
   if (!is_first_start && !model_.settings().persist_keys) remove_data_files(node);
   // An upgraded node restarts on the default binary, whose name is "".
@@ -211,7 +212,7 @@ bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {
   constexpr int kMaxTicks = 50;  // five seconds of kCronPeriod
   for (int ticks = 0; !done(); ++ticks) {
     if (ticks == kMaxTicks) return false;
-    advance(node);
+    tick(node);
   }
   return true;
 }
@@ -260,6 +261,11 @@ void ServerGroup::configure(ActorId node, const std::string& name, const std::st
   execute(node, command);
 }
 
+void ServerGroup::set_node_timeout(ActorId node, Milliseconds timeout) {
+  if (std::exchange(at(node).node_timeout, timeout) == timeout) return;
+  configure(node, "cluster-node-timeout", std::to_string(timeout));
+}
+
 Reply ServerGroup::intervene(ActorId node, const Args& args) {
   interventions_.push_back({.node = model_.name(node), .command = join_with_spaces(args)});
   return query(node, args);
@@ -270,7 +276,7 @@ void ServerGroup::report(const Divergence& divergence) {
   divergences_.push_back(divergence);
 }
 
-void ServerGroup::attempt(const std::function<void()>& step) try {
+void ServerGroup::catch_and_report(const std::function<void()>& step) try {
   step();
 } catch (const Divergence& divergence) {
   report(divergence);
@@ -324,6 +330,7 @@ void ServerGroup::close(Socket& socket) {
   settle();
 }
 
+// IDs are replaced inside RESP strings, whose lengths must not change.
 void ServerGroup::bind_id(const std::string& model_id, const std::string& server_id) {
   if (!model_id.empty() && model_id.size() == server_id.size()) server_ids_[model_id] = server_id;
 }

@@ -2,12 +2,7 @@
 // goes to the replay. Their clocks are stopped unless the replay advances them.
 #pragma once
 
-#include <map>
-#include <memory>
-#include <optional>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include "models/protocol/reply_reader.h"
 #include "sim/process/simulation.h"
@@ -22,10 +17,11 @@ using protocol::Reply;
 
 // A reading of a server's wall clock, in ms since the start of the simulation. May be negative.
 using WallTime = std::int64_t;
+using Milliseconds = std::int64_t;  // a duration
 
 inline constexpr sim::Duration kCronPeriod = sim::milliseconds(100);
 // Long enough that no timer that derives from it fires unless the replay makes it fire.
-inline constexpr sim::Duration kNodeTimeout = sim::seconds(600);
+inline constexpr Milliseconds kUsualNodeTimeout = 600'000;
 
 // The two exceptions that end a replay: a server differs from the model, or the replay has no way
 // to make a server execute an event.
@@ -58,6 +54,7 @@ struct ReplayedServer {
   Socket control = {};  // the connection for query()
   bool has_started = false;
   WallTime wall_clock{};
+  Milliseconds node_timeout = kUsualNodeTimeout;
 };
 
 // ERRORS: functions that run a server throw Divergence if it crashes, exits or hangs.
@@ -75,8 +72,8 @@ class ServerGroup {
   std::vector<DebugTarget> list_debug_targets() const;
 
   // Moves the monotonic clock forward, but not the wall clock, from which all deadlines derive.
-  // serverCron runs once if `time` is at least its period.
-  void advance(ActorId node, sim::Duration time = kCronPeriod);
+  void advance(ActorId node, sim::Duration time);
+  void tick(ActorId node) { advance(node, kCronPeriod); }  // runs serverCron once
   // The server does not run. It sees the new time with its next input or tick.
   void set_wall_clock(ActorId node, WallTime time);
   WallTime wall_clock(ActorId node) const { return at(node).wall_clock; }
@@ -90,15 +87,16 @@ class ServerGroup {
   // Like query(). ERRORS: also throws UnsupportedEvent for an error reply.
   Reply execute(ActorId node, const Args& args);
   void configure(ActorId node, const std::string& name, const std::string& value);
+  void set_node_timeout(ActorId node, Milliseconds timeout);  // does nothing if it is unchanged
   // Like query(), for a command that changes the server. See take_interventions().
   Reply intervene(ActorId node, const Args& args);
-  // Returns the commands of configure() and intervene() since the last call, without their event.
+  // Returns the commands of configure() and intervene() since the last call; `event` is not set.
   std::vector<Intervention> take_interventions() { return std::exchange(interventions_, {}); }
 
   // Throws the divergence, or stores it if the replay continues (ReplayOptions::observes).
   void report(const Divergence& divergence);
   // Calls `step`, and reports the Divergence that it may throw.
-  void attempt(const std::function<void()>& step);
+  void catch_and_report(const std::function<void()>& step);
   std::vector<Divergence> take_divergences() { return std::exchange(divergences_, {}); }
 
   std::uint16_t port_number(ActorId node, Port port) const;

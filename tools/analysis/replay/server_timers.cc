@@ -3,8 +3,6 @@
 // SOURCE: Redis 7.0.15, clusterCron, clusterHandleSlaveFailover and clusterUpdateState.
 #include "tools/analysis/replay/server_timers.h"
 
-#include <algorithm>
-
 #include "models/node/failover/peer_state.h"
 #include "models/node/modules.h"
 
@@ -13,19 +11,25 @@ namespace {
 
 using node::StepKind;
 
-// The servers' own durations in ms, when their node timeout is kShortTimeout.
-constexpr WallTime kHandshakeTimeout = 1000;
-constexpr WallTime kCooldownTime = 2 * kShortTimeout;  // until it clears FAIL, or votes again
-constexpr WallTime kElectionRetryTime = 4000;
-constexpr WallTime kElectionDelayPerRank = 1000;
-constexpr WallTime kPauseAfterGrant = 2000;  // Valkey pauses at least this long for a handoff
+// The servers' own durations in ms, when their node timeout is kShortNodeTimeout.
+constexpr Milliseconds kHandshakeTimeout = 1000;
+constexpr Milliseconds kCooldownTime = 2 * kShortNodeTimeout;  // to clear FAIL, or to vote again
+constexpr Milliseconds kReportValidity = 2 * kShortNodeTimeout;
+constexpr Milliseconds kElectionRetryTime = 4000;
+constexpr Milliseconds kElectionDelayPerRank = 1000;
+constexpr Milliseconds kPauseAfterGrant = 2000;  // Valkey's shortest pause for a slot handoff
+
+// Valkey repeats MEET to a peer that does not know it, at most once per handshake timeout.
+bool repeats_meet(sim::StepCode membership_timer) {
+  return node::step_b(membership_timer) == node::kUnknownNode;
+}
 
 // Most timers last as long on a server as in the model. Returns nullopt if `step` is not movable.
-std::optional<WallTime> find_movable_duration(const sim::EnabledStep& step) {
-  const auto model_duration = static_cast<WallTime>(step.delay_min.us / 1000);
+std::optional<Milliseconds> find_movable_duration(const sim::EnabledStep& step) {
+  const auto model_duration = static_cast<Milliseconds>(step.delay_min.us / 1000);
   switch (node::step_kind(step.code)) {
     case StepKind::membership_timeout:
-      if (node::step_b(step.code) == node::kUnknownNode) return std::nullopt;  // a repeated MEET
+      if (repeats_meet(step.code)) return std::nullopt;
       return node::step_b(step.code) == node::kHandshake ? kHandshakeTimeout : model_duration;
     case StepKind::manual_failover_timeout:
     case StepKind::setslot_timeout:
@@ -33,7 +37,7 @@ std::optional<WallTime> find_movable_duration(const sim::EnabledStep& step) {
     case StepKind::unpause:
     case StepKind::job_pause_timeout:
       return model_duration;
-    case StepKind::report_timeout:  // under kShortTimeout, any report from the past has expired
+    case StepKind::report_timeout:  // under kShortNodeTimeout, any earlier report has expired
       return 0;
     default:
       return std::nullopt;
@@ -51,7 +55,7 @@ bool is_ping_without_force_ack(const Activation& activation) {
 
 }  // namespace
 
-std::map<sim::StepCode, WallTime> list_movable_timers(const Activation& activation) {
+std::map<sim::StepCode, Milliseconds> list_movable_timers(const Activation& activation) {
   if (activation.kind == Activation::Kind::crash) return {};
   // The model disables all timers during a MIGRATE, and the unpause timer during a manual
   // failover. On a server they keep running, so list the timers of a state without either.
@@ -60,7 +64,7 @@ std::map<sim::StepCode, WallTime> list_movable_timers(const Activation& activati
   unblocked.memory.manual.replica = protocol::kNoNode;
   node::EnabledSteps enabled;
   node::append_enabled_steps(unblocked, *activation.settings, enabled);
-  std::map<sim::StepCode, WallTime> timers;
+  std::map<sim::StepCode, Milliseconds> timers;
   for (const sim::EnabledStep& step : enabled) {
     if (const auto duration = find_movable_duration(step)) timers.emplace(step.code, *duration);
   }
@@ -69,6 +73,7 @@ std::map<sim::StepCode, WallTime> list_movable_timers(const Activation& activati
 
 std::vector<sim::StepCode> list_restarted_timers(const Activation& activation) {
   std::vector<sim::StepCode> timers = activation.rearmed;  // those that the model restarts
+  // A server also renews its ban whenever it forgets a node; the model only on CLUSTER FORGET.
   for (const auto& [id, record] : activation.before.config.nodes) {
     const bool is_forgotten = !record.handshake && !activation.after.config.nodes.contains(id);
     if (is_forgotten)
@@ -77,16 +82,16 @@ std::vector<sim::StepCode> list_restarted_timers(const Activation& activation) {
   return timers;
 }
 
-WallTime find_fixed_delay(const Activation& activation) {
+Milliseconds find_fixed_delay(const Activation& activation) {
   const node::NodeState& state = activation.before;
   if (activation.kind == Activation::Kind::restart) return kWritableDelay;
-  if (has_cooldown_elapsed(activation).value_or(false)) return kCooldownTime + kMargin;
+  if (find_cooldown(activation) == Cooldown::elapsed) return kCooldownTime + kMargin;
   if (activation.kind != Activation::Kind::step) return 0;
   switch (node::step_kind(activation.step)) {
     case StepKind::suspect:
-      return kShortTimeout + kMargin;
-    case StepKind::membership_timeout:  // MEET is sent at most once per handshake timeout
-      return node::step_b(activation.step) == node::kUnknownNode ? kHandshakeTimeout + kMargin : 0;
+      return kShortNodeTimeout + kMargin;
+    case StepKind::membership_timeout:
+      return repeats_meet(activation.step) ? kHandshakeTimeout + kMargin : 0;
     case StepKind::election_due: {
       // The rank is at most the number of replicas of the master plus (Valkey) of failed masters.
       const node::NodeId master = find_own_record(state).master;
@@ -96,77 +101,83 @@ WallTime find_fixed_delay(const Activation& activation) {
     }
     case StepKind::election_timeout:
       return kElectionRetryTime + kMargin;
-    case StepKind::job_pause_timeout:
+    case StepKind::job_pause_timeout:  // The pause is movable, but a handoff adds this fixed part.
       return kPauseAfterGrant;
     case StepKind::key_expiry: {  // the TTL elapses (kKeyExpires), or the key is deleted
       if (node::step_b(activation.step) != node::kKeyExpires) return 0;
       // For this kind of step, step_node() is the key's position in `expires`.
       const auto position = static_cast<std::ptrdiff_t>(node::step_node(activation.step));
-      return check_duration(std::next(state.expires.begin(), position)->second.ttl_ms) + kMargin;
+      return require_at_most_a_day(std::next(state.expires.begin(), position)->second.ttl_ms) +
+             kMargin;
     }
     case StepKind::migrate_connect_timeout:
     case StepKind::migrate_read_timeout:
     case StepKind::migrate_slow_target:
-      return static_cast<WallTime>(state.memory.migration->timeout_ms);
+      return static_cast<Milliseconds>(state.memory.migration->timeout_ms);
     default:
       return 0;
   }
 }
 
-// The blacklist and Valkey's failure reports have a resolution of one second.
-WallTime find_expiry_margin(sim::StepCode timer) {
+// The blacklist and Valkey's failure reports have a resolution of one second. A report must also
+// outlive its validity; one value serves for both.
+Milliseconds find_time_to_notice_expiry(sim::StepCode timer) {
   const StepKind kind = node::step_kind(timer);
   const bool is_ban =
       kind == StepKind::membership_timeout && node::step_b(timer) == node::kBlacklist;
-  return is_ban || kind == StepKind::report_timeout ? 1000 + 2 * kShortTimeout + kMargin : kMargin;
+  return is_ban || kind == StepKind::report_timeout ? 1000 + kReportValidity + kMargin : kMargin;
 }
 
-WallTime check_duration(std::uint64_t ms) {
-  if (ms > kLongTimeout) throw UnsupportedEvent{"the timeout is longer than a day"};
-  return static_cast<WallTime>(ms);
+Milliseconds require_at_most_a_day(std::uint64_t ms) {
+  if (ms > kLongNodeTimeout) throw UnsupportedEvent{"the timeout is longer than a day"};
+  return static_cast<Milliseconds>(ms);
 }
 
 bool ends_manual_failover(const Activation& activation) {
   if (activation.kind != Activation::Kind::receive) return false;
   const bool was_handing_over = activation.before.memory.manual.replica != protocol::kNoNode;
   if (!was_handing_over || activation.after.memory.manual.running) return false;
-  // If the master has become a replica, the failover has not timed out, unless the PING says so.
-  return !find_own_record(activation.after).replica || is_ping_without_force_ack(activation);
+  const bool has_succeeded = find_own_record(activation.after).replica;
+  return is_ping_without_force_ack(activation) || !has_succeeded;
 }
 
 bool schedules_election(const Activation& activation) {
   return !activation.before.memory.election.scheduled && activation.after.memory.election.scheduled;
 }
 
-std::optional<bool> has_cooldown_elapsed(const Activation& activation) {
+Cooldown find_cooldown(const Activation& activation) {
+  using enum Cooldown;
   const auto* packet = activation.packet();
-  if (packet == nullptr) return std::nullopt;
+  if (packet == nullptr) return irrelevant;
   const node::DurableState& config = activation.before.config;
   const auto sender = config.nodes.find(packet->header.sender);
-  if (sender == config.nodes.end()) return std::nullopt;
+  if (sender == config.nodes.end()) return irrelevant;
   if (packet->header.type == protocol::PacketType::auth_request && config.last_vote_epoch > 0 &&
       activation.has_rule(protocol::Rule::votes_rate_limited)) {
-    return !node::peer_state(activation.before, sender->second.master).voted_recently;
+    return node::peer_state(activation.before, sender->second.master).voted_recently ? running
+                                                                                     : elapsed;
   }
-  // Only a heartbeat clears the sender's FAIL flag. A vote (auth_ack) must not be handled under
-  // kShortTimeout, which would expire the election that the vote is for.
-  if (!sender->second.fail || packet->header.type == protocol::PacketType::auth_ack)
-    return std::nullopt;
-  return node::peer_state(activation.before, sender->first).fail_undo_elapsed;
+  if (!sender->second.fail) return irrelevant;  // There is no FAIL flag to clear.
+  // A vote clears no flag, and a short node timeout would expire the election that it is for.
+  if (packet->header.type == protocol::PacketType::auth_ack) return irrelevant;
+  return node::peer_state(activation.before, sender->first).fail_undo_elapsed ? elapsed : running;
 }
 
-bool counts_reports(const Activation& activation, node::NodeId subject, bool retries_election) {
+bool may_remove_old_reports(const Activation& activation, node::NodeId subject,
+                            bool retries_election) {
   if (activation.before.config.nodes.at(subject).fail) return false;  // it is FAIL already
   const bool is_about_subject = node::step_node(activation.step) == subject;
   if (activation.is_step(StepKind::report_timeout)) return is_about_subject;
   if (activation.is_step(StepKind::suspect)) {
-    return is_about_subject && (activation.has_rule(protocol::Rule::suspicion_counts_reports) ||
-                                activation.after.config.nodes.at(subject).fail);
+    // Some versions count whenever they suspect a node. All count before they flag it FAIL.
+    const bool flags_fail = activation.after.config.nodes.at(subject).fail;
+    return is_about_subject &&
+           (activation.has_rule(protocol::Rule::suspicion_counts_reports) || flags_fail);
   }
+  // A server also counts on gossip about the failure. The replay shortens the node timeout for a
+  // packet only to end the wait before a second election, or to end a cooldown.
   const auto* packet = activation.packet();
-  // Gossip of a failure also makes it count, but only a short node timeout expires a report.
-  const bool has_short_timeout =
-      retries_election || has_cooldown_elapsed(activation).value_or(false);
+  const bool has_short_timeout = retries_election || find_cooldown(activation) == Cooldown::elapsed;
   if (packet == nullptr || !has_short_timeout) return false;
   return std::ranges::any_of(packet->gossip, [&](const auto& entry) {
     return entry.node == subject && (entry.pfail || entry.fail);

@@ -1,14 +1,18 @@
-// Sets a server's clock and options before each input, and restores them afterwards. Keepalives are
-// empty packets that the replay sends in the name of the peers, so that these do not time out.
+// The plan has three clock readings for an activation. The timer that it fires is not due at
+// `previous_time`, and is due at `event_time`. While the input arrives, the clock shows
+// `input_time`, which is earlier ("backdated") or later so that new timers expire on time.
+// A keepalive is an empty packet in the name of a peer, which restarts the node timeout for it.
 #include "tools/analysis/replay/timer_driver.h"
-
-#include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
 #include "sim/base/assert.h"
 
 namespace slotlab::replay {
 namespace {
+
+using node::StepKind;
+
+constexpr Milliseconds kLongAgo = 10000;  // A timer that is backdated this far has expired.
 
 bool flags_node_as_failed(const Activation& activation) {
   const auto& after = activation.after.config.nodes;
@@ -18,20 +22,14 @@ bool flags_node_as_failed(const Activation& activation) {
   return false;
 }
 
-bool sends_packet(const Activation& activation) {
-  return std::ranges::any_of(activation.outputs, [](const sim::Output& output) {
-    return message_as<protocol::Packet>(output.message) != nullptr;
-  });
-}
-
 }  // namespace
 
-void TimerDriver::warm_up(const node::NodeState& state, WallTime end) {
-  apply_coverage(state);
-  set_elections(state, choose_elections(state));
-  servers_.configure(node_, kMigrationBarrier, kNoReplicaMigration);
+void TimerDriver::warm_up(const node::NodeState& state, WallTime ready_at) {
+  configure_full_coverage(state);
+  election_.hold_or_release(state);
+  allow_replica_migration(false);
   tick();  // begins the start-up delay
-  set_clock(end);
+  set_clock(ready_at);
   tick();  // ends it
   bus_.open_links(node_, state);
   bus_.send_keepalives(node_, state);
@@ -40,76 +38,90 @@ void TimerDriver::warm_up(const node::NodeState& state, WallTime end) {
 void TimerDriver::prepare(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.before));
   const Timing& timing = plan_[activation];
-  if (timing.retries_election) awaits_retry_ = true;
-  prepare_manual_failover(activation);                      // also sets the clock for the input
-  if (timing.now - last_keepalives_ > kUsualTimeout / 4) {  // well before a peer times out
-    last_keepalives_ = timing.now;
+  manual_failover_.suspend_or_resume(activation, timing);
+  // For a retry, that call has already started the new failover's timer at `input_time`.
+  set_clock(timing.retries_manual_failover ? timing.event_time : timing.input_time);
+  manual_failover_.prepare_new_failover(activation, timing);
+
+  if (timing.event_time - last_keepalives_ > kUsualNodeTimeout / 4) {  // well before any timeout
+    last_keepalives_ = timing.event_time;
     bus_.send_keepalives(node_, activation.before);
   }
   // The master must unpause before it replies, or its packet would still have the PAUSED flag.
-  if (ends_manual_failover(activation) && sends_packet(activation)) tick();
-  // Before Redis 7.2, the FORGET blacklist expires by a cached time, which this PING refreshes.
-  if (activation.after.config.nodes.size() > activation.before.config.nodes.size()) {
-    servers_.query(node_, {"PING"});
-  }
+  if (ends_manual_failover(activation) && activation.sends<protocol::Packet>()) tick();
+  // A forgotten node can be added only once its ban has expired. Before Redis 7.2, the server tests
+  // that against a cached time, which any command refreshes.
+  const bool adds_node =
+      activation.after.config.nodes.size() > activation.before.config.nodes.size();
+  if (adds_node) servers_.query(node_, {"PING"});
   close_link_to_suspected_master(activation);
   prepare_cooldown(activation);
-  prepare_vote_request(activation);
-  apply_coverage(activation.after);
+  election_.prepare(activation, timing);
+  configure_full_coverage(activation.after);
+}
+
+// The model refuses a plain CLUSTER FAILOVER if the master is PFAIL. A server refuses it if it has
+// no link to the master, so this closes that link.
+void TimerDriver::close_link_to_suspected_master(const Activation& activation) {
+  const Args command = activation.command();
+  if (!cluster::is_call_of(command, "CLUSTER FAILOVER") || command.size() > 2) return;
+  const auto& nodes = activation.before.config.nodes;
+  const protocol::NodeId master = find_own_record(activation.before).master;
+  if (!nodes.contains(master) || !nodes.at(master).pfail) return;
+  bus_.close_outbound(node_, model_.actor_of(master));
 }
 
 // A server clears a FAIL flag, or votes again, only after twice the node timeout. This sets the
 // node timeout for one packet so that this cooldown has elapsed if and only if it has in the model.
 void TimerDriver::prepare_cooldown(const Activation& activation) {
-  WallTime arrival = plan_[activation].timer_start;
-  if (const std::optional<bool> has_elapsed = has_cooldown_elapsed(activation)) {
-    set_timeout_until_finish(*has_elapsed ? kShortTimeout : kLongTimeout);
-    // The clock can move back, so the FAIL flag may be dated later than this packet.
-    const WallTime cooldown_end = last_failure_ + 2 * kShortTimeout + kMargin;
-    const bool can_postpone = arrival >= plan_[activation].now;  // no timer needs it backdated
-    if (*has_elapsed && can_postpone && arrival < cooldown_end) {
-      arrival = cooldown_end;
-      set_clock(arrival);
-    }
+  const Cooldown cooldown = find_cooldown(activation);
+  if (cooldown == Cooldown::running) servers_.set_node_timeout(node_, kLongNodeTimeout);
+  if (cooldown == Cooldown::elapsed) servers_.set_node_timeout(node_, kShortNodeTimeout);
+
+  // The clock can move back, so the FAIL flag may be dated after this packet. The packet is then
+  // delayed until the cooldown ends, unless a timer needs it to be backdated.
+  WallTime arrival = plan_[activation].input_time;
+  const bool is_backdated = arrival < plan_[activation].event_time;
+  const WallTime cooldown_end = last_failure_ + 2 * kShortNodeTimeout + kMargin;
+  if (cooldown == Cooldown::elapsed && arrival < cooldown_end && !is_backdated) {
+    arrival = cooldown_end;
+    set_clock(arrival);
   }
   if (flags_node_as_failed(activation)) last_failure_ = std::max(last_failure_, arrival);
 }
 
-void TimerDriver::prepare_commands(const Activation& activation) {
+void TimerDriver::prepare_waiting_commands(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.after));
-  set_clock(plan_[activation].timer_start);
-  apply_coverage(activation.after);
+  set_clock(plan_[activation].input_time);
+  configure_full_coverage(activation.after);
 }
 
 void TimerDriver::finish(const Activation& activation) {
   const Timing& timing = plan_[activation];
   // Work that a server defers to its next event loop iterations belongs to this event.
   for (int i = 0; i < 2; ++i) servers_.query(node_, {"PING"});
-  if (std::exchange(must_restore_node_timeout_, false)) {
-    set_node_timeout(kUsualTimeout);
-  }
-  if (must_restore_failover_timeout_) {
-    set_manual_failover_timeout(kManualFailoverTime);
-  }
-  set_clock(timing.now);
-  set_elections(activation.after, choose_elections(activation.after));
+  servers_.set_node_timeout(node_, kUsualNodeTimeout);
+  manual_failover_.restore_timeout();
+  set_clock(timing.event_time);
+  election_.hold_or_release(activation.after);
   run_deferred_ticks(activation);
+
   // A master that regains the majority stays in cluster state FAIL for a delay, which the model
-  // lacks. If the server is still in that state, run a tick after that delay.
-  set_clock(timing.end);
-  if (timing.end > timing.now && !comparator_.is_cluster_ok(node_)) {
-    tick_with_timeout(activation.after, kShortTimeout);
+  // lacks. That delay derives from the node timeout, and its minimum has passed at `rejoin_time`.
+  if (timing.rejoin_time) {
+    set_clock(*timing.rejoin_time);
+    if (!comparator_.is_cluster_ok(node_)) tick_with_short_timeout(activation.after);
   }
   bus_.open_links(node_, activation.after);
-  // The proxies may run further ticks. The timers that these start must be backdated too.
-  if (timing.timer_start < timing.now) set_clock(timing.timer_start);
+  // Collecting the server's output may take more ticks, whose new timers must be backdated too.
+  if (timing.input_time < timing.event_time) set_clock(timing.input_time);
 }
 
 // The model does three things at once that a server does only at its next tick.
 void TimerDriver::run_deferred_ticks(const Activation& activation) {
   const node::NodeState &before = activation.before, &after = activation.after;
   // A master ends a manual failover. If it also sends a packet, prepare() has run this tick.
-  if (ends_manual_failover(activation) && !sends_packet(activation)) tick();
+  if (ends_manual_failover(activation) && !activation.sends<protocol::Packet>()) tick();
   // A blocked client is redirected.
   for (const auto& [number, wait] : before.memory.waits) {
     if (wait.slot && !after.memory.waits.contains(number)) tick();
@@ -119,48 +131,174 @@ void TimerDriver::run_deferred_ticks(const Activation& activation) {
   if (is_valkey && node::pauses_writes(before.jobs) && !node::pauses_writes(after.jobs)) tick();
 }
 
-void TimerDriver::run_freely(WallTime time) {
+void TimerDriver::run_freely(Milliseconds time) {
   SIM_ASSERT(model_.is_alive(node_) && !is_blocked(model_.state(node_)));
-  set_elections(model_.state(node_), Elections::allowed);
-  servers_.configure(node_, kMigrationBarrier, "1");  // the default
-  tick();                                             // starts the timers
+  election_.release(model_.state(node_));
+  allow_replica_migration(true);
+  tick();  // starts the timers
   set_clock(servers_.wall_clock(node_) + time);
   tick();
 }
 
-void TimerDriver::tick_with_timeout(const node::NodeState& state, WallTime timeout,
-                                    protocol::NodeId silent) {
-  // The short timeout must not restart an automatic election. Elections are disabled only during
-  // one, because setting the option makes the server save nodes.conf.
-  if (state.memory.election.sent && has_failed_master(state))
-    set_elections(state, Elections::disabled);
-  bus_.send_keepalives(node_, state, silent);
-  set_node_timeout(timeout);
+// Runs one tick with a node timeout of 2 ms. No peer other than `silent_peer` times out.
+void TimerDriver::tick_with_short_timeout(const node::NodeState& state, node::NodeId silent_peer) {
+  const bool awaits_votes = state.memory.election.sent && has_failed_master(state);
+  if (awaits_votes) election_.hold();  // or it would start again; the next finish() releases it
+  bus_.send_keepalives(node_, state, /*except=*/silent_peer);
+  servers_.set_node_timeout(node_, kShortNodeTimeout);
   tick();
-  set_node_timeout(kUsualTimeout);
+  servers_.set_node_timeout(node_, kUsualNodeTimeout);
 }
 
-void TimerDriver::set_node_timeout(WallTime timeout) {
-  servers_.configure(node_, "cluster-node-timeout", std::to_string(timeout));
-}
-
-// No tick may run between this and finish(), or peers would time out.
-void TimerDriver::set_timeout_until_finish(WallTime timeout) {
-  set_node_timeout(timeout);
-  must_restore_node_timeout_ = true;
+// The default barrier is 1, and no master has 1000 replicas.
+void TimerDriver::allow_replica_migration(bool is_allowed) {
+  servers_.configure(node_, "cluster-migration-barrier", is_allowed ? "1" : "1000");
 }
 
 // Only the slots that a scenario names exist in the model. A server would find all others
 // uncovered, so it may require full coverage only while one of the named slots is uncovered too.
-void TimerDriver::apply_coverage(const node::NodeState& state) {
+void TimerDriver::configure_full_coverage(const node::NodeState& state) {
   const node::NodeSettings& settings = model_.settings(node_);
   std::uint32_t slots = 0;
   for (protocol::SlotClass c = 0; c < settings.slots.count(); ++c) slots += settings.slots.size(c);
-  const bool required = slots == protocol::kSlots
-                            ? settings.full_coverage
-                            : !node::evaluate_cluster(state, settings).covered;
+  const bool has_uncovered_slot = !node::evaluate_cluster(state, settings).covered;
+  const bool required = settings.full_coverage && (slots == protocol::kSlots || has_uncovered_slot);
   if (std::exchange(requires_coverage_, required) == required) return;
   servers_.configure(node_, "cluster-require-full-coverage", required ? "yes" : "no");
+}
+
+// A step's code holds its kind, the peer that it is about (step_node), and a variant (step_b).
+void TimerDriver::fire(const Activation& activation) {
+  switch (node::step_kind(activation.step)) {
+    // These take effect when the replay collects the messages of this step, or in a later event.
+    case StepKind::heartbeat:
+    case StepKind::ping:
+    case StepKind::full_sync:
+    case StepKind::load_snapshot:
+    case StepKind::detached:
+    case StepKind::migrate_connect:
+    case StepKind::fail_undo_timeout:
+    case StepKind::vote_cooldown:
+    case StepKind::election_timeout:
+      return;
+    // The server notices these in its next tick.
+    case StepKind::update_cluster_state:
+    case StepKind::job_resume:  // a job is an atomic slot migration
+    case StepKind::manual_failover_timeout:
+    case StepKind::setslot_timeout:
+    case StepKind::wait_timeout:
+    case StepKind::unpause:
+    case StepKind::job_pause_timeout:
+      return tick();
+    case StepKind::job_start:  // retried on every tenth tick
+      for (int i = 0; i < 10; ++i) tick();
+      return;
+    case StepKind::suspect:
+      return suspect_peer(activation);
+    case StepKind::report_timeout:
+      return expire_failure_report(activation);
+    case StepKind::election_scheduled:
+      return election_.start_delay(activation);
+    case StepKind::election_due:
+      return election_.end_delay(activation, plan_[activation]);
+    case StepKind::migrate_replica:
+      return migrate_replica(activation);
+    case StepKind::membership_timeout:
+      return fire_membership_timer(activation);
+    case StepKind::validity_timeout:
+      throw UnsupportedEvent{"a replica's data does not age in a replay"};
+    case StepKind::key_expiry:
+      return expire_key(activation);
+    case StepKind::migrate_refused:
+    case StepKind::migrate_connect_timeout:
+    case StepKind::migrate_read_timeout:
+    case StepKind::migrate_slow_target:
+    case StepKind::migrate_reset:
+      return fail_migrate(activation);
+    case StepKind::job_disconnect:
+    case StepKind::job_timeout:
+      return data_.disconnect_job(node_, {.initiator = node::step_node(activation.step),
+                                          .number = node::step_b(activation.step)});
+  }
+}
+
+// Makes the server flag a peer PFAIL: it sends a PING that gets no reply, the clock moves, and one
+// tick runs with the short node timeout.
+void TimerDriver::suspect_peer(const Activation& activation) {
+  const protocol::NodeId peer = node::step_node(activation.step);
+  const auto reconnect_at = [&](WallTime time) {
+    bus_.send_keepalives(node_, activation.before);  // Without them, Valkey reconnects slowly.
+    set_clock(time);
+    bus_.reconnect(node_, model_.actor_of(peer));
+  };
+  set_clock(plan_[activation].previous_time);
+  reconnect_at(plan_[activation].previous_time);  // The new link's PING gets no reply.
+  reconnect_at(plan_[activation].event_time);     // The tick would drop an older link as stale.
+  tick_with_short_timeout(activation.before, /*silent_peer=*/peer);
+  tick();  // gossip includes a suspect from the next tick on
+}
+
+// A server removes the expired reports about a node when it counts them.
+void TimerDriver::expire_failure_report(const Activation& activation) {
+  const protocol::NodeId subject = node::step_node(activation.step);
+  servers_.set_node_timeout(node_, kShortNodeTimeout);  // finish() restores it.
+  servers_.intervene(node_, {"CLUSTER", "COUNT-FAILURE-REPORTS", servers_.id_of(subject)});
+}
+
+void TimerDriver::migrate_replica(const Activation& activation) {
+  allow_replica_migration(true);
+  set_clock(plan_[activation].event_time - kLongAgo);
+  tick();  // notices the orphaned master
+  set_clock(plan_[activation].event_time);
+  tick();  // migrates, as the delay has passed
+  allow_replica_migration(false);
+}
+
+void TimerDriver::fire_membership_timer(const Activation& activation) {
+  const std::uint8_t timer = node::step_b(activation.step);
+  if (timer == node::kUnknownNode) return repeat_meet(activation);  // The peer does not know us.
+  if (timer == node::kBlacklist) {
+    tick();
+    // Since Redis 7.2, forgetting an unknown ID removes the expired blacklist entries. They would
+    // otherwise be valid again when the clock is set back.
+    servers_.intervene(node_, {"CLUSTER", "FORGET", std::string(40, 'f')});
+    return;
+  }
+  tick_with_short_timeout(activation.before);  // a handshake times out
+}
+
+// Valkey sends MEET to a peer from which it has had no inbound link for the handshake timeout.
+void TimerDriver::repeat_meet(const Activation& activation) {
+  const protocol::NodeId peer = node::step_node(activation.step);
+  bus_.send_keepalives(node_, activation.before);
+  set_clock(plan_[activation].event_time - kLongAgo);
+  bus_.close_inbound(node_, peer);  // The server dates the loss of the link long ago.
+  set_clock(plan_[activation].event_time);
+  bus_.send_keepalive_on_outbound(node_, peer);  // avoids PFAIL without a new inbound link
+  tick_with_short_timeout(activation.before, /*silent_peer=*/peer);
+  bus_.expect_meet(node_, model_.actor_of(peer));
+  bus_.send_keepalives(node_, activation.before);
+}
+
+// The model has two steps: the TTL elapses (kKeyExpires), and active expiry deletes the key.
+void TimerDriver::expire_key(const Activation& activation) {
+  if (node::step_b(activation.step) == node::kKeyExpires) return tick();
+  servers_.execute(node_, {"DEBUG", "SET-ACTIVE-EXPIRE", "1"});
+  const auto find_difference = [&] { return comparator_.compare_keys(node_, activation.after); };
+  servers_.tick_until(node_, [&] { return !find_difference(); });
+  servers_.execute(node_, {"DEBUG", "SET-ACTIVE-EXPIRE", "0"});
+}
+
+void TimerDriver::fail_migrate(const Activation& activation) {
+  const node::Migration& migration = *activation.before.memory.migration;
+  const bool is_refused = activation.is_step(StepKind::migrate_refused);
+  if (!is_refused && !activation.is_step(StepKind::migrate_reset)) {  // the others are timeouts
+    set_clock(plan_[activation].event_time);
+    servers_.advance(node_, sim::milliseconds(migration.timeout_ms));
+  }
+  data_.reset_migrate(node_, migration.target);  // resets its connection
+  // The server retries a refused connection once.
+  if (is_refused) data_.reset_migrate(node_, migration.target);
 }
 
 }  // namespace slotlab::replay

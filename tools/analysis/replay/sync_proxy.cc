@@ -1,0 +1,212 @@
+#include "tools/analysis/replay/sync_proxy.h"
+
+#include "models/node/failover/manual.h"
+#include "models/node/replication.h"
+#include "models/node/replication_history.h"
+#include "models/protocol/server_text.h"
+
+namespace slotlab::replay {
+
+void SyncProxy::sync_initial_replicas(ActorId master) {
+  const protocol::NodeSet& replicas = model_.state(master).memory.attached;
+  if (replicas.empty()) return;
+  for (const protocol::NodeId id : replicas) {
+    const ActorId replica = model_.actor_of(id);
+    const std::uint8_t own = model_.settings(replica).dialect.rdb_version;
+    if (!protocol::can_load_rdb(own, node::select_snapshot_version(model_.settings(master), own))) {
+      throw UnsupportedEvent{model_.name(replica) +
+                             " cannot load the initial snapshot of its newer master"};
+    }
+    load_snapshot(replica, master, relay_psync(replica, master));
+    acknowledge_snapshot(replica, master);
+  }
+  // Servers treat a replica at offset 0 as new, so advance the offset. Depending on the version,
+  // one of these commands is replicated; neither changes any data.
+  servers_.intervene(master, {"SCRIPT", "FLUSH"});  // intervene() lists a command in the report
+  servers_.intervene(master, {"FUNCTION", "FLUSH"});
+  for (const protocol::NodeId id : replicas) deliver_unmodelled_commands(model_.actor_of(id));
+}
+
+void SyncProxy::sync_fully(const Activation& activation, const protocol::SyncData& message) {
+  const ActorId replica = activation.node, master = activation.from;
+  std::string snapshot = relay_psync(replica, master);
+  if (!protocol::can_load_rdb(model_.settings(replica).dialect.rdb_version, message.rdb_version)) {
+    return send_unreadable_snapshot(replica, master, snapshot);
+  }
+  // If the model acknowledges in a later event, the replica keeps the snapshot's offset until then.
+  const bool acks_later = activation.after.memory.loading;
+  if (acks_later && needs_nonzero_offset(master)) {
+    servers_.intervene(master, {"FUNCTION", "FLUSH"});
+    snapshot = relay_psync(replica, master);  // a new one, with the advanced offset
+  }
+  load_snapshot(replica, master, snapshot);
+  if (!acks_later) acknowledge_snapshot(replica, master);
+}
+
+// Whether the master's offset is 0, and must and can be advanced. Valkey 9.1 does not let a replica
+// at offset 0 skip the election delay.
+bool SyncProxy::needs_nonzero_offset(ActorId master) {
+  if (!model_.settings(master).dialect.has(protocol::Rule::best_replica_skips_delay)) return false;
+  if (node::writes_are_paused(model_.state(master))) return false;
+  const Reply info = servers_.execute(master, {"INFO", "replication"});
+  return protocol::find_info_field(info.text, "master_repl_offset") == "0";
+}
+
+void SyncProxy::sync_partially(ActorId replica, ActorId master) {
+  const std::string reply = relay_psync(replica, master);
+  if (!reply.starts_with("+CONTINUE")) {
+    load_snapshot(replica, master, reply);
+    return acknowledge_snapshot(replica, master);
+  }
+  servers_.send(data_.find_replication(replica, master)->replica_end(), reply);
+}
+
+// Valkey's SETSLOT waits until the master's replicas have acknowledged it. A server includes a new
+// replica from the tick after the snapshot, but the model only once it is loaded. To exclude the
+// replica meanwhile, the proxy reports in its name a version that is too old for SETSLOT.
+void SyncProxy::set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited) {
+  DataConnection* link = data_.find_replication(replica, master);
+  if (link == nullptr) return;
+  const std::string version = is_awaited ? "8.0.0" : "7.2.0";
+  servers_.send_commands(link->master_end(),
+                         {{"CLIENT", "REPLY", "SKIP"}, {"REPLCONF", "VERSION", version}});
+}
+
+// The reply is +FULLRESYNC and a snapshot, or +CONTINUE and the missing commands.
+std::string SyncProxy::relay_psync(ActorId replica, ActorId master) {
+  DataConnection* link = reconnect_replica(replica, master);
+  if (must_force_full_sync_[replica] || !model_.settings().partial_resync) {
+    link->replica_end().input.clear();  // replaces the replica's own PSYNC
+    protocol::append_request(link->replica_end().input, {"PSYNC", "?", "-1"});
+  }
+  forward(link->replica_end(), link->master_end());
+  // The master needs ticks only while it waits for an earlier child process. Extra ticks must be
+  // avoided, because a tick after the snapshot puts the replica online.
+  const auto has_accepted = [&] {
+    servers_.advance(master, sim::milliseconds(1));  // lets the forked child write the snapshot
+    return servers_.receive(link->master_end()).find('+') != std::string::npos;  // either reply
+  };
+  if (!servers_.tick_until(master, has_accepted)) {
+    throw Divergence{master, "reply to PSYNC", "a snapshot", link->master_end().input};
+  }
+  const std::string reply = std::exchange(link->master_end().input, {});
+  if (model_.state(master).memory.syncing.contains(model_.state(replica).config.me)) {
+    set_awaited_by_setslot(replica, master, /*is_awaited=*/false);
+  }
+  return reply;
+}
+
+DataConnection* SyncProxy::reconnect_replica(ActorId replica, ActorId master) {
+  data_.discard_partial_command(replica);  // The rest of the old stream never arrives.
+  if (DataConnection* previous = data_.find_replication(replica, master)) {
+    servers_.close(previous->replica_end());
+    servers_.close(previous->master_end());
+  }
+  DataConnection* link = nullptr;
+  const auto has_connected = [&] {
+    link = data_.find(DataConnection::Purpose::replication, replica, master,
+                      [&](DataConnection& each) { return servers_.is_open(each.replica_end()); });
+    return link != nullptr;
+  };
+  if (!servers_.tick_until(replica, has_connected)) {
+    throw Divergence{replica, "connection to " + model_.name(master), "opened", "none"};
+  }
+  link->is_begun_in_model = true;
+  link->master_end() = servers_.connect(master, Port::client);
+  const auto requests_sync = [&] {
+    return servers_.receive(link->replica_end()).find("PSYNC") != std::string::npos;
+  };
+  while (!requests_sync()) {  // relays the handshake: PING and REPLCONF
+    if (!forward(link->replica_end(), link->master_end())) break;
+    forward(link->master_end(), link->replica_end());
+  }
+  return link;
+}
+
+void SyncProxy::load_snapshot(ActorId replica, ActorId master, const std::string& snapshot) {
+  DataConnection* link = data_.find_replication(replica, master);
+  servers_.send(link->replica_end(), snapshot);
+  const auto has_loaded = [&] {
+    // The keys survive a crash only once the replica has rewritten its AOF.
+    const Reply info = servers_.execute(replica, {"INFO", "persistence"});
+    return servers_.receive(link->replica_end()).find("ACK") != std::string::npos &&
+           protocol::find_info_field(info.text, "aof_rewrite_in_progress") == "0" &&
+           protocol::find_info_field(info.text, "aof_rewrite_scheduled") == "0";
+  };
+  if (!servers_.tick_until(replica, has_loaded)) {
+    throw Divergence{replica, "snapshot from " + model_.name(master), "loaded", "not loaded"};
+  }
+}
+
+void SyncProxy::send_unreadable_snapshot(ActorId replica, ActorId master,
+                                         const std::string& snapshot) {
+  DataConnection* link = data_.find_replication(replica, master);
+  servers_.send(link->replica_end(), snapshot);
+  const auto has_failed = [&] {
+    servers_.receive(link->replica_end());
+    return !servers_.is_open(link->replica_end());
+  };
+  if (!servers_.tick_until(replica, has_failed)) {
+    throw Divergence{replica, "snapshot from " + model_.name(master), "rejected", "loaded"};
+  }
+  servers_.close(link->master_end());
+}
+
+void SyncProxy::acknowledge_snapshot(ActorId replica, ActorId master) {
+  servers_.tick(master);  // reaps the child process that wrote the snapshot
+  DataConnection* link = data_.find_replication(replica, master);
+  forward(link->replica_end(), link->master_end());
+}
+
+// In the model, the PINGs of its old master can put a replica ahead of the new one, which then
+// answers with a snapshot. The servers have sent no such PINGs, and would continue the stream.
+void SyncProxy::note_sync_request(const Activation& activation,
+                                  const protocol::SyncRequest& request) {
+  must_force_full_sync_[activation.from] =
+      request.is_ahead && activation.sends<protocol::SyncData>();
+}
+
+void SyncProxy::update_replica_links(const Activation& activation) {
+  const node::VolatileState& after = activation.after.memory;
+  for (const protocol::NodeId replica : activation.before.memory.syncing) {  // loading a snapshot
+    const bool is_too_old = after.without_setslot.contains(replica);  // for a replicated SETSLOT
+    if (after.syncing.contains(replica) || is_too_old) continue;
+    set_awaited_by_setslot(model_.actor_of(replica), activation.node, /*is_awaited=*/true);
+  }
+  for (const protocol::NodeId replica : activation.before.memory.attached) {
+    if (after.attached.contains(replica)) continue;
+    DataConnection* connection = data_.find_replication(model_.actor_of(replica), activation.node);
+    if (connection != nullptr) servers_.close(connection->master_end());
+  }
+}
+
+bool SyncProxy::deliver_unmodelled_commands(ActorId replica) {
+  const node::NodeState& state = model_.state(replica);
+  if (state.memory.replicating_from == protocol::kNoNode) return false;
+  const ActorId master = model_.actor_of(state.memory.replicating_from);
+  const node::NodeState& upstream = model_.state(master);
+  const bool has_caught_up = upstream.memory.attached.contains(state.config.me) &&
+                             upstream.memory.offset == state.memory.offset &&
+                             upstream.jobs.pending_trims.empty();  // no migrated keys to delete
+  DataConnection* link = has_caught_up ? data_.find_replication(replica, master) : nullptr;
+  return link != nullptr && forward(link->master_end(), link->replica_end());
+}
+
+// Without this, Redis 8.8 would be up to date here, as it restores its offset from the AOF.
+void SyncProxy::put_master_ahead_of(const node::NodeState& restarted_replica) {
+  const protocol::NodeId id = find_own_record(restarted_replica).master;
+  if (id == protocol::kNoNode || !model_.is_alive(model_.actor_of(id))) return;
+  const node::NodeState& master = model_.state(model_.actor_of(id));
+  if (is_blocked(master) || node::writes_are_paused(master) || node::has_zero_offset(master)) {
+    return;  // it cannot execute a write now, or its offset must stay 0 as in the model
+  }
+  servers_.intervene(model_.actor_of(id), {"FUNCTION", "FLUSH"});
+}
+
+bool SyncProxy::forward(Socket& from, const Socket& to) {
+  const std::string bytes = servers_.take_input(from);
+  servers_.send(to, bytes);
+  return !bytes.empty();
+}
+
+}  // namespace slotlab::replay

@@ -89,6 +89,28 @@ def test_events(slotlab, live_options, write_file, name):
     slotlab.expect(0, "confirmed", "check", trace, "--server", live_options.server)
 
 
+def test_a_pause_postpones_both_migrate_and_an_incoming_key(slotlab, live_options, write_file):
+    scenario = write_file("""title: t
+cluster:
+  A: {slots: [3300, anchor], keys: {3300: ["{b}1"]}}
+  B: {slots: [7365, anchor], keys: {7365: ["{c}1"]}}
+  C: {slots: [anchor]}
+views: {A: {importing: {7365: B}}, C: {importing: {3300: A}}}
+check: {sometimes: [procedure-done]}
+operators:
+  first:
+    steps:
+      - {step: 1, to: A, send: CLIENT PAUSE 500 WRITE}
+      - {step: 2, to: A, send: 'MIGRATE C {b}1 0 1000'}
+  second:
+    steps:
+      - {step: 3, to: B, send: 'MIGRATE A {c}1 0 1000'}
+""")
+    events = "first; first; second; connects; RESTORE-ASKING; pause; connects"
+    trace = record_trace(slotlab, scenario, live_options.dialect, events)
+    slotlab.expect(0, "confirmed", "check", trace, "--server", live_options.server)
+
+
 def test_events_after_more_than_a_day_are_inconclusive(slotlab, live_options, write_file):
     step = "    - {step: 1, to: A, send: 'SET {b}1 x PX 90000000'}\n"
     scenario = write_file(CLUSTER + step)

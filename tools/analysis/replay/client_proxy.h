@@ -68,9 +68,11 @@ class ClientProxy {
   // these in the order of its sockets, not in the order of their arrival.
   void send_queued(const Activation& activation) {
     auto& queue = clients_[activation.node].queue;
-    const std::size_t postponed =  // the newest commands, which wait in the model too
-        is_blocked(activation.after) ? activation.after.memory.waiting.size() : 0;
-    for (; queue.size() > postponed; queue.pop_front()) {
+    // The model's waiting client commands are the newest in the queue. Nodes do not use the queue.
+    const auto waiting = std::ranges::count_if(activation.after.memory.waiting,
+                                               [](auto& each) { return !each.caller.is_node; });
+    const auto held_back = is_blocked(activation.after) ? waiting : 0;
+    for (; std::ssize(queue) > held_back; queue.pop_front()) {
       const auto& [session, args] = queue.front();
       std::string request;
       protocol::append_request(request, args);

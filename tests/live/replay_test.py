@@ -111,6 +111,24 @@ operators:
     slotlab.expect(0, "confirmed", "check", trace, "--server", live_options.server)
 
 
+def test_a_lost_slot_has_keys_that_differ_only_in_case(slotlab, live_options, write_file):
+    if live_options.dialect.startswith(("redis-6", "redis-7.0")):
+        pytest.skip("these versions do not replicate the deletions")
+    scenario = write_file("""title: t
+cluster:
+  A: {epoch: 1, slots: [3300, anchor], keys: {3300: ["{b}xy", "{b}xY", "{b}Xy", "{b}XY"]}}
+  B: {epoch: 2, slots: [anchor]}
+  A1: {replica-of: A}
+check: {sometimes: [procedure-done]}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 3300 NODE B}
+""")
+    events = "operator; B heartbeat to A; B -> A HEARTBEAT;" + "replicated;" * 4
+    trace = record_trace(slotlab, scenario, live_options.dialect, events)
+    slotlab.expect(0, "confirmed", "check", trace, "--server", live_options.server)
+
+
 def test_events_after_more_than_a_day_are_inconclusive(slotlab, live_options, write_file):
     step = "    - {step: 1, to: A, send: 'SET {b}1 x PX 90000000'}\n"
     scenario = write_file(CLUSTER + step)

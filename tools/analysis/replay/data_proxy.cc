@@ -43,8 +43,8 @@ void order_deletions(std::vector<std::string>& parts, const std::vector<MessageK
     const auto* command = message_as<Command>(message);
     if (command == nullptr || command->kind != Command::Kind::remove) continue;
     const auto deletes_key = [&](const Frame& frame) {
-      return frame.args == Args{"DEL", to_upper(command->key)} ||
-             frame.args == Args{"UNLINK", to_upper(command->key)};
+      const bool is_deletion = frame.args[0] == "DEL" || frame.args[0] == "UNLINK";
+      return is_deletion && frame.bytes.ends_with("\r\n" + command->key + "\r\n");  // exact case
     };
     for (std::size_t j = i; j < parts.size(); ++j) {
       if (std::ranges::none_of(split_frames(parts[j]), deletes_key)) continue;

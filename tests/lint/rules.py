@@ -18,7 +18,7 @@ LAYERS = {
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "tools": ["cluster", "analysis", "cli"],
     "tools/cluster": ["cluster actor_driver",
-                      "call_table server_inspection connection", "model process workload",
+                      "call_table connection", "model process workload",
                       "monitor", "serve"],
     "tools/analysis": ["context", "check", "cause", "replay crash_points show",
                        "fuzz learn test", "compare diagnose slotlab", "repair route"],

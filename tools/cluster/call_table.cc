@@ -6,8 +6,8 @@ CallId CallTable::add(const ConnectionKey& connection) {
   ConnectionIndex& index = connections_[connection];
   for (const CallId call : index.returned) calls_.erase(call);
   index.returned.clear();
-  index.pending.insert(index.pending.end(), next_);
-  calls_.emplace_hint(calls_.end(), next_, Call{connection});
+  index.pending.insert(next_);
+  calls_.emplace(next_, Call{connection});
   return next_++;
 }
 

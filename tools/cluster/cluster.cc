@@ -24,10 +24,25 @@ std::string Cluster::find_name(const std::string& address) const {
   return it == endpoints().end() ? "" : it->name;
 }
 
-std::size_t Cluster::find_fault_target(const std::string& node) const {
+std::size_t Cluster::node_index(const std::string& node) const {
   const auto it = std::ranges::find(endpoints(), node, &Endpoint::name);
   if (it == endpoints().end()) throw FaultError("unknown node '" + node + "'");
   return static_cast<std::size_t>(it - endpoints().begin());
+}
+
+bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line) {
+  return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
+    return node.port == line.port && node.ip == line.ip &&
+           cluster.status(node.name) != sim::Status::up;
+  });
+}
+
+const protocol::Reply& find_map_value(const protocol::Reply& map, std::string_view name) {
+  static const protocol::Reply kMissing = protocol::Reply::nil();
+  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {  // names and values alternate
+    if (map.items[i].text == name) return map.items[i + 1];
+  }
+  return kMissing;
 }
 
 bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands) {

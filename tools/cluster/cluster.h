@@ -95,6 +95,7 @@ class ClusterListener {
   ~ClusterListener() = default;
 };
 
+inline constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds that of most MIGRATEs
 // See Cluster::wait_until_stable().
 inline constexpr sim::Duration kStablePeriod = sim::milliseconds(2200);
 inline constexpr sim::Duration kFallbackStablePeriod = sim::seconds(8);
@@ -116,7 +117,7 @@ class Cluster {
 
   // Sends a command and waits for its reply. Commands with the same node and `connection` share
   // connection state such as ASKING and MULTI. Returns nullopt if the node is unreachable, exits or
-  // exceeds the backend's timeout; the command may still have been executed.
+  // exceeds kCommandTimeout; the command may still have been executed.
   // REQUIRES: `node` exists.
   virtual std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
                                               std::uint32_t connection = 0) = 0;
@@ -171,11 +172,15 @@ class Cluster {
   // Returns the name of the node that now has the address "IP:PORT", or "" if there is none.
   std::string find_name(const std::string& address) const;
   // Returns the position of a node in endpoints(). ERRORS: throws FaultError if there is none.
-  std::size_t find_fault_target(const std::string& node) const;
-  const Endpoint& endpoint(const std::string& node) const {
-    return endpoints()[find_fault_target(node)];
-  }
+  std::size_t node_index(const std::string& node) const;
+  const Endpoint& endpoint(const std::string& node) const { return endpoints()[node_index(node)]; }
 };
+
+// Whether the node at the address in this line of CLUSTER NODES is down or paused.
+bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line);
+
+// Returns a value of a map that is encoded as a flat array, or nil.
+const protocol::Reply& find_map_value(const protocol::Reply& map, std::string_view name);
 
 // Whether `args` begins with the words of `name`, ignoring case, and has `min_operands` more.
 bool is_call_of(const protocol::Args& args, std::string_view name, std::size_t min_operands = 0);

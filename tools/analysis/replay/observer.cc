@@ -11,7 +11,7 @@
 #include "models/protocol/server_text.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
-#include "tools/cluster/server_inspection.h"
+#include "tools/cluster/cluster.h"
 
 namespace slotlab::replay {
 namespace {

@@ -1,5 +1,5 @@
-// A violation lasts from command `since` to command `until`. A command is `executed` if it got any
-// reply. first_commands() omits those of a second invocation, and those after a controller's goal.
+// A violation lasts from command `since` to `until`. A command is `executed` if it got any reply.
+// faultable_commands() omits those of a second invocation, and those after a controller's goal.
 #include "tools/analysis/test/causes.h"
 
 #include <fmt/format.h>
@@ -41,7 +41,7 @@ std::string describe_command(const TestRun& run, std::uint64_t number) {
 // Returns the number of the command that resolves the same violation in the fault-free run, or 0.
 std::uint64_t find_resolving_command(const TestViolation& violation, const TestRun& run,
                                      const TestRun& baseline) {
-  if (&run == &baseline) return violation.until;
+  if (run.request.faults.empty()) return violation.until;
   for (const TestViolation& each : baseline.resolved) {
     if (each.property != violation.property || each.origin != violation.origin) continue;
     if (each.origin == TestViolation::Origin::initial_state) return each.until;
@@ -76,7 +76,7 @@ std::string describe_cause(const TestViolation& violation, const TestRun& run,
 
 // Describes the first mutating command that was never executed, although the program continued.
 std::optional<std::string> find_ignored_failure(const TestRun& run) {
-  const std::span<const ToolCommand> commands = run.first_commands();
+  const std::span<const ToolCommand> commands = run.faultable_commands();
   for (std::size_t i = 0; i + 1 < commands.size(); ++i) {
     const ToolCommand& command = commands[i];
     if (command.is_mutating && !command.executed && !is_accepted(commands, command, i + 1)) {
@@ -88,7 +88,7 @@ std::optional<std::string> find_ignored_failure(const TestRun& run) {
 
 std::set<std::string> list_errors(const TestRun& run) {
   std::set<std::string> errors;
-  for (const ToolCommand& command : run.first_commands()) {
+  for (const ToolCommand& command : run.faultable_commands()) {
     if (!command.error.empty()) errors.insert(command.describe() + command.error);
   }
   return errors;
@@ -103,7 +103,7 @@ bool was_resent_after_redirection(const ToolCommand& command, std::span<const To
 // also occur without them.
 const ToolCommand* find_last_error(const TestRun& run, const TestRun& baseline) {
   const std::set<std::string> usual =
-      &run == &baseline ? std::set<std::string>() : list_errors(baseline);
+      run.request.faults.empty() ? std::set<std::string>() : list_errors(baseline);
   for (std::size_t number = run.commands.size(); number > 0; --number) {
     const ToolCommand& command = run.commands[number - 1];
     if (command.error.empty() || usual.contains(command.describe() + command.error)) continue;
@@ -133,7 +133,7 @@ std::optional<std::string> find_omitted_change(std::span<const ToolCommand> comm
                                                const TestRun& baseline) {
   std::set<protocol::Args> sent;
   for (const ToolCommand& command : commands) sent.insert(command.args);
-  for (const ToolCommand& command : baseline.first_commands()) {
+  for (const ToolCommand& command : baseline.faultable_commands()) {
     if (!command.is_mutating || !command.is("CLUSTER")) continue;
     if (!sent.contains(command.args)) return "it never sent " + command.text();
   }
@@ -156,7 +156,7 @@ std::optional<std::string> find_extra_opening(std::span<const ToolCommand> comma
   for (const auto& entry : open) {
     const ToolCommand& opening = *entry.second;
     const auto is_same = [&](const ToolCommand& each) { return each.is_same_request(opening); };
-    if (std::ranges::none_of(baseline.first_commands(), is_same)) {
+    if (std::ranges::none_of(baseline.faultable_commands(), is_same)) {
       return "it never undid " + opening.describe();
     }
   }

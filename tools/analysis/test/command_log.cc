@@ -10,16 +10,12 @@ namespace slotlab::test {
 namespace {
 
 constexpr std::size_t kMaxRecordedArgs = 18;
-constexpr std::size_t kMaxRecordedBytes = 256;    // per argument
-constexpr std::size_t kReplyCopyInterval = 5000;  // commands; the server's log holds twice that
-constexpr std::size_t kMinAddressBytes = 11;      // "127.0.0.1:1"; shorter text has no address
+constexpr std::size_t kMaxRecordedBytes = 256;  // per argument
+constexpr std::size_t kMinAddressBytes = 11;    // "127.0.0.1:1"; shorter text has no address
 
-bool is_subcommand(const protocol::Args& args, std::string_view name) {
-  return args.size() > 1 && equals_ignore_case(args[0], "CLUSTER") &&
-         equals_ignore_case(args[1], name);
-}
+using cluster::is_call_of;
 
-// Returns false for commands that are known to change neither the cluster nor a key.
+// Returns false for commands that are known to change neither the topology nor a key.
 bool may_mutate(const protocol::Args& args) {
   static const std::set<std::string> kReadOnly = {
       "asking",    "auth",  "client", "command", "config", "dbsize", "dump", "echo", "exists",
@@ -44,8 +40,7 @@ bool may_mutate(const protocol::Args& args) {
   if (equals_ignore_case(args[0], "FUNCTION") && args.size() > 1)
     return !equals_ignore_case(args[1], "DUMP") && !equals_ignore_case(args[1], "LIST");
   if (!equals_ignore_case(args[0], "CLUSTER")) return !kReadOnly.contains(to_lower(args[0]));
-  if (is_subcommand(args, "MIGRATION") && args.size() > 2)
-    return !equals_ignore_case(args[2], "STATUS");
+  if (is_call_of(args, "CLUSTER MIGRATION", 1)) return !equals_ignore_case(args[2], "STATUS");
   return args.size() > 1 && !kReadOnlySubcommands.contains(to_lower(args[1]));
 }
 
@@ -56,7 +51,7 @@ bool is_unmodelled_write(const ToolCommand& command) {
 }
 
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args) {
-  if (is_subcommand(args, "SETSLOT") && args.size() > 2) return protocol::parse_slot(args[2]);
+  if (is_call_of(args, "CLUSTER SETSLOT", 1)) return protocol::parse_slot(args[2]);
   // MIGRATE host port key|"" database timeout ... [KEYS key...]
   if (args.size() < 6 || !equals_ignore_case(args[0], "MIGRATE")) return std::nullopt;
   if (!args[3].empty()) return protocol::key_slot(args[3]);
@@ -90,7 +85,6 @@ std::optional<std::size_t> CommandLog::find_node(const std::string& host,
 }
 
 const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& args) {
-  if (commands_.size() % kReplyCopyInterval == 0) copy_replies();
   const std::vector<cluster::Endpoint>& nodes = server_.cluster().endpoints();
   ToolCommand command{.node = nodes[node].name, .args = {}, .is_mutating = may_mutate(args)};
   for (std::size_t i = 0; i < args.size(); ++i) {
@@ -101,25 +95,17 @@ const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& ar
     }
     const auto peer = i + 1 < args.size() ? find_node(args[i], args[i + 1]) : std::nullopt;
     command.args.push_back(peer ? nodes[*peer].name : substitute_names(args[i]));
-    if (peer) i += is_subcommand(args, "MEET") ? 2U : 1U;  // skip the port and MEET's bus port
+    if (peer) i += is_call_of(args, "CLUSTER MEET") ? 2U : 1U;  // skip the port and MEET's bus port
   }
   return commands_.emplace_back(std::move(command));
 }
 
-void CommandLog::copy_replies() {
-  for (const serve::LogEntry& entry : server_.log()) {
-    ToolCommand& command = commands_.at(entry.number - 1);
-    if (command.executed || entry.reply.empty()) continue;  // copied already, or no reply yet
-    command.executed = true;
-    command.is_unmodelled = entry.is_unmodelled;
-    if (entry.reply.starts_with('-'))
-      command.error = printable(substitute_names(entry.reply.substr(1)));
-  }
-}
-
-const std::vector<ToolCommand>& CommandLog::commands() {
-  copy_replies();
-  return commands_;
+void CommandLog::record_reply(const serve::LogEntry& entry) {
+  ToolCommand& command = commands_.at(entry.number - 1);
+  command.executed = true;
+  command.is_unmodelled = entry.is_unmodelled;
+  if (entry.reply.starts_with('-'))
+    command.error = printable(substitute_names(entry.reply.substr(1)));
 }
 
 }  // namespace slotlab::test

@@ -22,13 +22,12 @@ class CommandLog {
 
   // Call for each command, before the server logs it.
   const ToolCommand& append(std::size_t node, const protocol::Args& args);
-  // Returns all commands, with the replies that have been produced so far.
-  const std::vector<ToolCommand>& commands();
+  void record_reply(const serve::LogEntry& entry);
+  const std::vector<ToolCommand>& commands() const { return commands_; }
   std::string substitute_names(std::string text) const;  // for node IDs and addresses
 
  private:
   std::optional<std::size_t> find_node(const std::string& host, const std::string& port) const;
-  void copy_replies();  // from the server's log, which keeps only recent commands
 
   serve::ClusterServer& server_;
   std::vector<protocol::Identity> identities_;

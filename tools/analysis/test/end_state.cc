@@ -18,7 +18,7 @@ using Origin = TestViolation::Origin;
 // Every injected fault ends, so only the program can have left a node down.
 std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
   for (const NodeSnapshot& node : members.nodes) {
-    if (node.status < sim::Status::down || !node.view) continue;  // it is up, paused or unknown
+    if (node.status != sim::Status::down || !node.view) continue;
     for (const NodeSnapshot& peer : members.nodes) {
       if (peer.status != sim::Status::up || !peer.view) continue;
       if (peer.view->find_node(node.view->myself().id))
@@ -28,98 +28,106 @@ std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
   return std::nullopt;
 }
 
+// Whether finishing an open migration can correct a final read. A missing key needs a copy on some
+// node, and a wrong value a copy on a second master.
+bool can_migration_correct(const Violation& read, const ClusterSnapshot& members) {
+  const protocol::Slot slot = protocol::key_slot(read.key);
+  const auto closed =
+      properties::evaluate_property(properties::kNoOpenSlots, members, {{slot, slot}});
+  if (closed.verdict != Verdict::violated) return false;
+  if (read.kind != Violation::Kind::wrong_read)
+    return cluster::has_copy(read.key, members).value_or(false);
+  const auto has_key = [&](const auto& node) { return is_stored_on_master(read.key, {{node}}); };
+  return std::ranges::count_if(members.nodes, has_key) >= 2;
+}
+
+// Refines the violation of a final read, which has returned a wrong value or missed the key. A
+// missed key is either lost, or orphaned on a node that does not serve it.
+Violation refine_read(Violation read, const ClusterSnapshot& members, bool is_program_excused) {
+  if (read.excuse.empty() && can_migration_correct(read, members))
+    read.rate(rate_unfinished_task(is_program_excused));
+  if (read.kind == Violation::Kind::wrong_read) return read;
+  const bool is_orphaned = cluster::has_copy(read.key, members).value_or(false);
+  return {.property = is_orphaned ? properties::kNoOrphanedKeys : properties::kNoKeyLoss,
+          .kind = is_orphaned ? Violation::Kind::unserved_copy : Violation::Kind::general,
+          .key = read.key,
+          .severity = read.severity,
+          .excuse = read.excuse};
+}
+
 }  // namespace
 
 void RunChecks::check_end_state(bool must_be_complete) {
-  must_be_complete_ = must_be_complete;
+  is_program_excused_ = !must_be_complete;
+  // Look at the cluster before finish(), which advances time in order to read every key.
   observe_views_and_keys();
-  const ClusterSnapshot snapshot = snapshot_with_keys();
-  const auto unmet = must_be_complete ? find_unmet_goal() : std::nullopt;
-  const cluster::FinalJudgement result = monitor_.finish();  // also reads every key
+  const ClusterSnapshot all_nodes = snapshot_with_keys();
+  const auto unmet_goal = must_be_complete ? find_unmet_goal() : std::nullopt;
+  const cluster::FinalJudgement judgement = monitor_.finish();
+
   TestOutcome& outcome = run_.outcome;
-  for (const Violation& each : result.violations) {
-    const bool is_read = each.property == properties::kNoLostWrites;
-    outcome.add(attribute(is_read ? interpret_read(each, result.members) : each));
+  add_final_violations(judgement);
+  if (unmet_goal) outcome.add(*unmet_goal);
+  if (are_all_running(judgement.members)) traffic_.report_unwritable_slots();
+
+  for (const auto& [check, reason, is_slot_unserved] : judgement.unchecked) {
+    // Damage that is already reported, such as a lost slot, explains why a key cannot be read.
+    if (is_slot_unserved && outcome.severity() > sim::Severity::transient) continue;
+    outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
   }
-  for (const Violation& wrong_topology : result.defects) outcome.add(attribute(wrong_topology));
-  for (const Violation& slot : find_unserved_slots(result.members)) outcome.add({slot});
+  if (baseline_ == nullptr) require_keys_in_moved_slots(all_nodes);  // only in the fault-free run
+
+  run_.resolved = invariants_.resolved();
+  run_.final_masters = list_masters(all_nodes);
+  outcome.client_writes = traffic_.acknowledged_writes();
+}
+
+void RunChecks::add_final_violations(const cluster::FinalJudgement& judgement) {
+  TestOutcome& outcome = run_.outcome;
+  const ClusterSnapshot& members = judgement.members;
+  for (Violation each : judgement.violations) {
+    if (each.property == properties::kNoLostWrites)
+      each = refine_read(each, members, is_program_excused_);
+    outcome.add(attribute_to_command(each));
+  }
+  for (const Violation& bad_reply : judgement.defects) outcome.add(attribute_to_command(bad_reply));
+  // The samples do not look for slots of stopped masters, so no command is known for these.
+  for (const Violation& slot : find_unserved_slots(members)) outcome.add({slot});
   // A violation that has ended still counts if its property must hold at all times.
   for (const TestViolation& each : invariants_.resolved()) {
     if (invariants_.is_invariant(each.property) && each.origin != Origin::initial_state)
       outcome.add(each);
   }
-  const bool allows_stop =
-      std::ranges::count(options_.scenario.skipped_checks, properties::kMembersRunning) > 0;
-  if (auto stopped = find_stopped_member(result.members); stopped && !allows_stop) {
-    stopped->rate(
-        properties::classify({.is_unfinished = true, .was_interrupted = !must_be_complete}));
+  if (std::ranges::count(options_.scenario.skipped_checks, properties::kMembersRunning) > 0) return;
+  if (auto stopped = find_stopped_member(members)) {
+    stopped->rate(rate_unfinished_task(is_program_excused_));
     outcome.add({*stopped});
   }
-  if (unmet) outcome.add(*unmet);
-  if (are_all_running(result.members)) traffic_.check_writable();
-  for (const auto& [check, reason] : result.unchecked) {
-    // A lost slot or master explains why a key cannot be read.
-    if (reason == cluster::kUnservedKey && outcome.severity() > sim::Severity::transient) continue;
-    outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
-  }
-  if (baseline_ == nullptr) check_key_coverage(snapshot);  // only in the fault-free run
-  run_.resolved = invariants_.resolved();
-  run_.final_masters = list_masters(snapshot);
-  run_.outcome.client_writes = traffic_.acknowledged_writes();
 }
 
-// Tells the monitor whether a violation of `property` is unfinished work, which an interruption
-// excuses, rather than damage. Examples are a violation that the program was started to repair,
-// and the unassigned slots of a new cluster.
+// monitor_.finish() calls this to ask whether a violation is unfinished work rather than damage. It
+// is if the program was started to repair it, builds a new cluster, or has yet to move a replica.
 properties::LossFacts RunChecks::describe_task(const std::string& property) const {
   const auto& active = invariants_.active();
   const bool is_initial =
       active.contains(property) && active.at(property).origin == Origin::initial_state;
   const bool is_work_of_program =
       is_initial || starts_without_slots_ || property == properties::kReplicasHaveMaster;
-  return {.is_unfinished = is_work_of_program, .was_interrupted = !must_be_complete_};
+  return {.is_unfinished = is_work_of_program, .was_interrupted = is_program_excused_};
 }
 
 // Adds the position at which the property was last seen to become false, and the names of nodes.
-TestViolation RunChecks::attribute(Violation violation) const {
+TestViolation RunChecks::attribute_to_command(Violation violation) const {
   violation.rename_nodes([&](const std::string& text) { return log_.substitute_names(text); });
-  // A wrong TTL is not tracked: the position of its property would be that of a missing key.
+  // A wrong TTL and a missing key both violate no-key-loss, but the samples see only the latter.
   if (violation.kind == Violation::Kind::expiring_key) return position_.locate(violation);
   const auto known = invariants_.active().find(violation.property);
   if (known == invariants_.active().end()) return {violation};
   return {violation, known->second.origin, known->second.since};
 }
 
-// Refines the violation of a final read. A missing key is either lost, or orphaned on a node that
-// does not serve it. Either a miss or a wrong value may be due to an unfinished migration.
-Violation RunChecks::interpret_read(Violation read, const ClusterSnapshot& members) const {
-  const bool is_stored = cluster::has_copy(read.key, members) == true;  // false if unknown
-  const bool is_wrong_value = read.kind == Violation::Kind::wrong_read;
-  if (!is_wrong_value) {
-    read = {.property = is_stored ? properties::kNoOrphanedKeys : properties::kNoKeyLoss,
-            .kind = is_stored ? Violation::Kind::unserved_copy : Violation::Kind::general,
-            .key = read.key,
-            .severity = read.severity,
-            .excuse = read.excuse};
-  }
-  // Finishing a migration can correct a wrong value only if a second master has a copy of the key.
-  const auto stores_key = [&](const NodeSnapshot& node) {
-    return node.view && node.view->myself().master &&
-           cluster::has_copy(read.key, ClusterSnapshot{{node}}) == true;
-  };
-  if (is_wrong_value && std::ranges::count_if(members.nodes, stores_key) < 2) return read;
-  if (!is_stored || !read.excuse.empty()) return read;  // lost permanently, or excused already
-  // If the slot is open, its migration can make the key readable, so this is unfinished work.
-  const protocol::Slot slot = protocol::key_slot(read.key);
-  const auto open =
-      properties::evaluate_property(properties::kNoOpenSlots, members, {{slot, slot}});
-  read.rate(properties::classify(
-      {.is_unfinished = open.verdict == Verdict::violated, .was_interrupted = !must_be_complete_}));
-  return read;
-}
-
 // Marks the run as inconclusive if only slots without keys moved, as no key can then be lost.
-void RunChecks::check_key_coverage(const ClusterSnapshot& snapshot) {
+void RunChecks::require_keys_in_moved_slots(const ClusterSnapshot& snapshot) {
   const auto find_claimant = [](const ClusterSnapshot& state, protocol::Slot slot) {
     for (const NodeSnapshot& node : state.nodes) {
       if (node.view && node.view->find_owner(slot) == &node.view->myself()) return node.name;
@@ -130,7 +138,8 @@ void RunChecks::check_key_coverage(const ClusterSnapshot& snapshot) {
     std::string from = find_claimant(initial_, slot);
     const std::string to = find_claimant(snapshot, slot);
     for (const cluster::Failover& failover : monitor_.history().failovers()) {
-      if (from != to && failover.master == from) from = failover.successor;
+      if (from == to) break;  // the failovers so far explain the final owner
+      if (failover.master == from) from = failover.successor;
     }
     return !from.empty() && !to.empty() && from != to;
   };
@@ -154,6 +163,7 @@ std::optional<TestViolation> RunChecks::find_unmet_goal() {
     return TestViolation{
         {.property = properties::kGoal, .values = {*options_.goal, describe_roles(snapshot)}}};
   }
+  // Without --goal, something must have changed, and all slots need owners if the servers say so.
   if (encode_topology(snapshot) == initial_topology_) {
     return TestViolation{{.property = properties::kGoal, .kind = Violation::Kind::no_change}};
   }
@@ -166,7 +176,7 @@ std::optional<TestViolation> RunChecks::find_unmet_goal() {
 std::optional<TestViolation> RunChecks::find_open_slot() {
   observe_views();
   if (!is_violated(properties::kNoOpenSlots)) return std::nullopt;
-  return attribute(invariants_.active().at(properties::kNoOpenSlots));
+  return attribute_to_command(invariants_.active().at(properties::kNoOpenSlots));
 }
 
 }  // namespace slotlab::test

@@ -1,5 +1,6 @@
 // FaultPlanner gives each fault point a Priority, and select() takes the points in that order.
-// A parent is a finished run, which a new run repeats with one more fault.
+// A parent is a finished run, which a new run repeats with one more fault. Parents differ in
+// their faults, if any, and in their seed, which determines the order of CLUSTER NODES.
 #include "tools/analysis/test/fault_plan.h"
 
 #include <array>
@@ -85,6 +86,22 @@ struct FaultPoint {
   auto operator<=>(const FaultPoint&) const = default;
 };
 
+// The shapes of a command and of the two mutating commands before it. They tell a CLUSTER NODES
+// before MIGRATE from one after it, for example.
+struct CommandShapes {
+  std::string current, last_mutation, earlier_mutation;
+  auto operator<=>(const CommandShapes&) const = default;
+};
+
+// Two points are in the same group if they add the same fault in the same situation.
+struct FaultSituation {
+  CommandShapes command;
+  CommandShapes command_of_parent_fault;  // empty if the parent has no fault
+  std::uint32_t parent_fault = 0;         // index into list_faults()
+  bool is_at_parent_fault = false;        // both faults are at the same command
+  auto operator<=>(const FaultSituation&) const = default;
+};
+
 // The order in which points are selected. The first three are for the first point of a group.
 enum Priority : std::uint8_t {
   kDuringViolation,  // an invariant is briefly violated, and a fault may make that permanent
@@ -98,7 +115,7 @@ Priority prioritize_command(const TestRun& run, std::uint32_t number) {
   for (const TestViolation& violation : run.resolved) {  // those that ended during the run
     if (violation.origin != TestViolation::Origin::command) continue;
     if (properties::find_property(violation.property)->modality != sim::Modality::always) continue;
-    // It began after command `since`, so it covers at least the next one.
+    // The critical commands are the one that began it (`since`), and at least the next one.
     const std::uint64_t last = std::max(violation.since + 1, violation.until);
     if (violation.since <= number && number <= last) return kDuringViolation;
   }
@@ -130,74 +147,62 @@ class FaultPlanner {
   }
 
  private:
-  // The commands with the same context (see add_parent()) share one group for each fault.
-  struct CommandGroups {
-    std::uint64_t seed = 0;                          // of the first parent with this context
-    std::uint32_t first_group = 0;                   // the others have the following numbers
-    std::uint32_t first_fault = 0, fault_count = 0;  // a range of list_faults()
-  };
-
-  // Adds the points of a run, from its last fault on. A command's context is its shape and those of
-  // the two mutating commands before it, which tell a CLUSTER NODES before MIGRATE from one after.
+  // Adds the points of a run, from its last fault on.
   void add_parent(std::uint32_t parent) {
     const TestRun& run = parents_[parent];
     if (!run.outcome.inapplicable.empty()) return;  // its own fault could not be injected
     const std::vector<TestFault>& faults = run.request.faults;
-    const std::uint64_t last_fault = faults.empty() ? 0 : faults.back().command();
-    std::string fault_context;              // the parent's last fault, which later contexts include
-    std::string previous, before_previous;  // the shapes of the last two mutating commands
-    bool depends_on_seed = false;
-    for (std::uint32_t number = 1; number <= run.first_commands().size(); ++number) {
+    const std::uint64_t fault_number = faults.empty() ? 0 : faults.back().command();
+    FaultSituation situation;
+    CommandShapes& shapes = situation.command;
+    bool has_listed_nodes = false;
+    for (std::uint32_t number = 1; number <= run.faultable_commands().size(); ++number) {
       const ToolCommand& command = run.commands[number - 1];
-      const std::string shape = describe_shape(command);
-      const std::string context = before_previous + '\n' + previous + '\n' + shape + '\n';
-      if (number == last_fault) {
-        fault_context = context + faults.back().text;
-        add_command(parent, number, fault_context, depends_on_seed);
-      } else if (number > last_fault) {
-        add_command(parent, number, fault_context + context, depends_on_seed);
+      shapes.current = describe_shape(command);
+      situation.is_at_parent_fault = number == fault_number;
+      if (situation.is_at_parent_fault) {
+        situation.command_of_parent_fault = shapes;
+        situation.parent_fault = faults.back().index;
       }
-      depends_on_seed = depends_on_seed || lists_nodes(command);
-      if (command.is_mutating) before_previous = std::exchange(previous, shape);
+      if (number >= fault_number) add_points(parent, number, situation, has_listed_nodes);
+      if (lists_nodes(command)) has_listed_nodes = true;
+      if (command.is_mutating)
+        shapes.earlier_mutation = std::exchange(shapes.last_mutation, shapes.current);
     }
   }
 
-  void add_command(std::uint32_t parent, std::uint32_t number, const std::string& context,
-                   bool depends_on_seed) {
-    const auto [entry, is_new] = groups_by_context_.try_emplace(context);
-    CommandGroups& groups = entry->second;
-    if (is_new) {
-      groups = make_groups(parents_[parent], number);
-      group_count_ += groups.fault_count;
-    }
-    point_count_ += groups.fault_count;
-    // Until the program has read a list of nodes, another seed only repeats the same points.
-    if (groups.seed != parents_[parent].request.seed && !depends_on_seed) return;
+  // Adds one point at command `number` to each group of the situation.
+  void add_points(std::uint32_t parent, std::uint32_t number, const FaultSituation& situation,
+                  bool has_listed_nodes) {
+    const bool is_new = !first_points_.contains(situation);
+    if (is_new) first_points_[situation] = start_groups(parent, number, situation);
     const Priority priority = is_new ? prioritize_command(parents_[parent], number) : kRepeated;
-    for (std::uint32_t i = 0; i < groups.fault_count; ++i) {
-      points_by_priority_[priority].push_back(
-          {parent, number, groups.first_fault + i, groups.first_group + i});
+    for (const FaultPoint& first : first_points_.at(situation)) {
+      ++point_count_;  // the report also counts the points that are not run
+      // Until the program has read a list of nodes, another seed only repeats the same points.
+      const bool has_other_seed =
+          parents_[first.parent].request.seed != parents_[parent].request.seed;
+      if (has_other_seed && !has_listed_nodes) continue;
+      points_by_priority_[priority].push_back({parent, number, first.fault, first.group});
     }
   }
 
-  // If the parent already has a fault at this command, only those after it in list_faults() are
-  // added, so that each pair of faults is tried once and not in both orders.
-  CommandGroups make_groups(const TestRun& run, std::uint32_t number) const {
-    const std::vector<TestFault> faults = list_faults(options_, number, run.commands[number - 1]);
-    auto first = faults.begin();
-    if (!run.request.faults.empty() && run.request.faults.back().command() == number) {
-      first = std::ranges::find(faults, run.request.faults.back().text, &TestFault::text);
-      if (first != faults.end()) ++first;
+  // Starts a group for each fault at command `number`, and returns their first points.
+  std::vector<FaultPoint> start_groups(std::uint32_t parent, std::uint32_t number,
+                                       const FaultSituation& situation) {
+    const auto faults = list_faults(options_, number, parents_[parent].commands[number - 1]);
+    std::vector<FaultPoint> points;
+    for (std::uint32_t fault = 0; fault < faults.size(); ++fault) {
+      // Two faults at the same command are tried in one order only.
+      if (situation.is_at_parent_fault && fault <= situation.parent_fault) continue;
+      points.push_back({parent, number, fault, group_count_++});
     }
-    return {.seed = run.request.seed,
-            .first_group = group_count_,
-            .first_fault = static_cast<std::uint32_t>(first - faults.begin()),
-            .fault_count = static_cast<std::uint32_t>(faults.end() - first)};
+    return points;
   }
 
   bool shortens(const TestRun& parent) const {
     return !options_.requires_recovery() &&  // such a program must finish its task
-           (parent.request.shorten || parent.first_command_count > kMinShortenedCommands);
+           (parent.request.shorten || parent.faultable_count > kMinShortenedCommands);
   }
 
   std::uint64_t estimate_cost(const FaultPoint& point) const {
@@ -212,6 +217,7 @@ class FaultPlanner {
     RunRequest request = parent.request;
     request.shorten = shortens(parent);
     request.faults.push_back(list_faults(options_, point.command, command).at(point.fault));
+    request.faults.back().index = point.fault;
     request.faults.back().command_text = command.describe();
     request.faults.back().command_shape = describe_shape(command);
     return request;
@@ -219,7 +225,7 @@ class FaultPlanner {
 
   const ToolTestOptions& options_;
   std::span<const TestRun> parents_;
-  std::map<std::string, CommandGroups> groups_by_context_;
+  std::map<FaultSituation, std::vector<FaultPoint>> first_points_;  // one for each of its groups
   std::array<std::vector<FaultPoint>, kPriorityCount> points_by_priority_;
   std::uint32_t group_count_ = 0;
   std::uint64_t point_count_ = 0;

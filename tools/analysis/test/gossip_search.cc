@@ -54,9 +54,7 @@ ClusterSnapshot remove_replicas(ClusterSnapshot members) {
 
 properties::SnapshotResult search_gossip(scenario::Scenario scenario,
                                          const ToolTestOptions& options) {
-  scenario::CheckSpec check;
-  check.property.value = properties::kSlotHasOwner;
-  scenario.checks = {check};
+  scenario.checks = {{.property = {properties::kSlotHasOwner}, .then = {}}};
   sim::ExploreOptions explore;
   explore.max_states = options.max_states;
   explore.budget.interrupt = options.interrupt;

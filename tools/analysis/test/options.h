@@ -32,7 +32,7 @@ struct ToolTestOptions {
   std::uint64_t seed = 1;            // the seed of the first fault-free run
   unsigned seed_count = 8;           // maximum number of fault-free runs, at least 1
   // Limits the estimated number of commands, separately for the runs with one fault and with two.
-  // If unset, the test is inconclusive unless kDefaultBudget covers every group of fault_plan.h.
+  // If unset, the test is inconclusive unless kDefaultBudget covers each group of similar faults.
   std::optional<std::uint64_t> budget;
   sim::Severity fail_on = sim::Severity::permanent;
   double timeout_seconds = 10;        // wall-clock time without progress

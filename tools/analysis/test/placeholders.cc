@@ -45,9 +45,7 @@ PlaceholderValues list_placeholders(serve::ClusterServer& server, const std::str
 }
 
 bool is_placeholder_name(std::string_view text) {
-  const auto is_name_char = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-';
-  };
+  const auto is_name_char = [](char c) { return is_name_character(c) || c == '.'; };
   return !text.empty() && std::isalpha(static_cast<unsigned char>(text.front())) != 0 &&
          std::ranges::all_of(text, is_name_char);
 }

@@ -17,7 +17,7 @@ using Origin = TestViolation::Origin;
 
 // A command such as CLUSTER FAILOVER or MIGRATESLOTS takes effect some time after its reply.
 constexpr unsigned kSamplesPerMutation = 12;
-// If more slots have keys, sample() does not list keys. That affects the causes, not the verdict.
+// If more slots have keys, try_sample() does not list keys. That affects causes, not the verdict.
 constexpr std::size_t kMaxMonitoredKeySlots = 16;
 
 std::vector<scenario::CheckSpec> list_testable_checks(const scenario::Scenario& scenario) {
@@ -86,7 +86,7 @@ void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
   monitor_.record_command(command.node, args);
 }
 
-bool RunChecks::sample() {
+bool RunChecks::try_sample() {
   if (remaining_samples_ == 0) return false;
   --remaining_samples_;
   if (affects_keys_ && traffic_.key_slots().size() <= kMaxMonitoredKeySlots) {
@@ -105,7 +105,7 @@ void RunChecks::record_exit() {
 
 void RunChecks::settle() {
   const auto advance = [&](sim::Duration time) {
-    server_.advance(time);
+    server_.run_nodes_for(time);
     return true;  // keep waiting
   };
   if (monitor_.await_quiescence({.advance = advance}) != cluster::Quiescence::reached) {
@@ -115,13 +115,13 @@ void RunChecks::settle() {
 
 // If a fault has made B1 replace B, a goal that gives a slot to B is met if B1 owns it. This swaps
 // the two names in `snapshot`, so that the goal need not change.
-void RunChecks::exchange_failed_over_names(ClusterSnapshot& snapshot) const {
+void RunChecks::swap_names_of_replaced_masters(ClusterSnapshot& snapshot) const {
   if (baseline_ == nullptr) return;
   const std::vector<std::string> masters = list_masters(snapshot);  // each node's master, or ""
-  const auto index_of = [&](const auto& node) { return server_.cluster().find_fault_target(node); };
   std::set<std::string> exchanged;  // a second swap would undo the first
   for (const auto& [name, successor, follows_fault] : monitor_.history().failovers()) {
-    const std::size_t old_master = index_of(name), new_master = index_of(successor);
+    const std::size_t old_master = server_.cluster().node_index(name);
+    const std::size_t new_master = server_.cluster().node_index(successor);
     const bool is_still_replaced = masters[old_master] == successor;
     if (!follows_fault || !is_still_replaced) continue;
     const bool occurs_without_faults = baseline_->final_masters[old_master] == successor;
@@ -139,11 +139,11 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
     if (baseline_ == nullptr || !has_failover) return {Verdict::violated};
     return {.unknown = "the program's changes cannot be separated from those of the failover"};
   }
-  exchange_failed_over_names(snapshot);
+  swap_names_of_replaced_masters(snapshot);
   return properties::evaluate_goal(*options_.goal, snapshot);
 }
 
-std::optional<std::string> RunChecks::observe_goal() {
+std::optional<std::string> RunChecks::observe_topology_at_goal() {
   const ClusterSnapshot members = observe_views();
   for (const auto& [property, violation] : invariants_.active()) {
     if (is_snapshot_property(*properties::find_property(property))) return std::nullopt;

@@ -89,7 +89,7 @@ std::string export_scenario(const ToolTestOptions& options, const TestRun& test_
   scenario::OperatorSpec& program = scenario.operators.emplace_back();
   program.name.value = "program";
   program.may_abort = true;
-  program.steps = make_steps(test_run.first_commands());  // without those of --rerun
+  program.steps = make_steps(test_run.faultable_commands());  // without those of --rerun
   if (program.steps.empty())
     throw InputError("cannot record a scenario: the program changed nothing");
   for (const char* property :

@@ -1,7 +1,6 @@
-// The server calls admit_command() and prepare_command() for each command, and the frontend calls
-// wait() while the program sleeps. admit_command() and wait() may stop it; see find_ending().
-// There are two clocks. Cluster time is simulated, and advances with the program's commands and
-// sleeps; find_ending() uses it. The timeout is in wall-clock time; see classify_timeout().
+// There are two clocks, and either can end the program. Cluster time is simulated, and advances
+// with the program's commands and waits; at each of them, find_reason_to_stop() applies its limits.
+// The frontend applies --timeout in wall-clock time; classify_timeout() then tells what that means.
 #include "tools/analysis/test/supervisor.h"
 
 #include <functional>
@@ -23,6 +22,7 @@ constexpr sim::Duration kSilentPeriod = sim::seconds(3600);
 
 constexpr sim::Duration kEndlessCpuTime = sim::seconds(5);  // see classify_timeout()
 constexpr sim::Duration kGoalCheckInterval = sim::milliseconds(20);
+constexpr std::uint64_t kMaxFrozenCommands = 30;  // see end_faults_when_due()
 constexpr std::size_t kMaxRecentRequests = 1000;
 
 // Returns a time within which a failed master is normally replaced.
@@ -48,24 +48,13 @@ std::string remove_colour_codes(std::string text) {
 }
 
 std::string format_invocation(const Invocation& invocation) {
-  switch (invocation.ending) {
-    case Ending::exited:
-      return "status " + std::to_string(invocation.status);
-    case Ending::killed:
-      return "killed";
-    case Ending::timed_out:
-      return "timed out";
-    case Ending::spinning:
-      return "stopped in an endless loop";
-    case Ending::stalled:
-      return "stopped without progress";
-    case Ending::goal_reached:
-      return "stopped at the goal";
-    case Ending::shortened:
-    case Ending::too_long:
-      break;
-  }
-  return "stopped early";
+  if (invocation.ending == Ending::exited) return "status " + std::to_string(invocation.status);
+  const std::map<Ending, std::string> texts = {{Ending::killed, "killed"},
+                                               {Ending::timed_out, "timed out"},
+                                               {Ending::spinning, "stopped in an endless loop"},
+                                               {Ending::stalled, "stopped without progress"},
+                                               {Ending::goal_reached, "stopped at the goal"}};
+  return texts.contains(invocation.ending) ? texts.at(invocation.ending) : "stopped early";
 }
 
 }  // namespace
@@ -88,15 +77,16 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
   using Outcome = serve::ProgramResult::Outcome;
   ending_.reset();
   recent_requests_.clear();
-  last_progress_ = stable_since_ = now();
+  progress_.last = goal_.stable_since = now();
   const serve::ProgramResult result = frontend_.run_program(
       {.args = args,
        .timeout = sim::microseconds(static_cast<std::uint64_t>(options_.timeout_seconds * 1e6)),
-       .count_progress = [this] { return progress_; },
-       .on_wait = [this](sim::Duration time, bool is_real) { wait(time, is_real); }});
+       .count_progress = [this] { return progress_.count; },
+       .on_sleep = [this](sim::Duration time) { advance_cluster(time); },
+       .on_real_wait = [this](sim::Duration time) { on_real_wait(time); }});
   Invocation invocation{.status = result.status};
   if (result.outcome == Outcome::killed) invocation.ending = ending_.value_or(Ending::killed);
-  if (result.outcome == Outcome::timed_out) invocation.ending = classify_timeout(result.cpu_time);
+  if (result.outcome == Outcome::timed_out) invocation.ending = classify_timeout(result.busy_time);
   checks_.record_exit();
   TestOutcome& outcome = run_.outcome;
   if (!outcome.termination.empty()) outcome.termination += ", then ";
@@ -109,12 +99,6 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
   }
   if (invocation.ending == Ending::shortened) outcome.stopped_at = next_command();
   return invocation;
-}
-
-void Supervisor::record_progress() {
-  ++progress_;
-  real_wait_ = {};
-  last_progress_ = now();
 }
 
 bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
@@ -134,7 +118,7 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
 }
 
 void Supervisor::prepare_command(const protocol::Args& args) {
-  checks_.sample();  // first, so that a violation is attributed to an earlier command
+  checks_.try_sample();  // first, so that a violation is attributed to an earlier command
   checks_.record_command(server_.command_count(), *current_, args);
   if (const auto slot = find_command_slot(args)) last_slot_ = slot;
 }
@@ -143,7 +127,8 @@ void Supervisor::record_faults(std::uint64_t command) {
   for (const TestFault& fault : run_.request.faults) {
     if (fault.command() != command) continue;
     record_progress();
-    last_fault_ = stable_since_ = now();
+    goal_.stable_since = now();
+    recovery_due_ = now().time + compute_failover_time(options_);
     for (const serve::FaultTrigger& trigger : fault.triggers) {
       const auto* action = std::get_if<serve::InjectFault>(&trigger.action);
       const bool affects_node = action != nullptr && !action->fault.actor.empty();
@@ -168,47 +153,49 @@ bool Supervisor::recover_nodes() {
   return has_recovered;
 }
 
-// Advances the cluster by a wait of the program.
+void Supervisor::on_real_wait(sim::Duration real_time) {
+  // Language runtimes wait during startup. Ignoring that keeps short programs deterministic.
+  if (server_.command_count() == 0) return;
+  run_.outcome.real_wait_us += real_time.us;
+  progress_.real_wait = progress_.real_wait + real_time;
+  // The timeout may be shorter than a failover, so skip ahead to the recovery while there is time.
+  const bool must_skip = awaits_recovery() && reaches_half_timeout(progress_.real_wait, options_);
+  advance_cluster(must_skip ? compute_failover_time(options_) : real_time);
+}
+
 // Samples densely at first, because the effects of the last command appear within milliseconds.
-void Supervisor::wait(sim::Duration time, bool is_real) {
-  if (is_real) {
-    // Language runtimes wait during startup. Ignoring that keeps short programs deterministic.
-    if (server_.command_count() == 0) return;
-    run_.outcome.real_wait_us += time.us;
-    real_wait_ = real_wait_ + time;
-    // A controller may be waiting for a failed node. Skip ahead to its recovery before the timeout.
-    if (options_.controller && reaches_half_timeout(real_wait_, options_) && !recoveries_.empty())
-      time = compute_failover_time(options_);
-  }
+void Supervisor::advance_cluster(sim::Duration time) {
   const sim::Instant end = now().time + time;
   for (sim::Duration step = sim::milliseconds(1); now().time + step < end; step = step + step) {
-    server_.advance(step);
-    if (!checks_.sample()) break;  // it has taken enough samples since the last mutation
+    server_.run_nodes_for(step);
+    if (!checks_.try_sample()) break;  // it has taken enough samples since the last mutation
   }
-  if (now().time < end) server_.advance(end - now().time);
+  if (now().time < end) server_.run_nodes_for(end - now().time);
   // The clock of model nodes stops early if they have no pending timer.
   if (now().time < end) skipped_time_ = skipped_time_ + (end - now().time);
   stop_if_done();
 }
 
-// A controller never exits, so this ends its faults after a while, and watches for its goal.
-void Supervisor::follow_controller() {
-  const bool has_failed_over = now().time >= last_fault_.time + compute_failover_time(options_);
-  if (has_failed_over && recover_nodes()) {
+// The faults of other programs end at their exit, but a controller never exits.
+void Supervisor::end_faults_when_due() {
+  if (now().time >= recovery_due_ && recover_nodes()) {
     record_progress();
-    stable_since_ = now();
+    goal_.stable_since = now();
   }
-  // Ends the fault "gossip stalls", which has stopped the clock: each command takes time again.
-  if (server_.command_count() == last_fault_command_ + kCommandsPerPeriod) {
+  // A command normally takes 1 ms of cluster time. A fault may have set that pace to 0 in order to
+  // stall gossip, so restore it. After any other fault, this changes nothing.
+  if (server_.command_count() == last_fault_command_ + kMaxFrozenCommands)
     server_.set_pace(sim::milliseconds(1));
-  }
+}
+
+void Supervisor::watch_goal() {
   const bool follows_mutation = current_ != nullptr && current_->is_mutating;
-  const bool may_have_lost_goal = goal_topology_ && follows_mutation;
-  if (now().time < next_goal_check_ && !may_have_lost_goal) return;
-  next_goal_check_ = now().time + kGoalCheckInterval;
-  std::optional<std::string> topology = checks_.observe_goal();  // nullopt unless the goal holds
-  if (!topology || topology != goal_topology_) stable_since_ = now();
-  goal_topology_ = std::move(topology);
+  const bool may_have_lost_goal = goal_.topology && follows_mutation;
+  if (now().time < goal_.next_check && !may_have_lost_goal) return;
+  goal_.next_check = now().time + kGoalCheckInterval;
+  std::optional<std::string> topology = checks_.observe_topology_at_goal();
+  if (!topology || topology != goal_.topology) goal_.stable_since = now();
+  goal_.topology = std::move(topology);
 }
 
 // Whether `time` has passed, plus kSilentPeriod if the program has sent few commands meanwhile.
@@ -217,10 +204,18 @@ bool Supervisor::had_time_to_act(Timestamp since, sim::Duration time) const {
   return now().time >= since.time + (has_acted ? time : time + kSilentPeriod);
 }
 
-// Returns whether the goal has held for most of the time since the last progress.
-bool Supervisor::has_mostly_kept_goal() const {
-  const sim::Duration idle = now().time - last_progress_.time;
-  return goal_topology_ && 2 * (now().time - stable_since_.time).us >= idle.us;
+// A controller makes no progress either because it is done, or because it is in a cycle that only
+// passes through the goal. It counts as done if the goal has held for most of that idle time.
+bool Supervisor::is_resting_at_goal() const {
+  const sim::Duration idle = now().time - progress_.last.time;
+  return goal_.topology && 2 * (now().time - goal_.stable_since.time).us >= idle.us;
+}
+
+bool Supervisor::is_stalled() const {
+  if (!must_progress() || is_resting_at_goal()) return false;
+  // A program with real timers may be waiting for one, however much cluster time has passed.
+  if (run_.outcome.used_real_time()) return false;
+  return had_time_to_act(progress_.last, kStallPeriod + options_.node_timeouts(10));
 }
 
 // To save time, a long run may stop kShortenedTail commands after its last fault. This must not
@@ -234,25 +229,24 @@ bool Supervisor::should_shorten() const {
          count >= last_fault_command_ + 2 * kShortenedTail;
 }
 
-std::optional<Ending> Supervisor::find_ending() const {
-  if (server_.command_count() >= kMaxRunCommands) return Ending::too_long;
+std::optional<Ending> Supervisor::find_reason_to_stop() const {
+  if (server_.command_count() >= kMaxRunCommands) return Ending::too_many_commands;
   if (server_.command_count() < last_fault_command_) return std::nullopt;  // a fault is still due
   if (should_shorten()) return Ending::shortened;
-  if (goal_topology_ && recoveries_.empty() && had_time_to_act(stable_since_, kGoalPeriod)) {
+  if (goal_.topology && recoveries_.empty() && had_time_to_act(goal_.stable_since, kGoalPeriod)) {
     return Ending::goal_reached;
   }
-  // A program with real timers may be waiting for one, however much cluster time has passed.
-  if (!must_progress() || run_.outcome.used_real_time() || has_mostly_kept_goal())
-    return std::nullopt;
-  const sim::Duration limit = kStallPeriod + options_.node_timeouts(10);
-  if (had_time_to_act(last_progress_, limit)) return Ending::stalled;
+  if (is_stalled()) return Ending::stalled;
   return std::nullopt;
 }
 
 void Supervisor::stop_if_done() {
   if (ending_) return;
-  if (options_.controller) follow_controller();
-  ending_ = find_ending();
+  if (options_.controller) {
+    end_faults_when_due();
+    watch_goal();
+  }
+  ending_ = find_reason_to_stop();
   if (ending_) frontend_.kill_program();
 }
 
@@ -263,11 +257,12 @@ Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
   const bool is_busy = reaches_half_timeout(cpu_time, options_);
   if (is_busy && (has_faults() || cpu_time >= kEndlessCpuTime)) return Ending::spinning;
   // A controller that still waits for a failed node cannot be judged.
-  if (options_.controller && !recoveries_.empty()) return Ending::timed_out;
-  // A controller that is silent at its goal hits the timeout before find_ending() can stop it.
-  if (has_mostly_kept_goal()) return Ending::goal_reached;
-  const bool has_polled = now().command > last_progress_.command + 1;  // + 1: the last new request
-  const bool has_waited = now().time - last_progress_.time >= compute_failover_time(options_);
+  if (awaits_recovery()) return Ending::timed_out;
+  // A controller that is silent at its goal hits the timeout before kSilentPeriod has passed.
+  if (is_resting_at_goal()) return Ending::goal_reached;
+  // Progress is recorded before its own command is counted, so that one is not a poll.
+  const bool has_polled = now().command > progress_.last.command + 1;
+  const bool has_waited = now().time - progress_.last.time >= compute_failover_time(options_);
   return must_progress() && has_polled && has_waited ? Ending::stalled : Ending::timed_out;
 }
 

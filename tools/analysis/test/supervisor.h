@@ -17,13 +17,13 @@ inline constexpr std::uint64_t kMaxRunCommands = 1'000'000;
 
 enum class Ending : std::uint8_t {
   exited,
-  killed,        // by an injected fault
-  timed_out,     // in wall-clock time
-  spinning,      // it used CPU time for the whole timeout, without sending anything
-  stalled,       // it made no progress although the cluster had time to recover
-  goal_reached,  // a controller has kept the goal for long enough
-  shortened,     // see RunRequest::shorten
-  too_long,      // it sent kMaxRunCommands commands
+  killed,             // by an injected fault
+  timed_out,          // in wall-clock time
+  spinning,           // it used CPU time for the whole timeout, without sending anything
+  stalled,            // it made no progress although the cluster had time to recover
+  goal_reached,       // a controller has kept the goal for long enough
+  shortened,          // see RunRequest::shorten
+  too_many_commands,  // it sent kMaxRunCommands commands
 };
 
 struct Invocation {
@@ -41,7 +41,7 @@ class Supervisor {
   // Restarts, resumes or reconnects the nodes with injected faults. Returns whether any recovered.
   bool recover_nodes();
   // The number of commands that a controller had sent when the goal last began to hold.
-  std::uint64_t goal_command() const { return stable_since_.command; }
+  std::uint64_t commands_before_goal() const { return goal_.stable_since.command; }
   // The slot of the last SETSLOT or MIGRATE.
   std::optional<protocol::Slot> last_slot() const { return last_slot_; }
 
@@ -54,6 +54,18 @@ class Supervisor {
     sim::Instant time;          // the cluster's clock plus `skipped_time_`
     std::uint64_t command = 0;  // the number of commands so far
   };
+  // Progress postpones the timeouts. It is a fault, a recovery, or a CLUSTER, MIGRATE or RESTORE
+  // command that was not sent recently. A program that only polls CLUSTER NODES makes none.
+  struct Progress {
+    std::uint64_t count = 0;
+    Timestamp last;
+    sim::Duration real_wait;  // the wall-clock time that the program has waited since `last`
+  };
+  struct ControllerGoal {
+    std::optional<std::string> topology;  // the encoded slots and roles, while the goal holds
+    Timestamp stable_since;               // since when it has held without a fault or a change
+    sim::Instant next_check;
+  };
 
   Timestamp now() const {
     return {server_.cluster().now() + skipped_time_, server_.command_count()};
@@ -62,14 +74,18 @@ class Supervisor {
   bool has_faults() const { return last_fault_command_ > 0; }
   // A controller, or a program after a fault, may wait forever, so it is stopped as `stalled`.
   bool must_progress() const { return options_.controller || has_faults(); }
+  bool awaits_recovery() const { return options_.controller && !recoveries_.empty(); }
   bool had_time_to_act(Timestamp since, sim::Duration time) const;
-  void wait(sim::Duration time, bool is_real);  // `is_real`: the wall clock measured the wait
-  void record_progress();
+  void on_real_wait(sim::Duration real_time);  // a wait that, unlike a sleep, cannot be skipped
+  void advance_cluster(sim::Duration time);
+  void record_progress() { progress_ = {progress_.count + 1, now(), /*real_wait=*/{}}; }
   void record_faults(std::uint64_t command);
-  void follow_controller();
-  bool has_mostly_kept_goal() const;
+  void end_faults_when_due();
+  void watch_goal();
+  bool is_resting_at_goal() const;
+  bool is_stalled() const;
   bool should_shorten() const;
-  std::optional<Ending> find_ending() const;
+  std::optional<Ending> find_reason_to_stop() const;
   Ending classify_timeout(sim::Duration cpu_time) const;
   void stop_if_done();
 
@@ -81,18 +97,13 @@ class Supervisor {
   TestRun& run_;
   const ToolCommand* current_ = nullptr;  // the last admitted command
   std::optional<Ending> ending_;          // set once this class has stopped the program
-  // Progress postpones the timeouts. It is a fault, a recovery, or a CLUSTER, MIGRATE or RESTORE
-  // command that was not sent recently. A program that only polls CLUSTER NODES makes none.
-  std::set<std::uint64_t> recent_requests_;  // hashes
-  std::uint64_t progress_ = 0;
-  std::uint64_t last_fault_command_ = 0;      // the command number of the last planned fault, or 0
-  std::vector<sim::Fault> recoveries_;        // for the injected faults, until recover_nodes()
-  std::optional<std::string> goal_topology_;  // set while a controller's goal holds
-  Timestamp last_progress_, last_fault_;
-  Timestamp stable_since_;   // since when the goal has held without a fault or a change
-  sim::Duration real_wait_;  // the wall-clock time that the program waited since its last progress
+  Progress progress_;
+  std::set<std::uint64_t> recent_requests_;  // hashes of the commands that were progress
+  ControllerGoal goal_;
+  std::uint64_t last_fault_command_ = 0;  // the command number of the last planned fault, or 0
+  std::vector<sim::Fault> recoveries_;    // for the injected faults, until recover_nodes()
+  sim::Instant recovery_due_;             // when to recover them for a controller
   sim::Duration skipped_time_;  // time that model nodes did not simulate, as no timer was pending
-  sim::Instant next_goal_check_;
   std::optional<protocol::Slot> last_slot_;
 };
 

@@ -26,6 +26,7 @@ struct TestFault {
   // For a generated fault, the command at which it is injected, taken from the run without this
   // fault. The text is the full command, and the shape omits slots, keys and numbers.
   std::string command_text = {}, command_shape = {};
+  std::uint32_t index = 0;  // among the faults that are generated for that command
   std::uint64_t command() const { return triggers.front().command; }
 };
 
@@ -121,18 +122,16 @@ struct TestRun {
   std::vector<ToolCommand> commands = {};  // discarded once a generated run has been analysed
   // Faults are injected only at this many leading commands: those before the program is started a
   // second time (--rerun), or before it has reached its goal (--controller).
-  std::size_t first_command_count = 0;
+  std::size_t faultable_count = 0;
   std::vector<TestViolation> resolved = {};     // violations that ended while the program ran
   std::vector<std::string> final_masters = {};  // each node's master at the end, or ""
   TestOutcome outcome = {};
 
-  std::span<const ToolCommand> first_commands() const {
-    return std::span(commands).first(std::min(first_command_count, commands.size()));
+  std::span<const ToolCommand> faultable_commands() const {
+    return std::span(commands).first(std::min(faultable_count, commands.size()));
   }
   // Omits `request`, which every MPI rank computes itself.
-  auto members() {
-    return std::tie(commands, first_command_count, resolved, final_masters, outcome);
-  }
+  auto members() { return std::tie(commands, faultable_count, resolved, final_masters, outcome); }
 };
 
 }  // namespace slotlab::test

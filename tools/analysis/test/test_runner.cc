@@ -10,14 +10,23 @@ namespace slotlab::test {
 namespace {
 
 constexpr unsigned kMaxControllerRestarts = 3;
+constexpr std::uint64_t kMinFaultableCommands = 2;  // so that a goal met from the start is tested
 
 bool has_succeeded(const Invocation& invocation) {
   return invocation.ending == Ending::exited && invocation.status == 0;
 }
 
-// Returns false if a limit ended the program, which might otherwise have completed its task.
+// Returns false if a limit of the test ended the program, which might yet have completed its task.
 bool is_conclusive(const Invocation& invocation) {
-  return invocation.ending != Ending::timed_out && invocation.ending != Ending::too_long;
+  return invocation.ending != Ending::timed_out && invocation.ending != Ending::too_many_commands;
+}
+
+// A `stalled` program kept waiting, although the cluster had time to recover.
+TestViolation make_stall_violation(bool is_excused) {
+  TestViolation stall{
+      {.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_wait}};
+  stall.rate(rate_unfinished_task(is_excused));
+  return stall;
 }
 
 }  // namespace
@@ -39,16 +48,17 @@ void TestRunner::prepare_cluster(std::uint64_t seed) {
   options.prepare_command = [this](const protocol::Args& args) {
     supervisor_->prepare_command(args);
   };
+  options.on_reply = [this](const serve::LogEntry& entry) { log_->record_reply(entry); };
   frontend_.emplace(std::move(options), serve::FrontendOptions{.interrupt = options_.interrupt});
   args_ = expand_placeholders(options_.program, server(), directory_.path().string());
 }
 
 // Runs the program once. Then searches whether some order of the remaining gossip loses the slot of
-// its last SETSLOT or MIGRATE, unless it is a controller or the test has cut it short.
+// its last SETSLOT or MIGRATE, unless it is a controller or was stopped early to save time.
 Invocation TestRunner::invoke() {
   server().set_pace(sim::milliseconds(1));  // the virtual time that a command takes
   const Invocation invocation = supervisor_->invoke(args_);
-  if (invocation.ending == Ending::too_long) {
+  if (invocation.ending == Ending::too_many_commands) {
     run_.outcome.add_inconclusive("the program was stopped after " +
                                   format_count(kMaxRunCommands, "command"));
   }
@@ -92,55 +102,60 @@ void TestRunner::check_reported_success(const std::optional<std::string>& skippe
   std::optional<TestViolation> unmet = checks_->find_unmet_goal();
   if (!unmet && skipped) unmet = checks_->find_open_slot();
   if (!unmet) return;
-  TestViolation violation{static_cast<const properties::Violation&>(*unmet)};  // omits its position
-  violation.report_as(properties::kGoal);
-  violation.follows_success = true;
-  violation.skipped_work = skipped.value_or("");
-  violation.rate(properties::classify({.is_unfinished = true, .was_interrupted = !skipped}));
-  run_.outcome.add(violation);
+  unmet->report_as(properties::kGoal);
+  unmet->origin = TestViolation::Origin::none;  // the exit status is at fault, and not a command
+  unmet->since = 0;
+  unmet->follows_success = true;
+  unmet->skipped_work = skipped.value_or("");
+  unmet->rate(rate_unfinished_task(/*is_excused=*/!skipped));
+  run_.outcome.add(*unmet);
 }
 
-// Runs a program that exits, and lets the nodes recover. With `rerun`, then runs it a second time.
-// A fault excuses an unfinished task, unless the program reports success or gets that second run.
 void TestRunner::run_tool(const TestRun* baseline) {
-  Invocation invocation = invoke();
-  run_.first_command_count = server().command_count();  // other runs inject faults only at these
-  checks_->settle();                                    // waits until the cluster is quiescent
+  const Invocation invocation = invoke();
+  run_.faultable_count = server().command_count();  // other runs inject faults at these commands
+  checks_->settle();                                // waits until the cluster is quiescent
   if (baseline == nullptr) {  // without faults, the first invocation must complete the task
     check_fault_free_exit(invocation);
     checks_->check_end_state(/*must_be_complete=*/is_conclusive(invocation));
-    if (!options_.rerun || run_.outcome.compute_status(options_.fail_on) != Status::passed) return;
-  }
-  if (options_.rerun) {
-    if (supervisor_->recover_nodes()) checks_->settle();
-    checks_->check_owners();  // now, because the second invocation may hide a lost slot
-    invocation = invoke();
-    supervisor_->recover_nodes();
-    checks_->settle();
+    const bool has_passed = run_.outcome.compute_status(options_.fail_on) == Status::passed;
+    if (options_.rerun && has_passed) rerun_tool();  // which must not undo the task
+  } else if (options_.rerun) {
+    rerun_tool();
   } else {
-    checks_->check_failovers();  // now, while the crashed master is still down
-    const auto skipped = has_succeeded(invocation) ? find_skipped_work(*baseline) : std::nullopt;
-    if (supervisor_->recover_nodes()) checks_->settle();
-    if (has_succeeded(invocation)) check_reported_success(skipped);
+    judge_single_invocation(invocation, *baseline);
   }
-  if (invocation.ending == Ending::stalled) {
-    TestViolation stall{
-        {.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_wait}};
-    stall.rate(properties::classify({.is_unfinished = true, .was_interrupted = !options_.rerun}));
-    run_.outcome.add(stall);
-  }
-  checks_->check_end_state(/*must_be_complete=*/options_.rerun && is_conclusive(invocation));
 }
 
-// Runs a program that need not exit (see supervisor.h), and restarts it if it exits after a fault.
+// The fault excuses an unfinished task, unless the program has reported success.
+void TestRunner::judge_single_invocation(const Invocation& invocation, const TestRun& baseline) {
+  checks_->check_failovers();  // now, while the crashed master is still down
+  const auto skipped = has_succeeded(invocation) ? find_skipped_work(baseline) : std::nullopt;
+  if (supervisor_->recover_nodes()) checks_->settle();
+  if (has_succeeded(invocation)) check_reported_success(skipped);
+  if (invocation.ending == Ending::stalled)
+    run_.outcome.add(make_stall_violation(/*is_excused=*/true));
+  checks_->check_end_state(/*must_be_complete=*/false);
+}
+
+void TestRunner::rerun_tool() {
+  if (supervisor_->recover_nodes()) checks_->settle();
+  checks_->check_owners();  // now, because the second invocation may hide a lost slot
+  const Invocation second = invoke();
+  supervisor_->recover_nodes();
+  checks_->settle();  // even if no node has recovered, because the program has sent commands
+  if (second.ending == Ending::stalled)
+    run_.outcome.add(make_stall_violation(/*is_excused=*/false));
+  checks_->check_end_state(/*must_be_complete=*/is_conclusive(second));
+}
+
+// Restarts the controller if it exits after a fault. REQUIRES: the options have a goal.
 void TestRunner::run_controller() {
   Invocation invocation = invoke();
-  run_.first_command_count = server().command_count();
-  if (invocation.ending == Ending::goal_reached) {
-    // Other runs inject a fault at each of the first `first_command_count` commands. Omit those
-    // that follow the goal, but keep two in case the goal holds from the start.
-    const std::size_t count = std::max<std::size_t>(supervisor_->goal_command(), 2);
-    run_.first_command_count = std::min(run_.first_command_count, count);
+  run_.faultable_count = server().command_count();
+  if (invocation.ending == Ending::goal_reached) {  // the commands after the goal get no faults
+    const std::size_t count = std::max(supervisor_->commands_before_goal(), kMinFaultableCommands);
+    run_.faultable_count = std::min(run_.faultable_count, count);
   }
   const bool has_faults = !run_.request.faults.empty();
   if (!has_faults) check_fault_free_exit(invocation);
@@ -148,7 +163,7 @@ void TestRunner::run_controller() {
     if (invocation.ending != Ending::exited && invocation.ending != Ending::killed) break;
     checks_->settle();
     if (supervisor_->recover_nodes()) checks_->settle();
-    if (has_succeeded(invocation) && checks_->observe_goal()) break;
+    if (has_succeeded(invocation) && checks_->observe_topology_at_goal()) break;
     invocation = invoke();
   }
   if (invocation.ending == Ending::stalled) {

@@ -1,5 +1,6 @@
 // Runs a real program against a simulated cluster and injects faults at its commands. Every run
-// starts from the scenario's initial state.
+// starts from the scenario's initial state. The program is a tool, which exits when it is done, or
+// a controller, which keeps running and must hold the cluster at a goal.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +29,8 @@ class TestRunner {
   void prepare_cluster(std::uint64_t seed);
   Invocation invoke();
   void run_tool(const TestRun* baseline);
+  void judge_single_invocation(const Invocation& invocation, const TestRun& baseline);
+  void rerun_tool();  // for --rerun: starts it a second time, and requires a complete task
   void run_controller();
   void check_fault_free_exit(const Invocation& invocation);
   std::optional<std::string> find_skipped_work(const TestRun& baseline);

@@ -140,7 +140,7 @@ cluster::RoutingClient& Traffic::finish() {
 
 // client_.read() retries any command, which is safe for a SET of the value just read. A failure
 // counts only if a GET still works: otherwise the cluster is down, and another check reports why.
-void Traffic::check_writable() {
+void Traffic::report_unwritable_slots() {
   if (std::ranges::none_of(commands_, has_values)) return;
   std::set<protocol::Slot> rewritten;
   for (const auto& [key, history] : values_.registers) {

@@ -30,7 +30,7 @@ class Traffic {
   cluster::RoutingClient& finish();
   // If a client sends SET or MSET, writes one key of each slot back, and reports a violation if the
   // slot serves only reads. REQUIRES: all nodes of the cluster are up.
-  void check_writable();
+  void report_unwritable_slots();
 
   const std::vector<protocol::Slot>& key_slots() const { return key_slots_; }  // ascending
   // Returns a key that must exist but that no master lists.

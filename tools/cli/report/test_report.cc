@@ -191,7 +191,7 @@ std::string format_run_group(const ToolTestOptions& options, const RunGroup& gro
 
 // Lists the commands of the program's first invocation, without the middle of a long list.
 std::string format_command_log(const TestRun& run) {
-  const std::size_t count = run.first_commands().size();
+  const std::size_t count = run.faultable_commands().size();
   const std::size_t omitted = count > kMaxCommandsShown ? count - kMaxCommandsShown : 0;
   std::string text;
   for (std::size_t i = 0; i < count; ++i) {
@@ -216,7 +216,7 @@ std::string format_test_run(const ToolTestOptions& options, const TestRun& run) 
   std::string text = fmt::format(
       "{} (seed {}): {}, {}\n",
       run.request.faults.empty() ? "Without faults" : "With injected faults", run.request.seed,
-      format_count(run.first_command_count, "command"), run.outcome.termination);
+      format_count(run.faultable_count, "command"), run.outcome.termination);
   if (is_clean(run.outcome)) return text + "no slot, key or write is lost, no slot is left open\n";
   return text + format_outcome(options, run.outcome) + format_causes({&run}) +
          format_program_output(options, run);
@@ -378,7 +378,7 @@ Json test_run_to_json(const ToolTestOptions& options, const TestRun& run) {
           {"faults", std::move(faults)},
           {"status", result_status_name(status)},
           {"severity", severity_or_null(outcome.severity())},
-          {"commands", run.first_command_count},
+          {"commands", run.faultable_count},
           {"termination", outcome.termination},
           {"client_writes", outcome.client_writes},
           {"violations", std::move(violations)},
@@ -442,7 +442,7 @@ Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResu
   Json baselines = Json::array(), runs = Json::array(), commands = Json::array();
   for (const TestRun& run : result.baselines) baselines.push_back(test_run_to_json(options, run));
   for (const TestRun& run : result.runs) runs.push_back(test_run_to_json(options, run));
-  for (const test::ToolCommand& command : select_listed_run(options, result).first_commands()) {
+  for (const test::ToolCommand& command : select_listed_run(options, result).faultable_commands()) {
     commands.push_back({{"node", command.node}, {"command", command.text()}});
   }
   return {{"target", options.scenario.file},

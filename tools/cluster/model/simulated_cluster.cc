@@ -13,9 +13,6 @@
 namespace slotlab::cluster {
 namespace {
 
-using sim::Action;
-
-constexpr sim::Duration kReplyTimeout = sim::seconds(70);   // exceeds the usual MIGRATE timeout
 constexpr sim::Duration kDrainTime = sim::milliseconds(5);  // delivers messages still in flight
 constexpr sim::Duration kStartupTimeout = sim::seconds(40);
 constexpr sim::Duration kNever = sim::seconds(1'000'000'000);  // operators await step_operator()
@@ -187,7 +184,7 @@ std::optional<protocol::Reply> SimulatedCluster::send(const std::string& node,
                                                       std::vector<std::string> args,
                                                       std::uint32_t connection) {
   const CallId call = send_async(node, std::move(args), connection);
-  if (!poll(call).complete) advance(kReplyTimeout, [&] { return poll(call).complete; });
+  if (!poll(call).complete) advance(kCommandTimeout, [&] { return poll(call).complete; });
   return poll(call).reply;
 }
 
@@ -252,14 +249,14 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
   if (fault.power_loss) throw FaultError("this backend does not support power loss");
   if (fault.one_way) throw FaultError("this backend does not support one-way faults");
   if (!fault.binary.empty()) throw FaultError("this backend cannot change a node's binary");
-  const sim::ActorId target = nodes()[find_fault_target(fault.actor)];
+  const sim::ActorId target = find_actor(fault.actor);
   if (fault.kind == sim::FaultKind::partition) {
-    const sim::ActorId peer = nodes()[find_fault_target(fault.peer)];
+    const sim::ActorId peer = find_actor(fault.peer);
     check_partition(fault, world_->system().is_open(world_->environment(), target, peer));
   } else {
     check_process_fault(fault, world_->environment().status[index(target)]);
   }
-  const std::optional<Action> action = sim::find_action(*world_, fault);
+  const std::optional<sim::Action> action = sim::find_action(*world_, fault);
   if (!action)
     throw FaultError("the limit of 254 faults of this kind is reached; reset the cluster");
   report_role_changes();  // the listener must see earlier events before the fault
@@ -276,17 +273,10 @@ void SimulatedCluster::inject(const sim::Fault& fault) {
 }
 
 bool SimulatedCluster::step_operator(sim::ActorId oper) {
-  const Action next = sim::make_step_action(oper, oper::Operator::kNextCommand);
+  const sim::Action next = sim::make_step_action(oper, oper::Operator::kNextCommand);
   if (!world_->is_enabled(next)) return false;
   driver_->take(next);
   return true;
-}
-
-sim::ActorId SimulatedCluster::find_actor(const std::string& node) const {
-  const std::vector<std::string>& names = world_->system().spec().names;
-  const auto it = std::ranges::find(names, node);
-  SIM_ASSERT(it != names.end(), node);
-  return sim::ActorId{static_cast<std::uint8_t>(it - names.begin())};
 }
 
 sim::Status SimulatedCluster::status(const std::string& node) const {

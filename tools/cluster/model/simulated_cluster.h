@@ -54,7 +54,6 @@ class SimulatedCluster final : public Cluster {
   SimulatedCluster(SimulatedCluster&&) = delete;  // the nodes refer to its clock
 
   const std::vector<Endpoint>& endpoints() const override { return endpoints_; }
-  // Times out after 70 s of virtual time.
   std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
                                       std::uint32_t connection = 0) override;
   CallId send_async(const std::string& node, protocol::Args args,
@@ -78,7 +77,6 @@ class SimulatedCluster final : public Cluster {
   // Sends a message without waiting. Any reply appears in take_events(), immediately or later.
   // REQUIRES: the node is up.
   void post(sim::ActorId node, sim::MessagePtr message);
-  bool has_events() const { return !events_->empty(); }
   std::vector<ClientEvent> take_events();  // returns and clears the pending events
 
   sim::Instant now() const override { return driver_->now(); }
@@ -96,11 +94,11 @@ class SimulatedCluster final : public Cluster {
   const sim::World& world() const { return *world_; }
   const NodeActors& nodes() const { return roles_->nodes; }
   const properties::ActorRolesPtr& roles() const { return roles_; }
-  sim::ActorId find_actor(const std::string& name) const;  // REQUIRES: the actor exists
   // Returns the actor that represents all external clients in the simulated system.
   sim::ActorId external_client() const { return external_client_; }
 
  private:
+  sim::ActorId find_actor(const std::string& node) const { return nodes()[node_index(node)]; }
   ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
   void collect_replies();      // completes `calls_` from the new `events_`
   void report_role_changes();  // tells the listener of each since the last call

@@ -1,66 +1,18 @@
 // history.h introduces contents, risks and stale masters. A risk passes through three steps:
-//   1. on_fault(), record_failover() or record_write() adds it. Its `holder` had the content.
-//   2. observe() queries a node, and dismisses the risk if the content has survived there.
-//   3. rate_loss() accepts the risk as an excuse, unless it was dismissed (`was_served_later`).
+//   1. A crash, a failover or a write to a stale master adds it. Its `holder` had the content.
+//   2. dismiss_risks() removes it if the content is seen to have survived.
+//   3. rate_loss() accepts a remaining risk as an excuse.
 // A risk is stored as LossFacts. properties::classify() decides whether such facts excuse a loss.
 #include "tools/cluster/monitor/history.h"
 
 #include <algorithm>
 
 #include "models/client/program.h"
-#include "models/protocol/key_slot.h"
 #include "models/protocol/slot_ranges.h"
 #include "sim/base/text.h"
 #include "tools/cluster/workload/workload.h"
 
 namespace slotlab::cluster {
-namespace {
-
-bool claims_slot(const properties::LocalView& view, protocol::Slot slot) {
-  return view.find_owner(slot) == &view.myself();
-}
-
-// Returns all contents of a key with this value: its existence, the whole value and each element.
-std::set<std::string> list_value_elements(const protocol::Reply& value) {
-  const std::multiset<std::string> parts = extract_elements(value);
-  std::set<std::string> elements(parts.begin(), parts.end());
-  elements.insert({kKeyExists, value.text});
-  return elements;
-}
-
-}  // namespace
-
-std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,
-                                         const std::string& name) {
-  const auto reply = cluster.query(node, {"CONFIG", "GET", name});
-  if (!reply || reply->items.size() != 2) return std::nullopt;
-  return reply->items[1].text;
-}
-
-bool History::NodeRecord::holds(const std::string& key, const KeyContent& content) const {
-  const auto entry = keys.find(key);
-  if (!content) return entry == keys.end();  // nullopt stands for the absence of the key
-  return entry != keys.end() && entry->second.contains(*content);
-}
-
-bool History::NodeRecord::owns(const std::string& key) const {
-  return is_master && view && claims_slot(*view, protocol::key_slot(key));
-}
-
-bool History::NodeRecord::serves(const std::string& key) const {
-  if (!is_master || !view) return false;
-  return owns(key) || contains_slot(view->myself().importing, protocol::key_slot(key));
-}
-
-// Returns what would be lost with this node. If it does not serve the key, clients already cannot
-// read the value, so only the existence of the key counts.
-std::vector<KeyContent> History::NodeRecord::list_contents(const std::string& key) const {
-  const auto entry = keys.find(key);
-  if (entry == keys.end() && !serves(key)) return {};
-  if (entry == keys.end()) return {KeyContent()};  // the absence of the key
-  if (!serves(key)) return {KeyContent(kKeyExists)};
-  return std::vector<KeyContent>(entry->second.begin(), entry->second.end());
-}
 
 History::History(Cluster& cluster, const scenario::Scenario& scenario) : cluster_(cluster) {
   for (const scenario::NodeSpec& spec : scenario.nodes) {
@@ -70,9 +22,7 @@ History::History(Cluster& cluster, const scenario::Scenario& scenario) : cluster
     for (const scenario::KeysInSlot& slot : spec.keys) {
       for (const auto& key : slot.names) {
         record.keys[key.value] = {kKeyExists, client::kInitialValue};
-        if (read_commands_.try_emplace(key.value, protocol::Args{"GET", key.value}).second) {
-          keys_.push_back(key.value);
-        }
+        observer_.add_key({"GET", key.value});
       }
     }
   }
@@ -89,10 +39,11 @@ void History::on_fault(const sim::Fault& fault) {
     if (!nodes_.contains(name)) continue;
     NodeRecord& record = nodes_.at(name);
     record.had_fault = true;
+    // The fault may keep a stale master from learning of its failover, which excuses later writes.
     if (record.is_stale()) record.replacement->facts.holder_failed = true;
   }
   if (!is_process_fault(fault.kind)) return;  // neither a crash nor a pause
-  observe(fault.actor, keys_);                // the last chance: the node is about to stop replying
+  observe(fault.actor, keys());               // the last chance: the node is about to stop replying
   observe_persistence(fault.actor);
   const NodeRecord& record = nodes_.at(fault.actor);
   const bool keeps_aof = record.has_aof && (record.syncs_aof || !fault.power_loss);
@@ -104,9 +55,9 @@ void History::on_fault(const sim::Fault& fault) {
 void History::add_unsaved_risks(const std::string& name) {
   const NodeRecord& record = nodes_.at(name);
   if (!record.is_master || record.is_stale()) return;  // if stale, its failover has the risks
-  for (const std::string& key : keys_) {
+  for (const std::string& key : keys()) {
     const bool restores_key = !record.has_aof && record.saved_keys.contains(key);
-    for (const KeyContent& content : record.list_contents(key)) {
+    for (const KeyContent& content : record.list_losable_contents(key)) {
       if (restores_key && content && record.saved_keys.at(key).contains(*content)) continue;
       add_risk(key, content, {.holder = name, .holder_was_master = true, .was_volatile = true});
     }
@@ -127,10 +78,10 @@ void History::on_event(const NodeEvent& event) {
     shut_down_.erase(event.node);
     nodes_.at(event.node).is_forcing_failover = false;
     nodes_.at(event.node).saved_at_shutdown = false;
-    observe(event.node, keys_);
+    observe(event.node, keys());
   } else if (event.kind == Kind::last_save) {
     nodes_.at(event.node).saved_at_shutdown = true;
-    for (const std::string& key : keys_) dismiss_risks(event.node, key);  // they are now on disk
+    for (const std::string& key : keys()) dismiss_risks(event.node, key);  // they are now on disk
   } else if (event.kind == Kind::promotion) {
     on_promotion(event.node);
   } else if (event.kind == Kind::follow) {
@@ -142,17 +93,17 @@ void History::on_event(const NodeEvent& event) {
 
 // Records a failover for each node that, as last observed, claims a slot of the promoted node.
 void History::on_promotion(const std::string& name) {
-  NodeRecord& promoted = nodes_.at(name);
-  promoted.replacement.reset();
-  promoted.view.reset();  // stays empty if the node does not reply
+  nodes_.at(name).replacement.reset();
+  nodes_.at(name).view.reset();  // it predates the promotion
   observe_all();
-  if (!promoted.view) return;
+  NodeRecord& promoted = nodes_.at(name);
+  if (!promoted.view) return;  // the node has not replied
   for (const auto& [other, record] : nodes_) {
     if (other == name || !record.view || record.is_stale()) continue;
     const auto taken = intersect_ranges(record.view->myself().slots, promoted.view->myself().slots);
     if (!taken.empty()) record_failover(other, name, taken.front().first);
   }
-  for (const std::string& key : keys_) dismiss_risks(name, key);
+  for (const std::string& key : keys()) dismiss_risks(name, key);
   promoted.is_forcing_failover = false;
 }
 
@@ -176,9 +127,9 @@ void History::record_failover(const std::string& name, const std::string& succes
       .was_unreplicated = true};
   // A coordinated failover of a healthy master must lose nothing, so it adds no risk.
   const bool excuses_loss = !properties::classify(facts).excuse.empty();
-  for (const std::string& key : keys_) {
+  for (const std::string& key : keys()) {
     if (!excuses_loss || promoted.unreadable.contains(key)) continue;
-    for (const KeyContent& content : master.list_contents(key)) {
+    for (const KeyContent& content : master.list_losable_contents(key)) {
       if (!promoted.holds(key, content)) add_risk(key, content, facts);
     }
   }
@@ -192,13 +143,14 @@ void History::record_failover(const std::string& name, const std::string& succes
 
 // A failover is undone if the promoted node finds its slot back at the master that it replaced.
 void History::on_demotion(const std::string& name) {
-  observe(name, keys_);
+  observe(name, keys());
   nodes_.at(name).saved_keys.clear();  // a full sync replaces the file
   const std::optional<properties::LocalView>& view = nodes_.at(name).view;
   for (auto& [other, record] : nodes_) {
     if (!view || !record.is_stale() || record.replacement->facts.successor != name) continue;
     const protocol::NodeLine* const owner = view->find_owner(record.replacement->slot);
     if (owner == nullptr || owner->id != record.view->myself().id) continue;
+    // Losing the slot to a node that was not its own master is an ordinary conflict of claims.
     if (record.replacement->was_master_of_successor && !undone_failover_) {
       undone_failover_ =
           properties::Violation{.property = properties::kNoUndoneFailover, .nodes = {other, name}};
@@ -219,10 +171,10 @@ void History::record_command(const std::string& node, const protocol::Args& args
     record.is_forcing_failover = is_forced || is_pending;
     was_disrupted_ = was_disrupted_ || is_forced;
   }
-  // Read the keys before MIGRATE, because a server does not reply while it executes that command.
-  const bool may_affect_risks = record.is_stale() || !risks_.empty();
-  if (command == "MIGRATE" || may_affect_risks) observe(node, keys_);
-  observe_keys_at_risk();
+  // The command may remove keys, so first note the writes that a stale master has accepted, and the
+  // contents at risk that have survived. During MIGRATE, a server could not be asked for its keys.
+  if (record.is_stale() || !risks_.empty() || command == "MIGRATE") observe(node, keys());
+  observe_keys_at_risk();  // on the other nodes, which the command may also affect
 }
 
 void History::record_reply(const Exchange& exchange) {
@@ -240,9 +192,8 @@ void History::record_reply(const Exchange& exchange) {
     return;
   }
   const auto write = [&](const protocol::Args& read_command, const KeyContent& content) {
-    const std::string& key = read_command[1];
-    if (read_commands_.try_emplace(key, read_command).second) keys_.push_back(key);
-    record_write(exchange.node, key, content);
+    observer_.add_key(read_command);
+    record_write(exchange.node, /*key=*/read_command[1], content);
   };
   if (command == "DEL") {
     for (std::size_t i = 1; i < args.size(); ++i) write({"GET", args[i]}, std::nullopt);
@@ -254,7 +205,7 @@ void History::record_reply(const Exchange& exchange) {
 }
 
 void History::record_key(const std::string& node, const std::string& key) {
-  if (read_commands_.try_emplace(key, protocol::Args{"GET", key}).second) keys_.push_back(key);
+  observer_.add_key({"GET", key});
   if (!nodes_.at(node).holds(key, kKeyExists)) record_write(node, key, kKeyExists);
 }
 
@@ -263,7 +214,7 @@ void History::record_write(const std::string& name, const std::string& key,
   observe(name, {key});
   // The reply of a replaced master may arrive after it has become a replica.
   const NodeRecord& record = nodes_.at(name);
-  if (!record.is_replaced_for(key)) return;
+  if (!record.loses_writes_of(key)) return;
   const properties::LossFacts& facts = record.replacement->facts;
   add_risk(key, content, facts);
   if (content && !nodes_.at(facts.successor).holds(key, kKeyExists)) {
@@ -277,11 +228,11 @@ void History::add_risk(const std::string& key, const KeyContent& content,
   risks_[key][content] = std::move(facts);
 }
 
-// Masters come first, because a replica may reveal only the digest of a value; see update_key().
+// Masters come first, because a replica's value is recognized by the digest of its master's.
 void History::observe_all() {
   for (const bool masters : {true, false}) {
     for (const auto& [name, record] : nodes_) {
-      if (record.is_master == masters) observe(name, keys_);
+      if (record.is_master == masters) observe(name, keys());
     }
   }
 }
@@ -292,89 +243,52 @@ void History::observe_keys_at_risk() {
   for (const auto& [name, record] : nodes_) {
     std::vector<std::string> keys;
     for (const auto& [key, risks] : risks_) {
-      if (!record.owns(key)) continue;
-      for (const auto& [content, facts] : risks) {
-        if (facts.was_served_later || !record.holds(key, content)) continue;
-        keys.push_back(key);
-        break;
-      }
+      const auto is_held = [&](const auto& risk) { return record.holds(key, risk.first); };
+      if (record.owns(key) && std::ranges::any_of(risks, is_held)) keys.push_back(key);
     }
     if (!keys.empty() && !record.is_stale()) observe(name, keys);
   }
 }
 
 void History::observe(const std::string& name, const std::vector<std::string>& keys) {
-  if (cluster_.status(name) != sim::Status::up) return;
-  NodeRecord& record = nodes_.at(name);
-  const bool was_stale = record.is_stale();
-  const NodeRecord before = was_stale ? record : NodeRecord{};  // copied only if it is needed
-  auto view = cluster_.snapshot_node(name).view;
-  if (!view) return;
-  record.view = std::move(view);
-  record.is_master = record.view->myself().master;
-  if (was_stale)
-    record.replacement->has_yielded = !claims_slot(*record.view, before.replacement->slot);
-  const std::optional<StoredKeys> stored = cluster_.read_stored_keys(name, keys);
-  if (!stored) {
-    record.unreadable.insert(keys.begin(), keys.end());
-    return;
-  }
+  if (nodes_.at(name).is_stale()) return observe_stale_master(name, keys);
+  if (!observer_.refresh(nodes_.at(name), name, keys)) return;
+  for (const std::string& key : keys) dismiss_risks(name, key);
+}
+
+// A stale master still accepts writes and migrated keys, so all that is new on it is at risk.
+void History::observe_stale_master(const std::string& name, const std::vector<std::string>& keys) {
+  NodeRecord& master = nodes_.at(name);
+  const ObservedNode before = master;
+  const bool has_read_keys = observer_.refresh(master, name, keys);
+  master.replacement->has_yielded = !master.claims(master.replacement->slot);
+  if (!has_read_keys) return;
   for (const std::string& key : keys) {
-    const auto entry = stored->find(key);
-    update_key(name, key, entry == stored->end() ? nullptr : &entry->second);
-    // A replaced master accepts writes and migrated keys until it learns of the failover.
-    if (was_stale && record.keys.contains(key) && record.is_replaced_for(key)) {
-      for (const std::string& element : record.keys.at(key)) {
-        if (!before.holds(key, element)) add_risk(key, element, record.replacement->facts);
+    if (master.keys.contains(key) && master.loses_writes_of(key)) {
+      for (const std::string& element : master.keys.at(key)) {
+        if (!before.holds(key, element)) add_risk(key, element, master.replacement->facts);
       }
     }
     dismiss_risks(name, key);
   }
 }
 
-// Updates the record of a key. A node that redirects reads reveals only the digest of the value, so
-// `elements_` remembers the elements of each digest that could be read on any node.
-void History::update_key(const std::string& name, const std::string& key, const StoredKey* stored) {
-  NodeRecord& record = nodes_.at(name);
-  record.unreadable.erase(key);
-  if (stored == nullptr) {
-    record.keys.erase(key);
-  } else if (stored->value) {
-    record.keys[key] = list_value_elements(protocol::Reply::bulk(*stored->value));
-  } else if (elements_.contains(stored->digest)) {
-    record.keys[key] = elements_.at(stored->digest);
-  } else if (auto elements = record.is_master ? read_elements(name, key) : std::nullopt) {
-    record.keys[key] = elements_[stored->digest] = std::move(*elements);
-  } else {
-    record.keys[key].insert(kKeyExists);
-    record.unreadable.insert(key);
-  }
-}
-
-std::optional<History::Elements> History::read_elements(const std::string& name,
-                                                        const std::string& key) {
-  auto reply = cluster_.query(name, read_commands_.at(key));
-  if (reply && reply->is_error() && cluster_.query(name, {"ASKING"})) {
-    reply = cluster_.query(name, read_commands_.at(key));  // the node may be importing the slot
-  }
-  if (!reply || reply->is_error() || reply->type == protocol::Reply::Type::nil) return std::nullopt;
-  return list_value_elements(*reply);
-}
-
-// Dismisses the risks of `key` whose content has survived on the node `name`.
+// Removes the risks of `key` whose content has survived on the node `name`.
 void History::dismiss_risks(const std::string& name, const std::string& key) {
   if (!risks_.contains(key)) return;
   const NodeRecord& record = nodes_.at(name);
-  for (auto& [content, facts] : risks_.at(key)) {
-    if (!record.holds(key, content)) continue;
-    if (is_healthy_owner(name, key)) facts.was_served_later = true;
+  std::erase_if(risks_.at(key), [&](const auto& risk) {
+    const auto& [content, facts] = risk;
+    if (!record.holds(key, content)) return false;
+    if (is_healthy_owner(name, key)) return true;
     // Unsaved data has also survived a crash if the restarted holder or its successor has it as a
     // master, even without owning the slot, as during an import. An absent key proves nothing.
-    if (!facts.was_volatile || !content || !record.is_master || record.is_stale()) continue;
+    const bool is_unsaved_data = facts.was_volatile && content.has_value();
+    const bool is_current_master = record.is_master && !record.is_stale();
     const std::optional<Replacement>& replacement = nodes_.at(facts.holder).replacement;
     const bool is_successor = replacement && replacement->facts.successor == name;
-    if (name == facts.holder || is_successor) facts.was_served_later = true;
-  }
+    return is_unsaved_data && is_current_master && (name == facts.holder || is_successor);
+  });
 }
 
 // Whether the node owns the key and can be expected to keep it. A partitioned owner cannot if a
@@ -382,7 +296,7 @@ void History::dismiss_risks(const std::string& name, const std::string& key) {
 bool History::is_healthy_owner(const std::string& name, const std::string& key) const {
   const NodeRecord& record = nodes_.at(name);
   const auto is_rival = [&](const auto& entry) {
-    return entry.first != name && !entry.second.is_stale() && entry.second.serves(key);
+    return entry.first != name && !entry.second.is_stale() && entry.second.owns_or_imports(key);
   };
   if (!record.owns(key) || record.is_stale()) return false;
   return !cluster_.is_partitioned(name) || std::ranges::none_of(nodes_, is_rival);
@@ -411,27 +325,28 @@ properties::Rating History::rate_loss(const std::string& key, const KeyContent& 
   });
   for (const auto& [name, record] : nodes_) {
     if (!is_gone(name) || is_shut_down(name) || !record.is_master || record.is_stale()) continue;
-    if (std::ranges::count(record.list_contents(key), content) == 0) continue;
+    if (std::ranges::count(record.list_losable_contents(key), content) == 0) continue;
     return properties::classify({.key = key,
                                  .holder = name,
                                  .holder_was_master = true,
                                  .holder_is_gone = true,
                                  .is_only_copy = is_only_copy});
   }
-  return {};
+  return {sim::Severity::permanent};
 }
 
 properties::Rating History::rate_wrong_read(const std::string& key,
                                             const std::set<KeyContent>& expected, bool is_final) {
   const auto read = last_reads_.find(key);
-  if (read == last_reads_.end()) return {};
+  if (read == last_reads_.end()) return {sim::Severity::permanent};
   // A nil reply is excused only if the key itself was at risk, and not just its latest value.
   const bool is_missing = read->second.reply->type == protocol::Reply::Type::nil;
   for (const KeyContent& content : expected) {
     const auto rating = rate_loss(key, is_missing ? KeyContent(kKeyExists) : content, is_final);
     if (!rating.excuse.empty()) return rating;
   }
-  return read_commands_.contains(key) ? rate_stale_read(key, expected) : properties::Rating{};
+  if (std::ranges::count(keys(), key) == 0) return {sim::Severity::permanent};  // never written
+  return rate_stale_read(key, expected);
 }
 
 // If another node owns the key and has an expected value, nothing is lost. The last read is then
@@ -447,7 +362,7 @@ properties::Rating History::rate_stale_read(const std::string& key,
     if (entry.first == name || !other.owns(key) || std::ranges::none_of(expected, is_held))
       continue;
     properties::LossFacts facts =
-        server.is_replaced_for(key) ? server.replacement->facts : properties::LossFacts{};
+        server.loses_writes_of(key) ? server.replacement->facts : properties::LossFacts{};
     facts.key = key;
     facts.holder = name;
     facts.was_unreplicated = false;  // the owner has the value
@@ -456,7 +371,7 @@ properties::Rating History::rate_stale_read(const std::string& key,
         server.view && server.view->myself().master_id == other.view->myself().id;
     return properties::classify(facts);
   }
-  return {};
+  return {sim::Severity::permanent};
 }
 
 }  // namespace slotlab::cluster

@@ -22,6 +22,44 @@ namespace slotlab::cluster {
 using KeyContent = std::optional<std::string>;
 inline constexpr const char* kKeyExists = "";
 
+using Elements = std::set<std::string>;  // the contents of an existing key, including kKeyExists
+
+// The last known state of a node.
+struct ObservedNode {
+  std::optional<properties::LocalView> view = {};
+  bool is_master = true;
+  std::map<std::string, Elements> keys = {};
+  std::set<std::string> unreadable = {};  // keys whose entry in `keys` may be outdated
+
+  bool holds(const std::string& key, const KeyContent& content) const;
+  bool claims(protocol::Slot slot) const { return view->find_owner(slot) == &view->myself(); }
+  bool owns(const std::string& key) const;
+  bool owns_or_imports(const std::string& key) const;
+  std::vector<KeyContent> list_losable_contents(const std::string& key) const;
+};
+
+// Reads the role, the slots and the keys of a running node, in no virtual time.
+class NodeObserver {
+ public:
+  explicit NodeObserver(Cluster& cluster) : cluster_(cluster) {}
+
+  // Makes a key known, by the command that reads it: "GET k" or "SMEMBERS k", for example.
+  void add_key(const protocol::Args& read_command);
+  const std::vector<std::string>& keys() const { return keys_; }
+  // Queries the node `name` for its view and `keys`. Returns false if they cannot be read.
+  bool refresh(ObservedNode& node, const std::string& name, const std::vector<std::string>& keys);
+
+ private:
+  std::optional<Elements> read_elements(const std::string& name, const std::string& key);
+
+  Cluster& cluster_;
+  std::vector<std::string> keys_;
+  std::map<std::string, protocol::Args> read_commands_;  // by key
+  // A node that redirects reads reveals only the digest of a value, so this remembers the elements
+  // of each value that could be read on any node.
+  std::map<std::string, Elements> elements_by_digest_;
+};
+
 struct Failover {
   std::string master, successor;
   bool follows_fault = false;  // a fault was injected at `master` before the failover
@@ -58,14 +96,13 @@ class History final : private ClusterListener {
   properties::Rating rate_wrong_read(const std::string& key, const std::set<KeyContent>& expected,
                                      bool is_final);
 
-  const std::vector<std::string>& keys() const { return keys_; }  // initial or written
+  const std::vector<std::string>& keys() const { return observer_.keys(); }  // initial or written
   const std::vector<Failover>& failovers() const { return failovers_; }
   const std::optional<properties::Violation>& undone_failover() const { return undone_failover_; }
   const Elections& elections() const { return elections_; }
   bool was_disrupted() const { return was_disrupted_; }  // by a fault or a forced failover
 
  private:
-  using Elements = std::set<std::string>;  // the KeyContents of one key, including kKeyExists
   // The failover that replaced a master. Until the master learns of it and gives up `slot`, it is
   // stale: it still accepts writes, which will be lost.
   struct Replacement {
@@ -74,15 +111,10 @@ class History final : private ClusterListener {
     bool was_master_of_successor = false;  // the old master listed the successor as its replica
     bool has_yielded = false;              // the old master no longer claims `slot`
   };
-  // The last known state of a node.
-  struct NodeRecord {
-    std::optional<properties::LocalView> view = {};
-    std::map<std::string, Elements> keys = {};
-    std::set<std::string> unreadable = {};  // keys whose entry in `keys` may be outdated
-    bool is_master = true;
+  struct NodeRecord : ObservedNode {
     bool had_fault = false;
     bool is_forcing_failover = false;             // it got CLUSTER FAILOVER FORCE or TAKEOVER
-    bool was_forcing_failover = false;            // before the last CLUSTER FAILOVER
+    bool was_forcing_failover = false;            // restored if CLUSTER FAILOVER is refused
     std::optional<Replacement> replacement = {};  // set from its replacement until it is promoted
     // What survives a crash:
     bool has_aof = true, syncs_aof = true;  // appendonly yes, appendfsync always
@@ -92,13 +124,9 @@ class History final : private ClusterListener {
     bool is_stale() const { return replacement && !replacement->has_yielded; }
     // Whether a write of `key` here is lost to a failover. It is not if the node has learned of the
     // failover and serves the key nevertheless: it has then kept or regained that slot.
-    bool is_replaced_for(const std::string& key) const {
-      return replacement && (is_stale() || !serves(key));
+    bool loses_writes_of(const std::string& key) const {
+      return replacement && (is_stale() || !owns_or_imports(key));
     }
-    bool holds(const std::string& key, const KeyContent& content) const;
-    bool owns(const std::string& key) const;
-    bool serves(const std::string& key) const;  // owns or imports
-    std::vector<KeyContent> list_contents(const std::string& key) const;
   };
 
   void on_fault(const sim::Fault& fault) override;
@@ -108,24 +136,21 @@ class History final : private ClusterListener {
   properties::Rating rate_stale_read(const std::string& key, const std::set<KeyContent>& expected);
   void record_failover(const std::string& name, const std::string& successor, protocol::Slot slot);
 
-  // To observe a node is to query it and update its NodeRecord. `name` is that of a node.
+  // To observe a node is to query it and update its NodeRecord and the risks.
   void observe(const std::string& name, const std::vector<std::string>& keys);
+  void observe_stale_master(const std::string& name, const std::vector<std::string>& keys);
   void observe_keys_at_risk();
   void dismiss_risks(const std::string& name, const std::string& key);
   bool is_healthy_owner(const std::string& name, const std::string& key) const;
   void observe_persistence(const std::string& name);
-  void update_key(const std::string& name, const std::string& key, const StoredKey* stored);
-  std::optional<Elements> read_elements(const std::string& name, const std::string& key);
   void record_write(const std::string& name, const std::string& key, const KeyContent& content);
   void add_risk(const std::string& key, const KeyContent& content, properties::LossFacts facts);
   void add_unsaved_risks(const std::string& name);
 
   Cluster& cluster_;
+  NodeObserver observer_{cluster_};
   std::map<std::string, NodeRecord> nodes_;
-  std::vector<std::string> keys_;
-  std::map<std::string, protocol::Args> read_commands_;  // by key, the command that reads it
-  std::map<std::string, Elements> elements_;             // by the digest of a value
-  std::map<std::string, Exchange> last_reads_;           // by key, the last GET or MGET
+  std::map<std::string, Exchange> last_reads_;  // by key, the last GET or MGET
   // By key, each content that a failover or a crash may have destroyed, and how.
   std::map<std::string, std::map<KeyContent, properties::LossFacts>> risks_;
   std::vector<Failover> failovers_;

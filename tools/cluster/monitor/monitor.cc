@@ -1,6 +1,6 @@
 // Follows a run, to know which nodes are members of the checked cluster at its end. For example, a
 // node with `joined: false` becomes a member once CLUSTER MEET links it to one, and a node may
-// leave with --cluster del-node. final_checks.cc and verdicts.cc then check the members.
+// leave with --cluster del-node. final_checks.cc then checks the members.
 #include "tools/cluster/monitor/monitor.h"
 
 #include <algorithm>
@@ -10,8 +10,6 @@
 
 namespace slotlab::cluster {
 namespace {
-
-using properties::ClusterSnapshot, properties::NodeSnapshot;
 
 bool hides_log_notices(std::string_view option, std::string_view value) {
   return equals_ignore_case(option, "loglevel") &&
@@ -31,21 +29,30 @@ void erase_linked_nodes(const std::vector<std::vector<std::string>>& links,
   }
 }
 
+// Returns the owner of slots that knows the most nodes, or nullopt if there is no owner.
+std::optional<std::string> find_best_connected_owner(std::vector<NodeSnapshot> nodes) {
+  std::erase_if(nodes, [](auto& node) { return !node.view || node.view->myself().slots.empty(); });
+  if (nodes.empty()) return std::nullopt;
+  const auto count_known = [](const NodeSnapshot& node) { return node.view->nodes.size(); };
+  return std::ranges::max_element(nodes, {}, count_known)->name;
+}
+
 }  // namespace
 
-Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, properties::Backends backend,
-                 std::vector<scenario::CheckSpec> named)
+Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario,
+                 properties::Backends analysis, std::vector<scenario::CheckSpec> named)
     : cluster_(cluster),
       scenario_(scenario),
-      backend_(backend),
+      analysis_(analysis),
       checks_(std::move(named)),
       history_(cluster, scenario),
-      values_(scenario, history_) {
+      values_(scenario, history_),
+      verdicts_(cluster, scenario, history_, analysis) {
   for (const properties::PropertyInfo& row : properties::registry()) {
     const std::string name(row.name);
-    // finish() itself checks the properties of a whole run, and cluster_state if all owners are up.
-    if (!row.has_predicate() || row.needs_all_owners) continue;
-    const bool is_default = (row.defaults & backend) != 0;
+    if (!row.has_predicate()) continue;  // it is about a whole run, as is check_failovers()
+    if (row.needs_all_owners) continue;  // this is cluster_state:ok; see find_needless_outage()
+    const bool is_default = (row.defaults & analysis) != 0;
     if (is_default && !is_checked(name))
       checks_.push_back({.property = {name}, .then = {}, .modality = row.modality});
   }
@@ -73,12 +80,8 @@ std::optional<Violation> Monitor::record_reply(const Exchange& exchange) {
 
 void Monitor::record_command(const std::string& node, const protocol::Args& args) {
   if (is_call_of(args, "CLUSTER FORGET")) has_forgotten_node_ = true;
-  // If an operator reassigns only some slots of a dead master, its crash does not excuse the rest.
-  if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE")) {
-    for (const Endpoint& each : cluster_.endpoints()) {
-      if (cluster_.status(each.name) >= sim::Status::down) down_at_addslots_.insert(each.name);
-    }
-  }
+  if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE"))
+    verdicts_.record_addslots();
   if (is_call_of(args, "CONFIG SET")) {
     for (std::size_t i = 3; i < args.size(); i += 2) {
       if (hides_log_notices(args[i - 1], args[i])) incomplete_logs_.insert(node);
@@ -107,7 +110,7 @@ void Monitor::record_new_identity(const std::string& node) {
 }
 
 Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
-  if (scenario_.script) select_formed_cluster();
+  if (scenario_.script) adopt_cluster_built_by_script();
   erase_linked_nodes(links_, unjoined_);
   options.node_timeout = sim::milliseconds(scenario_.servers.node_timeout_ms);
   options.was_disrupted = history_.was_disrupted();
@@ -119,32 +122,34 @@ Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
   return result;
 }
 
-// A script may build clusters from empty nodes, or remove all members and build one from them. The
-// cluster to check is then that of the slot owner that knows the most nodes.
-void Monitor::select_formed_cluster() {
-  const auto is_original_member = [&](const scenario::NodeSpec& node) {
+// A script may build several clusters, of which the largest is checked. It suffices to make one of
+// its nodes a member, because every node that knows a member is one too.
+void Monitor::adopt_cluster_built_by_script() {
+  const auto is_remaining_member = [&](const scenario::NodeSpec& node) {
     return node.joined && !removed_.contains(node.name.value) &&
            cluster_.status(node.name.value) < sim::Status::down;
   };
-  if (std::ranges::any_of(scenario_.nodes, is_original_member)) return;
-  const bool had_members = std::ranges::any_of(scenario_.nodes, &scenario::NodeSpec::joined);
-  // Returns the number of nodes that a candidate with slots knows, and 0 for any other node.
-  const auto rank = [&](const NodeSnapshot& node) -> std::size_t {
-    const bool is_reused = removed_.contains(node.name) && node.status == sim::Status::up;
-    const bool is_candidate = is_reused || !had_members;
-    const bool owns_slots = node.view && !node.view->myself().slots.empty();
-    return is_candidate && owns_slots ? node.view->nodes.size() : 0;
-  };
-  const ClusterSnapshot all = cluster_.snapshot();
-  const NodeSnapshot& owner = *std::ranges::max_element(all.nodes, {}, rank);
-  if (rank(owner) == 0) return;  // no candidate owns slots
-  if (had_members) {
-    removed_.erase(owner.name);  // the script has formed the new cluster from removed nodes
-    return;
+  if (std::ranges::any_of(scenario_.nodes, is_remaining_member)) return;
+  std::vector<NodeSnapshot> nodes = cluster_.snapshot().nodes;
+  if (std::ranges::any_of(scenario_.nodes, &scenario::NodeSpec::joined)) {
+    // The script has dissolved the initial cluster, and may have reused the removed nodes.
+    std::erase_if(nodes, [&](const NodeSnapshot& node) {
+      return !removed_.contains(node.name) || node.status != sim::Status::up;
+    });
+    if (const auto owner = find_best_connected_owner(nodes)) removed_.erase(*owner);
+  } else if (const auto owner = find_best_connected_owner(nodes)) {
+    // There was no initial cluster, so all nodes have counted as members until now.
+    for (const NodeSnapshot& node : nodes) {
+      if (node.name != *owner) unjoined_.insert(node.name);
+    }
   }
-  // The owner is now the only member. await_quiescence() adds the nodes that are linked to it.
-  for (const NodeSnapshot& node : all.nodes) {
-    if (node.name != owner.name) unjoined_.insert(node.name);
+}
+
+void Monitor::sample_premises() {
+  for (const scenario::CheckSpec& check : checks_) {
+    // A finished procedure stays finished, so for this premise the final state suffices.
+    if (check.property.value == properties::kProcedureDone) continue;
+    if (check.modality == sim::Modality::leads_to) verdicts_.sample_leads_to(check, take_members());
   }
 }
 
@@ -155,7 +160,8 @@ ClusterSnapshot Monitor::take_members() {
 ClusterSnapshot Monitor::take_final_members() {
   ClusterSnapshot snapshot = take_snapshot(values_.list_slots());
   for (NodeSnapshot& node : snapshot.nodes) {
-    if (is_final() && node.status == sim::Status::down) node.status = sim::Status::permanently_down;
+    if (verdicts_.is_down_permanent() && node.status == sim::Status::down)
+      node.status = sim::Status::permanently_down;
   }
   return select_members(std::move(snapshot));
 }
@@ -169,8 +175,8 @@ ClusterSnapshot Monitor::select_members(ClusterSnapshot snapshot) const {
 ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_slots) {
   ClusterSnapshot snapshot = cluster_.snapshot(key_slots);
   for (NodeSnapshot& node : snapshot.nodes) {
-    // A replica in sync is judged by its master's keys. `node.keys` has an entry per queried slot.
-    if (!node.view || node.in_sync == true || node.keys.empty()) continue;
+    if (!node.view || node.keys.empty()) continue;  // it has not answered for any slot
+    if (node.in_sync.value_or(false)) continue;     // such a replica is judged by its master's keys
     std::vector<std::string> candidates;
     for (const std::string& key : history_.keys()) {
       const auto listed = node.keys.find(protocol::key_slot(key));
@@ -184,10 +190,6 @@ ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_sl
   }
   snapshot.nodes.insert(snapshot.nodes.end(), old_identities_.begin(), old_identities_.end());
   return snapshot;
-}
-
-bool is_member(const std::string& name, const ClusterSnapshot& members) {
-  return std::ranges::count(members.nodes, name, &NodeSnapshot::name) > 0;
 }
 
 }  // namespace slotlab::cluster

@@ -6,7 +6,6 @@
 
 #include "sim/base/text.h"
 #include "tools/cluster/monitor/history.h"
-#include "tools/cluster/server_inspection.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -135,32 +134,27 @@ properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
 
 // Sums the intervals instead of reading now(), because the model's clock stops if no timer is set.
 Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options) {
-  const auto advance = [&](sim::Duration time) {
-    if (options.advance) return options.advance(time);
-    cluster.advance(time);
-    return true;
-  };
   const sim::Duration long_period = compute_long_period(cluster, options);
   // A failed atomic migration is retried after 1 s, and an election starts within about 1 s.
   const sim::Duration short_period = sim::seconds(options.was_disrupted ? 2 : 1);
   const sim::Duration limit = sim::Duration{3 * long_period.us} + sim::seconds(60);
-  if (!advance(kFirstPoll)) return Quiescence::unknown;
-  Observation previous = observe_views(cluster, options);
+  if (!options.advance(kFirstPoll)) return Quiescence::unknown;
+  Observation latest = observe_views(cluster, options);
   for (sim::Duration elapsed, unchanged; elapsed < limit;) {
     // The longer nothing changes, the rarer the polls, but one falls on the end of the long period.
     const sim::Duration backoff = std::max(short_period, sim::Duration{unchanged.us / 2});
     const sim::Duration interval = std::min(backoff, sim::Duration{long_period.us - unchanged.us});
-    if (!advance(interval)) return Quiescence::unknown;
+    if (!options.advance(interval)) return Quiescence::unknown;
     elapsed = elapsed + interval;
     Observation current = observe_views(cluster, options);
-    const bool is_same = current.is_complete && current.views == previous.views;
+    const bool is_same = current.is_complete && current.views == latest.views;
     unchanged = is_same ? unchanged + interval : sim::Duration{};
-    previous = std::move(current);
+    latest = std::move(current);
     if (unchanged >= long_period) return Quiescence::reached;
-    if (!is_same || !previous.has_converged()) continue;
+    if (!is_same || !latest.has_converged()) continue;
     if (!options.is_healthy || options.is_healthy()) return Quiescence::reached;
   }
-  return previous.is_complete ? Quiescence::changing : Quiescence::unknown;
+  return latest.is_complete ? Quiescence::changing : Quiescence::unknown;
 }
 
 }  // namespace slotlab::cluster

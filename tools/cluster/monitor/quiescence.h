@@ -19,7 +19,7 @@ properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
 
 struct QuiescenceOptions {
   sim::Duration node_timeout = {};  // a longer cluster-node-timeout of a server overrides it
-  // Advances time, and returns false to abandon the wait. Default: Cluster::advance().
+  // Required. Advances time, and returns false to abandon the wait.
   std::function<bool(sim::Duration)> advance = {};
   // Optional. While it returns false, agreeing views do not end the wait early.
   std::function<bool()> is_healthy = {};

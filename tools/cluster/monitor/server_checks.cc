@@ -6,7 +6,6 @@
 #include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
 #include "tools/cluster/monitor/history.h"
-#include "tools/cluster/server_inspection.h"
 
 namespace slotlab::cluster {
 namespace {

@@ -29,17 +29,18 @@ bool is_slot_unserved(protocol::Slot slot, const properties::ClusterSnapshot& me
 
 }  // namespace
 
-const char* explain_failed_read(const std::string& key, const properties::ClusterSnapshot& members,
-                                bool is_final) {
-  const bool is_unserved = is_slot_unserved(protocol::key_slot(key), members, is_final);
-  return is_unserved ? kUnservedKey : "a key cannot be read from its owner";
+Unchecked explain_failed_read(const char* check, const std::string& key,
+                              const properties::ClusterSnapshot& members, bool is_final) {
+  if (is_slot_unserved(protocol::key_slot(key), members, is_final))
+    return {.check = check, .reason = "no node serves a key", .is_slot_unserved = true};
+  return {.check = check, .reason = "a key cannot be read from its owner"};
 }
 
 std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members) {
   bool is_known = true;
   for (const properties::NodeSnapshot& node : members.nodes) {
     // A replica that is in sync is skipped: a key that its master lacks is only a leftover.
-    if (node.status == sim::Status::permanently_down || node.in_sync == true) continue;
+    if (node.status == sim::Status::permanently_down || node.in_sync.value_or(false)) continue;
     const auto keys = node.keys.find(protocol::key_slot(key));
     if (keys != node.keys.end() && std::ranges::binary_search(keys->second, key)) return true;
     if (keys == node.keys.end() || !node.error.empty()) is_known = false;
@@ -97,16 +98,14 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
     if (count && count->number == 1) return;
   }
   if (const auto reply = reader.read_even_if_down({"GET", key})) {
-    if (const auto violation = check_read(key, *reply, is_final))
-      result.violations.push_back(*violation);
-    return;
+    return result.add(check_read(key, *reply, is_final));
   }
   // No node serves the key. It still counts as lost if it must exist and no node stores it.
-  const bool is_gone = !valid.contains(std::nullopt) && has_copy(key, members) == false;
+  const bool is_gone = !valid.contains(std::nullopt) && !has_copy(key, members).value_or(true);
   if (is_gone) {
     Violation violation{
         .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
-    violation.rate(history_.rate_loss(key, kKeyExists, is_final));
+    violation.rate(history_.rate_loss(key, /*content=*/kKeyExists, is_final));
     // As in the model, a loss that a fault excuses is not reported while some node is not running,
     // because that node may still have the key.
     const auto is_up = [](const auto& node) { return node.status == sim::Status::up; };
@@ -114,7 +113,7 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
       return result.violations.push_back(violation);
     }
   }
-  result.unchecked.emplace(properties::kNoLostWrites, explain_failed_read(key, members, is_final));
+  result.unchecked.insert(explain_failed_read(properties::kNoLostWrites, key, members, is_final));
 }
 
 Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,

@@ -1,12 +1,12 @@
 // Checks the string keys of a running cluster. A client::Register tracks the values that a key may
 // have: after SET k a succeeds and SET k b gets no reply, GET k may return "a" or "b".
+// In this file, `members` is the checked cluster, and `is_final` means that down nodes stay down.
 #pragma once
 
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "models/client/history.h"
@@ -14,23 +14,29 @@
 
 namespace slotlab::cluster {
 
+// A check that could not be completed, and so has not passed.
+struct Unchecked {
+  std::string check, reason;
+  bool is_slot_unserved = false;  // a key cannot be read, and the state of its slot explains why
+  auto operator<=>(const Unchecked&) const = default;
+};
+
 struct Judgement {
   std::vector<properties::Violation> violations = {};  // with severities, in the checks' order
-  // A (name, reason) pair for each check that could not be completed, and so has not passed.
-  std::set<std::pair<std::string, std::string>> unchecked = {};
+  std::set<Unchecked> unchecked = {};
 
+  void add(const std::optional<properties::Violation>& violation) {
+    if (violation) violations.push_back(*violation);
+  }
   void merge(const Judgement& other) {
     violations.insert(violations.end(), other.violations.begin(), other.violations.end());
     unchecked.insert(other.unchecked.begin(), other.unchecked.end());
   }
 };
 
-// The reason in Judgement::unchecked for a key that cannot be read because its slot is not served.
-inline constexpr const char* kUnservedKey = "no node serves a key";
-// Returns kUnservedKey if the state of the slot explains the failure, or else another reason.
-// In this file, `members` is the checked cluster, and `is_final` means that down nodes stay down.
-const char* explain_failed_read(const std::string& key, const properties::ClusterSnapshot& members,
-                                bool is_final);
+// Tells why `key`, which `check` needs, could not be read.
+Unchecked explain_failed_read(const char* check, const std::string& key,
+                              const properties::ClusterSnapshot& members, bool is_final);
 
 // Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if no
 // copy was found, but the keys of some node are unknown.
@@ -41,7 +47,7 @@ class Values {
   // Starts with the initial keys. `history` decides how severe a loss is, and must outlive this.
   Values(const scenario::Scenario& scenario, History& history);
 
-  // Returns the slots of all keys in `registers`, ascending.
+  // Returns the slots of all keys in `registers` and `ttl_suspects`, ascending.
   std::vector<protocol::Slot> list_slots() const;
   // Checks the reply to a successful GET.
   std::optional<properties::Violation> check_read(const std::string& key,

@@ -1,4 +1,4 @@
-// Commands, tools and snapshots of a ProcessCluster. See also startup.cc and faults.cc.
+// Commands, tools and saved states of a ProcessCluster. See also startup.cc and faults.cc.
 #include "tools/cluster/process/process_cluster.h"
 
 #include <fmt/format.h>
@@ -9,15 +9,8 @@
 
 #include "sim/base/printable.h"
 #include "tools/cluster/process/cluster_state.h"
-#include "tools/cluster/server_inspection.h"
 
 namespace slotlab::cluster {
-namespace {
-
-constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds the usual MIGRATE timeout
-constexpr sim::Duration kStabilityInterval = {kStablePeriod.us / 4};
-
-}  // namespace
 
 ProcessCluster::~ProcessCluster() = default;
 
@@ -159,13 +152,6 @@ std::optional<protocol::Reply> ProcessCluster::query(const std::string& node,
   return read_reply(node, connection);
 }
 
-properties::NodeSnapshot ProcessCluster::snapshot_node(
-    const std::string& node, const std::vector<protocol::Slot>& key_slots) {
-  const bool is_down = status(node) == sim::Status::down;
-  const auto nodes_conf = is_down ? simulation_.read_file(host(node), "nodes.conf") : std::nullopt;
-  return snapshot_server(*this, node, nodes_conf.value_or(""), key_slots);
-}
-
 // SOURCE: Redis 8.8.0, debugCommand in src/debug.c: DIGEST-VALUE never redirects to another node.
 std::optional<StoredKeys> ProcessCluster::read_stored_keys(const std::string& node,
                                                            const std::vector<std::string>& keys) {
@@ -197,10 +183,6 @@ bool ProcessCluster::advance(sim::Duration time, const std::function<bool()>& un
     report_log_events();
     return until && until();
   });
-}
-
-bool ProcessCluster::wait_until_stable(sim::Duration limit) {
-  return poll_until_stable(*this, limit, kStabilityInterval);
 }
 
 void ProcessCluster::start_tool(const std::string& name, const std::vector<std::string>& args,

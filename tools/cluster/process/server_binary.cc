@@ -11,7 +11,7 @@
 #include "sim/base/text.h"
 #include "sim/os/child_process.h"
 #include "sim/os/pinned_workers.h"
-#include "tools/cluster/process/process_cluster.h"
+#include "sim/process/simulation.h"
 #include "tools/cluster/process/reference_run.h"
 
 namespace slotlab::cluster {

@@ -158,7 +158,7 @@ void ProcessCluster::set_address(const std::string& node, const std::string& ip,
                                  std::uint16_t port) {
   Member& member = find_member(node);
   const auto setup = std::make_shared<ServerSetup>(*member.setup);  // save() shares the old one
-  setup->endpoint = state_->endpoints[find_fault_target(node)] = Endpoint{node, ip, port};
+  setup->endpoint = state_->endpoints[node_index(node)] = Endpoint{node, ip, port};
   member.setup = setup;
   member.ip = parse_ip_address(ip);
   simulation_.set_address(member.host, {port, get_bus_port(setup->endpoint)}, member.ip);
@@ -171,7 +171,7 @@ void ProcessCluster::move_node(const std::string& node, const std::string& forme
     const unsigned number = state_->new_addresses++;
     return set_address(node, fmt::format("127.1.{}.{}", number / 250, number % 250 + 1), port);
   }
-  const Endpoint target = state_->initial_endpoints[find_fault_target(former_holder)];
+  const Endpoint target = state_->initial_endpoints[node_index(former_holder)];
   const std::string holder = find_name(target.address());
   if (!holder.empty() && holder != node) move_node(holder);  // frees the address
   set_address(node, target.ip, target.port);

@@ -5,13 +5,11 @@
 #include <algorithm>
 #include <span>
 
+#include "models/operator/operator.h"
 #include "tools/cluster/serve/cluster_server.h"
-#include "tools/cluster/serve/node_json.h"
 
 namespace slotlab::serve {
 namespace {
-
-constexpr sim::Duration kStepTimeout = sim::seconds(70);  // above MIGRATE's default timeout, 60 s
 
 std::size_t find_operator(const ClusterServer& server, const std::string& name) {
   const std::vector<NamedOperator> operators = server.nodes().operators();
@@ -26,14 +24,14 @@ std::size_t find_operator(const ClusterServer& server, const std::string& name) 
 void step_once(ClusterServer& server, std::size_t position) {
   const oper::Operator& oper = *server.nodes().operators()[position].actor;
   const std::uint16_t before = oper.state().finished;  // the number of finished steps
-  const sim::Instant deadline = server.now() + kStepTimeout;
+  const sim::Instant deadline = server.now() + cluster::kCommandTimeout;
   while (oper.is_running() && oper.state().finished == before) {
     if (!oper.state().waiting && !server.nodes().step_operator(position)) {
       throw InputError(fmt::format("step {} is not enabled in the current state",
                                    oper.plan()[before].label.value));
     }
     if (server.now() >= deadline) throw InputError("timed out waiting for the step's reply");
-    if (oper.state().waiting) server.advance(sim::milliseconds(1));  // for a node's reply
+    if (oper.state().waiting) server.run_nodes_for(sim::milliseconds(1));  // for a node's reply
   }
 }
 
@@ -49,11 +47,11 @@ struct ActionExecutor {
   void operator()(const InjectFault& action) { server.inject(action.fault, action.port_state); }
   void operator()(const SetClock& action) { server.set_manual_clock(action.manual); }
   void operator()(const SetPace& action) { server.set_pace(action.time); }
-  void operator()(const Advance& action) { server.advance(action.time); }
+  void operator()(const Advance& action) { server.run_nodes_for(action.time); }
   void operator()(const Unblock&) { server.unblock(); }
 
   void operator()(const CommandFault& fault) {
-    server.add_fault(fault);
+    server.add_command_fault(fault);
     if (fault.kind == CommandFault::Kind::block) reply = nullptr;  // the reply is sent later
   }
 
@@ -80,7 +78,23 @@ struct ActionExecutor {
   }
 };
 
+const char* format_progress(oper::Progress progress) {
+  if (progress == oper::Progress::running) return "running";
+  if (progress == oper::Progress::done) return "done";
+  return progress == oper::Progress::refused ? "refused" : "aborted";
+}
+
 }  // namespace
+
+Json operator_to_json(const oper::Operator& oper) {
+  const oper::OperatorState& state = oper.state();
+  Json out = {{"finished", state.finished}};  // the number of finished steps
+  const bool has_next = state.finished < oper.plan().size();
+  out["next"] = has_next ? Json(oper.plan()[state.finished].label.value) : Json();
+  out["progress"] = format_progress(state.progress);
+  if (oper.is_refused()) out["error"] = oper.format_error();
+  return out;
+}
 
 Json apply_action(ClusterServer& server, const Action& action) {
   Json reply = {{"ok", true}};

@@ -8,7 +8,7 @@
 
 #include "sim/system/fault.h"
 #include "sim/time/instant.h"
-#include "tools/cluster/serve/transport.h"
+#include "tools/cluster/serve/node_backend.h"
 
 namespace slotlab::serve {
 
@@ -25,7 +25,7 @@ struct CommandFault {
   enum class Kind : std::uint8_t {
     reply,           // reply with `bytes`; the node does not receive the command
     delay,           // delay the reply by `delay`
-    truncate_reply,  // close the connection after `count` bytes of the reply
+    truncate_reply,  // close the connection after `byte_count` bytes of the reply
     drop_reply,      // close the connection instead of replying
     hang,            // never reply, and keep the connection open
     block,           // queue the command until Unblock
@@ -37,9 +37,9 @@ struct CommandFault {
   std::uint32_t times = 1;
   std::string bytes = {};
   sim::Duration delay = {};
-  std::size_t count = 0;
+  std::size_t byte_count = 0;
   std::uint64_t request_id = 0;  // for `block`: the control request that awaits the commands
-  bool fired = false;            // applied to at least one command
+  std::uint32_t applied = 0;     // the number of commands that it has affected so far
   bool operator==(const CommandFault&) const = default;
 };
 
@@ -93,6 +93,8 @@ struct FaultTrigger {
   Timing timing = Timing::before;
   bool operator==(const FaultTrigger&) const = default;
 };
+
+Json operator_to_json(const oper::Operator& oper);  // its progress, for control replies
 
 // Runs an action and returns its control reply, or null if the reply is sent later.
 // ERRORS: throws InputError if the action is not possible in the current state.

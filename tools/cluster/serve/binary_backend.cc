@@ -2,7 +2,6 @@
 // listens for it, so neither commands nor replies are rewritten.
 #include <utility>
 
-#include "sim/base/assert.h"
 #include "tools/cluster/serve/cluster_server.h"
 #include "tools/cluster/serve/operator_group.h"
 #include "tools/cluster/serve/reply_splitter.h"
@@ -13,7 +12,7 @@ namespace {
 using sim::process::StreamId;
 
 constexpr sim::Duration kUsualSetupTime = sim::seconds(2);  // virtual time for a server to start
-constexpr sim::Duration kLongSetupTime = sim::seconds(5);   // never ends ahead of the real clock
+constexpr sim::Duration kMaxSetupTime = sim::seconds(5);    // an upper bound of that time
 constexpr std::uint64_t kMaxCatchUpMs = 60'000;  // beyond this, a restart is faster than idling
 constexpr std::size_t kMaxSegmentBytes = std::size_t{256} << 10;  // a simulated socket's buffer
 
@@ -46,20 +45,15 @@ class BinaryBackend final : public NodeBackend {
   explicit BinaryBackend(const ClusterServerOptions& options)
       : options_(options), scenario_(make_binary_scenario(options)) {}
 
-  // Restoring a snapshot is faster than starting the servers, but also sets their clock back. A
-  // jump to `unix_time_ms` would trigger their timeouts, so they run idle until that time instead.
   void reset(std::optional<std::uint64_t> unix_time_ms) override {
-    const bool follows_clock = unix_time_ms && !options_.manual_clock;
-    const bool is_snapshot_old = follows_clock && *unix_time_ms > snapshot_ms_ + kMaxCatchUpMs;
-    if (cluster_ && !is_snapshot_old) {
-      cluster_->restore(*snapshot_);
+    if (unix_time_ms && !options_.manual_clock) {
+      reset_to_real_time(*unix_time_ms);
+    } else if (snapshot_) {
+      cluster_->restore(*snapshot_);  // faster than starting the servers again
     } else {
-      start(unix_time_ms, follows_clock ? kLongSetupTime : kUsualSetupTime);
+      start(unix_time_ms, kUsualSetupTime);
+      snapshot_ = cluster_->save();
     }
-    const bool is_behind = follows_clock && *unix_time_ms > read_clock_ms();
-    if (is_behind) cluster_->advance(sim::milliseconds(*unix_time_ms - read_clock_ms()));
-    if (is_behind || !snapshot_) snapshot_ = cluster_->save();  // shortens the next catch-up
-    snapshot_ms_ = read_clock_ms();
     session_ = {};
     operators_.emplace(scenario_, options_.dialect, *cluster_);
   }
@@ -76,8 +70,9 @@ class BinaryBackend final : public NodeBackend {
 
   void inject(const sim::Fault& fault) override {
     cluster_->inject(fault);
-    const std::size_t node = cluster_->find_fault_target(fault.actor);
-    if (fault.kind == sim::FaultKind::crash && fault.recovery) {
+    const std::size_t node = cluster_->node_index(fault.actor);
+    const bool is_restart = fault.kind == sim::FaultKind::crash && fault.recovery;
+    if (is_restart) {
       // Wait until the restarted server replies. Valkey 9.1 sleeps before it listens.
       cluster_->advance(kUsualSetupTime, [&] {
         return cluster_->status(fault.actor) != sim::Status::up ||
@@ -119,18 +114,6 @@ class BinaryBackend final : public NodeBackend {
     run_due_events();
   }
 
-  bool has_output() override {
-    collect_output();
-    return !session_.output.empty();
-  }
-
-  NodeOutput take_output() override {
-    SIM_ASSERT(!session_.output.empty());
-    NodeOutput oldest = std::move(session_.output.front());
-    session_.output.pop_front();
-    return oldest;
-  }
-
   std::vector<NamedOperator> operators() const override { return operators_->operators(); }
   bool step_operator(std::size_t position) override { return operators_->step(position); }
 
@@ -154,6 +137,20 @@ class BinaryBackend final : public NodeBackend {
   std::uint64_t read_clock_ms() const { return start_ms_ + cluster_->now().us / 1000; }
 
   void run_due_events() { cluster_->advance({}); }  // takes no virtual time
+
+  // Restored or newly started servers are behind `unix_time_ms`. A jump of their clock would
+  // trigger their timeouts, so they catch up by running idle.
+  void reset_to_real_time(std::uint64_t unix_time_ms) {
+    if (snapshot_ && unix_time_ms <= snapshot_ms_ + kMaxCatchUpMs) {
+      cluster_->restore(*snapshot_);
+    } else {
+      start(unix_time_ms, kMaxSetupTime);
+    }
+    if (unix_time_ms > read_clock_ms())
+      cluster_->advance(sim::milliseconds(unix_time_ms - read_clock_ms()));
+    snapshot_ = cluster_->save();  // a recent snapshot shortens the next catch-up
+    snapshot_ms_ = read_clock_ms();
+  }
 
   // The servers' clock begins `setup_time` early, to be near `unix_time_ms` when they are ready.
   void start(std::optional<std::uint64_t> unix_time_ms, sim::Duration setup_time) {
@@ -199,7 +196,7 @@ class BinaryBackend final : public NodeBackend {
     close(client.id);
   }
 
-  void collect_output() {  // appends the replies, closures and exits to `session_.output`
+  std::deque<NodeOutput>& collect_output() override {  // new replies, closures and exits
     operators_->deliver_replies();
     for (const StreamId stream : std::set(simulation().readable())) {  // a copy: read() erases
       if (session_.clients.contains(stream)) read(stream);
@@ -213,6 +210,7 @@ class BinaryBackend final : public NodeBackend {
     }
     while (options_.on_failure && session_.seen_failures < cluster_->failures().size())
       options_.on_failure(cluster_->failures()[session_.seen_failures++]);
+    return session_.output;
   }
 
   const ClusterServerOptions& options_;

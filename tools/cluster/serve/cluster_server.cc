@@ -16,7 +16,6 @@
 namespace slotlab::serve {
 namespace {
 
-constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // exceeds the usual MIGRATE timeout
 constexpr std::size_t kMaxLogEntries = 10'000;
 constexpr std::size_t kEventOverheadBytes = 32;  // in a trace file, mainly for the timestamp
 constexpr std::size_t kMaxLoggedArgs = 32;
@@ -108,46 +107,42 @@ void ClusterServer::record_event(sim::EventId event) {
 
 std::optional<sim::Instant> ClusterServer::next_due() const {
   std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : cluster_->next_due();
-  if (due) due = time_offset_ + (*due - cluster_origin_);
+  if (due) due = session_origin_ + (*due - cluster_origin_) + stopped_time_;
   if (delayed_.empty()) return due;
   const sim::Instant next_reply = delayed_.begin()->first;
   return due ? std::min(*due, next_reply) : next_reply;
 }
 
+void ClusterServer::send_due_replies() {
+  while (!delayed_.empty() && delayed_.begin()->first <= now()) {
+    const DelayedReply delayed = std::move(delayed_.extract(delayed_.begin()).mapped());
+    finish_command(delayed.client, delayed.bytes);
+  }
+}
+
 // Stops at each reply, so that its timestamp does not depend on how the caller divides up time.
-void ClusterServer::advance_to(sim::Instant time) {
-  while (true) {
-    while (!delayed_.empty() && delayed_.begin()->first <= now()) {
-      const DelayedReply delayed = std::move(delayed_.extract(delayed_.begin()).mapped());
-      finish_command(delayed.client, delayed.bytes);
-    }
+void ClusterServer::advance_until(sim::Instant end, bool runs_nodes) {
+  send_due_replies();
+  while (now() < end) {
     const sim::Instant before = now();
-    const sim::Instant stop = delayed_.empty() ? time : std::min(time, delayed_.begin()->first);
-    if (before >= stop) return;
-    if (!manual_clock_) {
-      cluster_->advance(stop - before, [this] { return nodes_->has_output(); });
-    }
-    const bool is_idle = !nodes_->has_output() && now() == before;
+    const sim::Instant stop = delayed_.empty() ? end : std::min(end, delayed_.begin()->first);
+    if (runs_nodes) cluster_->advance(stop - before, [this] { return nodes_->has_output(); });
+    // The clock of model nodes also stops if they have no pending timer.
+    const bool is_stopped = !nodes_->has_output() && now() == before;
+    if (is_stopped) stopped_time_ = stopped_time_ + (stop - before);  // now() becomes `stop`
     deliver_output();
-    // If the cluster's clock has not moved, the session clock advances alone.
-    if (is_idle) time_offset_ = time_offset_ + (stop - before);
+    send_due_replies();
   }
 }
 
 bool ClusterServer::settle() {
   const auto wait = [this](sim::Duration time) {
-    advance(time);
+    run_nodes_for(time);
     return true;
   };
   const sim::Duration timeout = sim::milliseconds(scenario().servers.node_timeout_ms);
   return cluster::await_quiescence(*cluster_, {.node_timeout = timeout, .advance = wait}) ==
          cluster::Quiescence::reached;
-}
-
-void ClusterServer::advance(sim::Duration time) {
-  const bool was_manual = std::exchange(manual_clock_, false);
-  advance_to(now() + time);
-  manual_clock_ = was_manual;
 }
 
 void ClusterServer::connect(ConnectionId id, std::size_t node) {
@@ -193,31 +188,29 @@ void ClusterServer::log_command(ConnectionId id, std::size_t node, const Args& a
   if (log_.size() > kMaxLogEntries) log_.pop_front();
 }
 
-// The client is looked up repeatedly, because a callback, a trigger or passing time can remove it.
 void ClusterServer::submit(ConnectionId id, Args args) {
   SIM_ASSERT(!clients_.at(id).busy && !args.empty());
   const std::size_t node = clients_.at(id).node;
   if (options_.admit_command && !options_.admit_command(node, args))
     return close_connection(id, /*abruptly=*/false);
-  log_command(id, node, args);
-  if (!clients_.contains(id)) return;
+  log_command(id, node, args);         // every admitted command gets a number
+  if (!clients_.contains(id)) return;  // admit_command() has restarted the node
   Client& client = clients_.at(id);
   client.busy = true;
   client.command_number = command_count_;
   client.command_name.assign(args.begin(), args.begin() + (args.size() > 1 ? 2 : 1));
-  if (!triggers_.empty()) {
-    fire_triggers(id);
-    if (!clients_.contains(id) || status(node) != sim::Status::up) return;
-  }
+  fire_triggers(id);
+  if (!clients_.contains(id)) return;           // a trigger has closed the connection
+  if (status(node) != sim::Status::up) return;  // a trigger has stopped the node; the client hangs
   if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
-  if (!clients_.contains(id)) return;
+  if (!clients_.contains(id)) return;  // the node has closed the connection in that time
   if (options_.prepare_command) options_.prepare_command(args);
   execute_or_intercept(id, client, std::move(args));
 }
 
 // A `reply` or `block` fault keeps the command from the node. Other faults apply in send_reply().
 void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args args) {
-  if (!client.fault) client.fault = take_fault(client.node, args[0]);
+  if (!client.fault) client.fault = take_fault(client.node, args[0]);  // a trigger's fault wins
   if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
     const std::string bytes = std::exchange(client.fault, std::nullopt)->bytes;
     log_reply(client, {.connection = id, .summary = bytes.substr(0, bytes.find("\r\n"))},
@@ -228,7 +221,7 @@ void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args a
     const CommandFault fault = *std::exchange(client.fault, std::nullopt);
     blocked_.push_back({.client = id, .args = std::move(args)});
     // The `block` control command gets its reply once the last command to block has arrived.
-    if (fault.times == 0)
+    if (fault.applied == fault.times)
       transport_.send_control_reply(fault.request_id, {{"ok", true}, {"blocked", blocked_.size()}});
     return;
   }
@@ -242,23 +235,17 @@ void ClusterServer::apply_pace(const Client& client, const Args& args) {
   const bool repeated =
       !seen_commands_.insert(name(client.node) + " " + protocol::format_quoted(args)).second;
   current_pace_ = repeated ? std::min(sim::Duration{current_pace_.us * 2}, kMaxPace) : pace_;
-  advance(current_pace_);
+  run_nodes_for(current_pace_);
 }
 
 void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
   if (equals_ignore_case(args[0], "SHUTDOWN") && has_model_nodes()) return shut_down(id, client);
-  std::vector<ScheduledTrigger*> midway;
-  for (ScheduledTrigger& entry : triggers_) {
-    const bool is_midway = entry.trigger.timing == FaultTrigger::Timing::midway;
-    if (is_midway && entry.trigger.command == client.command_number) midway.push_back(&entry);
-  }
-  const std::size_t keys_before = midway.empty() ? 0 : key_count();
-  // With a manual clock, MIGRATE needs time to finish. BLPOP needs another client's turn instead.
-  const bool advances_clock = manual_clock_ && !waits_for_clients(args[0]);
   client.awaiting_reply = true;
+  // With a manual clock, MIGRATE needs time to finish. BLPOP needs another client's turn instead.
+  if (manual_clock_ && !waits_for_clients(args[0]))
+    return execute_with_manual_clock(id, client, std::move(args));
   nodes_->submit(id, client.node, std::move(args));
   deliver_output();
-  if (advances_clock) run_until_reply(id, std::move(midway), keys_before);
 }
 
 std::size_t ClusterServer::key_count() const {
@@ -267,17 +254,20 @@ std::size_t ClusterServer::key_count() const {
   return count;
 }
 
-// Advances a manual clock until a blocking command, such as MIGRATE, completes. Fires the `midway`
-// triggers once a key has been copied, that is, once the nodes have more keys than `keys_before`.
-void ClusterServer::run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway,
-                                    std::size_t keys_before) {
-  const sim::Instant deadline = now() + kCommandTimeout;
+// Runs the nodes until the command completes. Its `midway` triggers, which need the manual clock,
+// fire once MIGRATE has copied a key, that is, once the nodes have more keys than before.
+void ClusterServer::execute_with_manual_clock(ConnectionId id, const Client& client, Args args) {
+  std::vector<ScheduledTrigger*> midway;
+  for (ScheduledTrigger& entry : triggers_) {
+    if (entry.trigger.command != client.command_number) continue;
+    if (entry.trigger.timing == FaultTrigger::Timing::midway) midway.push_back(&entry);
+  }
+  const std::size_t keys_before = midway.empty() ? 0 : key_count();
+  nodes_->submit(id, client.node, std::move(args));
+  deliver_output();
+  const sim::Instant deadline = now() + cluster::kCommandTimeout;
   const auto is_midway = [&] { return !midway.empty() && key_count() > keys_before; };
-  const auto is_pending = [&] {
-    const auto it = clients_.find(id);
-    return it != clients_.end() && it->second.awaiting_reply;
-  };
-  while (is_pending() && now() < deadline) {
+  while (clients_.contains(id) && clients_.at(id).awaiting_reply && now() < deadline) {
     cluster_->advance(deadline - now(), [&] { return nodes_->has_output() || is_midway(); });
     if (is_midway()) {
       for (ScheduledTrigger* entry : std::exchange(midway, {})) fire(*entry, id);
@@ -291,11 +281,15 @@ void ClusterServer::run_until_reply(ConnectionId id, std::vector<ScheduledTrigge
 void ClusterServer::deliver_output() {
   using Kind = NodeOutput::Kind;
   while (nodes_->has_output()) {
-    NodeOutput output = nodes_->take_output();
-    if (output.kind == Kind::exit) transport_.set_port_state(output.node, PortState::refusing);
+    std::deque<NodeOutput>& queue = nodes_->collect_output();
+    NodeOutput output = std::move(queue.front());
+    queue.pop_front();
     const auto it = clients_.find(output.connection);
-    if (it == clients_.end()) continue;  // the client has disconnected
-    if (output.kind == Kind::reply) {
+    if (output.kind == Kind::exit) {
+      transport_.set_port_state(output.node, PortState::refusing);
+    } else if (it == clients_.end()) {
+      continue;  // the client has disconnected
+    } else if (output.kind == Kind::reply) {
       send_reply(it->second, std::move(output));
     } else if (output.kind == Kind::push) {
       send_push(it->second, output);
@@ -329,7 +323,7 @@ void ClusterServer::send_reply(Client& client, NodeOutput reply) {
     return;
   }
   if (fault->kind == CommandFault::Kind::truncate_reply) {
-    transport_.write(id, std::string_view(bytes).substr(0, fault->count));
+    transport_.write(id, std::string_view(bytes).substr(0, fault->byte_count));
   }
   close_connection(id, /*abruptly=*/false);  // for truncate_reply and drop_reply
 }
@@ -344,6 +338,7 @@ void ClusterServer::log_reply(const Client& client, const NodeOutput& output, bo
   entry.reply = truncate_for_log(reply);
   entry.injected = injected;
   entry.is_unmodelled = output.is_unmodelled;
+  if (options_.on_reply && !reply.empty()) options_.on_reply(entry);
 }
 
 void ClusterServer::record_reply(ConnectionId id, const Client& client, const std::string& reply) {
@@ -381,8 +376,8 @@ void ClusterServer::reset() {
     close_connections(node);
     transport_.set_port_state(node, PortState::open);
   }
-  time_offset_ = now();
-  pace_ = current_pace_ = {};
+  session_origin_ = now();
+  stopped_time_ = pace_ = current_pace_ = {};
   seen_commands_.clear();
   command_count_ = 0;
   pending_disconnects_.clear();

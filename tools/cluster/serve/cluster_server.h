@@ -2,8 +2,8 @@
 // clock: the caller supplies commands and the current time. A session is therefore a sequence of
 // timestamped inputs, and the same sequence produces the same replies.
 //
-// There are two clocks. The session clock, now(), follows advance_to(). The nodes' clock follows
-// it, unless it is manual: it then moves only by advance(), by set_pace(), or to finish a command.
+// Session time, now(), is the time for which the nodes have run plus the time for which their clock
+// was stopped. A manual clock is stopped, except in run_nodes_for() and during commands.
 //
 // Each connection has at most one command in progress. Submit the next one when is_ready().
 // With binaries, the threading rules and errors of sim::process::Simulation apply.
@@ -33,6 +33,19 @@ namespace slotlab::serve {
 
 using protocol::Args;
 
+// An entry of the command log. Long arguments and argument lists are truncated, and passwords
+// are redacted.
+struct LogEntry {
+  std::uint64_t number = 0;
+  sim::Instant at;
+  std::size_t node = 0;
+  ConnectionId connection = 0;
+  Args args;
+  std::string reply;           // one line; empty until there is a reply
+  bool injected = false;       // the reply came from a fault, not from the node
+  bool is_unmodelled = false;  // a model node has rejected what a server would execute
+};
+
 struct ClusterServerOptions {
   scenario::Scenario scenario;  // the result of prepare_for_serving()
   std::string dialect = {};     // default: the scenario's first dialect
@@ -45,6 +58,7 @@ struct ClusterServerOptions {
   std::function<bool(std::size_t node, const Args&)> admit_command = {};
   // Optional. Called just before a command is executed, after its FaultTriggers have fired.
   std::function<void(const Args&)> prepare_command = {};
+  std::function<void(const LogEntry&)> on_reply = {};  // optional; even if a fault drops the reply
   // Returns the Unix time in ms, which sets the nodes' clocks at the start and at each reset(). If
   // it is unset, the clocks start on a fixed date.
   std::function<std::uint64_t()> wall_clock = {};
@@ -59,19 +73,6 @@ struct ClusterServerOptions {
 // and expectations.
 scenario::Scenario prepare_for_serving(scenario::Scenario scenario);
 
-// An entry of the command log. Long arguments and argument lists are truncated, and passwords
-// are redacted.
-struct LogEntry {
-  std::uint64_t number = 0;
-  sim::Instant at;
-  std::size_t node = 0;
-  ConnectionId connection = 0;
-  Args args;
-  std::string reply;           // one line; empty until there is a reply
-  bool injected = false;       // the reply came from a fault, not from the node
-  bool is_unmodelled = false;  // see protocol::Reply
-};
-
 // A scheduled fault that has not been injected.
 struct UnfiredFault {
   std::string text;      // the fault and the reason: "at 9 crash A: command 9 was never sent"
@@ -82,11 +83,13 @@ class ClusterServer {
  public:
   ClusterServer(ClusterServerOptions options, Transport& transport);
 
-  void advance_to(sim::Instant time);  // the session clock continues across reset()
-  void advance(sim::Duration time);    // advances the cluster even if the clock is manual
-  bool settle();                       // see cluster::await_quiescence(); false if it gives up
-  sim::Instant now() const { return time_offset_ + (cluster_->now() - cluster_origin_); }
-  std::optional<sim::Instant> next_due() const;  // when advance_to() next has work to do
+  void advance_session_to(sim::Instant time) { advance_until(time, /*runs_nodes=*/!manual_clock_); }
+  void run_nodes_for(sim::Duration time) { advance_until(now() + time, /*runs_nodes=*/true); }
+  bool settle();  // runs the nodes until they are quiescent; false if they never are
+  sim::Instant now() const {
+    return session_origin_ + (cluster_->now() - cluster_origin_) + stopped_time_;
+  }
+  std::optional<sim::Instant> next_due() const;  // of the next timer or delayed reply
   void set_manual_clock(bool on) { manual_clock_ = on; }
   // Sets the time that elapses per command when the clock is manual. A repeated command indicates
   // polling, so each repetition doubles the time, up to one second.
@@ -98,11 +101,13 @@ class ClusterServer {
   void submit(ConnectionId id, Args args);  // REQUIRES: is_ready(id)
   void disconnect(ConnectionId id);         // the client closed the connection
 
-  // Injects a fault into the cluster and applies its effect to the clients' connections. After a
+  // Injects a fault now, as in "crash A", and applies its effect to the connections. After a
   // crash, the node's port is in `port_state`; `open` leaves connections hanging.
   // ERRORS: throws cluster::FaultError.
   void inject(const sim::Fault& fault, PortState port_state = PortState::refusing);
-  void add_fault(CommandFault fault) { faults_.push_back(std::move(fault)); }
+  // Disturbs a node's next commands of some name, as in "next A GET delay 300ms".
+  void add_command_fault(CommandFault fault) { faults_.push_back(std::move(fault)); }
+  // Schedules an action for the arrival of the nth command, as in "at 9 crash A".
   // ERRORS: throws InputError if the trigger's command has already arrived.
   void add_trigger(FaultTrigger trigger);
   void unblock();  // executes the commands that a `block` fault holds for running nodes, in order
@@ -153,23 +158,28 @@ class ClusterServer {
   };
 
   void start();
-  void apply_pace(const Client& client, const Args& args);
-  void fire(ScheduledTrigger& scheduled, ConnectionId id);  // `id` has sent the trigger's command
-  void fail_command(ConnectionId id, CommandFault::Kind kind);
-  void shut_down(ConnectionId id, Client& client);  // executes SHUTDOWN as a crash
-  void remove_client(ConnectionId id);
-  void resume_clients(std::size_t node);  // after a pause of the node
-  void fire_triggers(ConnectionId id);    // those of the command that `id` has just sent
+  void advance_until(sim::Instant end, bool runs_nodes);
+  void send_due_replies();  // those that a `delay` fault has held back
+
+  void fire_triggers(ConnectionId id);  // those of the command that `id` has just sent
+  void fire(ScheduledTrigger& scheduled, ConnectionId id);
+  void disturb_current_command(ConnectionId id, CommandFault::Kind kind);  // "at 5 drop-reply"
   std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
+  void shut_down(ConnectionId id, Client& client);  // executes SHUTDOWN as a crash
+  void resume_clients(std::size_t node);            // after a pause of the node
+
+  // The path of a command and of its reply, in order.
+  void apply_pace(const Client& client, const Args& args);
   void execute_or_intercept(ConnectionId id, Client& client, Args args);
   void execute(ConnectionId id, Client& client, Args args);
-  // Fires the `midway` triggers once key_count() exceeds `keys`: MIGRATE has then copied a key.
-  void run_until_reply(ConnectionId id, std::vector<ScheduledTrigger*> midway, std::size_t keys);
-  std::size_t key_count() const;  // summed over all nodes
-  void deliver_output();          // passes the nodes' replies, pushes and closures to the clients
+  void execute_with_manual_clock(ConnectionId id, const Client& client, Args args);
+  void deliver_output();  // passes the nodes' replies, pushes and closures to the clients
   void send_reply(Client& client, NodeOutput reply);
   void send_push(const Client& client, const NodeOutput& push);
   void finish_command(ConnectionId id, std::string_view bytes);
+
+  std::size_t key_count() const;  // summed over all nodes
+  void remove_client(ConnectionId id);
   void close_connection(ConnectionId id, bool abruptly);
   void close_connections(std::size_t node);
   void log_command(ConnectionId id, std::size_t node, const Args& args);
@@ -181,8 +191,8 @@ class ClusterServer {
   Transport& transport_;
   std::unique_ptr<NodeBackend> nodes_;
   cluster::Cluster* cluster_ = nullptr;
-  sim::Instant cluster_origin_;  // cluster time in the initial state
-  sim::Instant time_offset_;     // session time at `cluster_origin_`
+  sim::Instant session_origin_, cluster_origin_;  // now() and the nodes' clock at the last reset
+  sim::Duration stopped_time_;  // the session time since then in which the nodes did not run
   std::vector<std::uint64_t> start_times_;
   bool manual_clock_ = false;
   sim::Duration pace_, current_pace_;    // as given to set_pace(), and after doubling

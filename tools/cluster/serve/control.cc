@@ -1,11 +1,71 @@
 #include "tools/cluster/serve/control.h"
 
+#include "models/protocol/server_text.h"
 #include "sim/base/text.h"
 #include "tools/cluster/serve/control_syntax.h"
-#include "tools/cluster/serve/node_json.h"
 
 namespace slotlab::serve {
 namespace {
+
+using NamesById = std::map<std::string, std::string>;
+
+std::string find_node_name(const NamesById& names, const std::string& id) {
+  return names.contains(id) ? names.at(id) : id;
+}
+
+Json open_slots_to_json(const std::vector<protocol::OpenSlot>& slots, const NamesById& names) {
+  Json out = Json::object();
+  for (const protocol::OpenSlot& open : slots)
+    out[std::to_string(open.slot)] = find_node_name(names, open.id);
+  return out;
+}
+
+Json owners_to_json(const properties::LocalView& view, const NamesById& names) {
+  std::map<std::string, std::string> owners;
+  for (const protocol::NodeLine& line : view.nodes) {
+    for (const protocol::SlotRange& range : line.slots) {
+      std::string& text = owners[find_node_name(names, line.id)];
+      text += (text.empty() ? "" : ",") + protocol::format_slot_range(range);
+    }
+  }
+  return owners;
+}
+
+Json view_to_json(const properties::LocalView& view, const NamesById& names) {
+  const protocol::NodeLine& myself = view.myself();
+  return {
+      {"id", myself.id},
+      {"role", myself.replica ? "replica" : "master"},
+      {"master", myself.master_id.empty() ? Json() : Json(find_node_name(names, myself.master_id))},
+      {"epoch", myself.epoch},
+      {"cluster_state", view.state_ok ? "ok" : "fail"},
+      {"owners", owners_to_json(view, names)},
+      {"migrating", open_slots_to_json(myself.migrating, names)},
+      {"importing", open_slots_to_json(myself.importing, names)}};
+}
+
+Json nodes_to_json(const ClusterServer& server) {
+  const std::vector<properties::NodeSnapshot> nodes = server.cluster().snapshot().nodes;
+  NamesById names;  // has both the initial and the current ID of each node
+  for (const protocol::Identity& node : server.list_identities()) names[node.id] = node.name;
+  for (const properties::NodeSnapshot& node : nodes) {
+    if (node.view) names[node.view->myself().id] = node.name;
+  }
+  Json out = Json::object();
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    Json entry = {{"address", server.cluster().endpoints()[i].address()},
+                  {"status", cluster::format_status(server.status(i))}};
+    if (nodes[i].view) {
+      entry.update(view_to_json(*nodes[i].view, names));
+      const bool can_count_keys = server.has_model_nodes() || server.status(i) == sim::Status::up;
+      entry["keys"] = can_count_keys ? Json(server.nodes().count_keys(i)) : Json();
+    } else {
+      entry["error"] = nodes[i].error;
+    }
+    out[nodes[i].name] = std::move(entry);
+  }
+  return out;
+}
 
 Json make_log_reply(const ClusterServer& server, const std::string& node) {
   Json entries = Json::array();
@@ -37,17 +97,11 @@ Json make_state_reply(const ClusterServer& server) {
 }
 
 Json run_session_command(ClusterServer& server, const SessionCommand& command) {
-  switch (command.kind) {
-    case SessionCommand::Kind::log:
-      return make_log_reply(server, command.node);
-    case SessionCommand::Kind::state:
-      return make_state_reply(server);
-    case SessionCommand::Kind::help:
-      return {{"ok", true}, {"help", format_control_help()}};
-    case SessionCommand::Kind::reset:
-      server.reset();
-      break;
-  }
+  using Kind = SessionCommand::Kind;
+  if (command.kind == Kind::log) return make_log_reply(server, command.node);
+  if (command.kind == Kind::state) return make_state_reply(server);
+  if (command.kind == Kind::help) return {{"ok", true}, {"help", format_control_help()}};
+  server.reset();
   return {{"ok", true}};
 }
 
@@ -65,31 +119,19 @@ Json run_control_request(ClusterServer& server, std::uint64_t request_id, Contro
 
 }  // namespace
 
-void execute_control_line(ClusterServer& server, Transport& transport, std::uint64_t request_id,
-                          std::string_view line) {
-  Args args;
+Json execute_control(ClusterServer& server, std::uint64_t request_id, const ControlInput& input) {
   try {
-    args = split_control_line(line);
-  } catch (const InputError& error) {
-    return transport.send_control_reply(request_id, {{"error", error.what()}});
-  }
-  if (!args.empty()) execute_control(server, transport, request_id, args);
-}
-
-void execute_control(ClusterServer& server, Transport& transport, std::uint64_t request_id,
-                     const Args& args) {
-  server.record_event({.kind = sim::EventKind::control, .args = args});
-  Json reply;
-  try {
-    reply = run_control_request(server, request_id,
-                                parse_control_request(args, server.cluster().endpoints()));
+    const auto* line = std::get_if<std::string_view>(&input);
+    const Args args = line != nullptr ? split_control_line(*line) : std::get<Args>(input);
+    if (args.empty()) return nullptr;
+    server.record_event({.kind = sim::EventKind::control, .args = args});
+    const ControlRequest request = parse_control_request(args, server.cluster().endpoints());
+    return run_control_request(server, request_id, request);
   } catch (const sim::process::SimulationError&) {
     throw;  // Not an error of the request: the simulated cluster is no longer usable.
   } catch (const InputError& error) {
-    reply = {{"error", error.what()}};
+    return {{"error", error.what()}};
   }
-  // A null reply means that the action sends its reply later, once it has taken effect.
-  if (!reply.is_null()) transport.send_control_reply(request_id, reply);
 }
 
 }  // namespace slotlab::serve

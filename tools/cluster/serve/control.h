@@ -10,11 +10,10 @@
 
 namespace slotlab::serve {
 
-// Executes a request. Replies through Transport::send_control_reply(), immediately or later.
-void execute_control(ClusterServer& server, Transport& transport, std::uint64_t request_id,
-                     const Args& args);
-// Like execute_control(), for a request that is not yet split into arguments. Ignores a blank line.
-void execute_control_line(ClusterServer& server, Transport& transport, std::uint64_t request_id,
-                          std::string_view line);
+using ControlInput = std::variant<std::string_view, Args>;  // a line, or its arguments
+
+// Executes a request and returns its reply. Returns null for a blank line, and if the reply is sent
+// later, through Transport::send_control_reply().
+Json execute_control(ClusterServer& server, std::uint64_t request_id, const ControlInput& input);
 
 }  // namespace slotlab::serve

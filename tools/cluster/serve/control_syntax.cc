@@ -126,7 +126,7 @@ ControlRequest parse_next(ArgReader& args) {
     fault.kind = CommandFault::Kind::drop_reply;
   } else if (args.consume("truncate-reply")) {
     fault.kind = CommandFault::Kind::truncate_reply;
-    fault.count = args.read_count("a number of bytes");
+    fault.byte_count = args.read_count("a number of bytes");
   } else {
     throw InputError("expected reply, delay, hang, drop-reply or truncate-reply");
   }
@@ -222,7 +222,8 @@ Args format_effect(const CommandFault& fault) {
   using Kind = CommandFault::Kind;
   if (fault.kind == Kind::reply) return {"reply", fault.bytes};
   if (fault.kind == Kind::delay) return {"delay", sim::to_text(fault.delay)};
-  if (fault.kind == Kind::truncate_reply) return {"truncate-reply", std::to_string(fault.count)};
+  if (fault.kind == Kind::truncate_reply)
+    return {"truncate-reply", std::to_string(fault.byte_count)};
   if (fault.kind == Kind::drop_reply) return {"drop-reply"};
   return {fault.kind == Kind::hang ? "hang" : "close"};
 }

@@ -1,6 +1,5 @@
 // The NodeBackend that executes the commands of real clients on model nodes.
 #include "models/operator/operator.h"
-#include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "tools/cluster/serve/cluster_server.h"
 
@@ -68,15 +67,10 @@ class ModelBackend final : public NodeBackend {
     cluster_->post(cluster_->nodes()[node], std::move(closed));
   }
 
-  bool has_output() override { return !output_.empty() || cluster_->has_events(); }
-
-  NodeOutput take_output() override {
+  std::deque<NodeOutput>& collect_output() override {
     for (const cluster::ClientEvent& event : cluster_->take_events())
       output_.push_back(serialize(event));
-    SIM_ASSERT(!output_.empty());
-    NodeOutput oldest = std::move(output_.front());
-    output_.pop_front();
-    return oldest;
+    return output_;
   }
 
   std::vector<NamedOperator> operators() const override {

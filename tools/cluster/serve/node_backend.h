@@ -3,6 +3,7 @@
 // resulting bytes. Nodes and operators are identified by their positions in the scenario.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,7 +33,7 @@ struct NodeOutput {
   std::string bytes = {};
   std::string summary = {};    // of `bytes`, for the log
   std::size_t node = 0;        // for Kind::exit
-  bool is_unmodelled = false;  // see protocol::Reply
+  bool is_unmodelled = false;  // a model node has rejected what a server would execute
 };
 
 struct NamedOperator {
@@ -58,8 +59,9 @@ class NodeBackend {
   // submit() and disconnect() take no virtual time. REQUIRES: the node is up.
   virtual void submit(ConnectionId id, std::size_t node, protocol::Args args) = 0;
   virtual void disconnect(ConnectionId id, std::size_t node) = 0;
-  virtual bool has_output() = 0;         // may be used in the predicate of Cluster::advance()
-  virtual NodeOutput take_output() = 0;  // the oldest. REQUIRES: has_output()
+  // Returns the queue of output, oldest first. May be used in the predicate of Cluster::advance().
+  virtual std::deque<NodeOutput>& collect_output() = 0;
+  bool has_output() { return !collect_output().empty(); }
 
   virtual std::vector<NamedOperator> operators() const = 0;
   // Makes an operator send its next command. Returns false if it is blocked or has ended.

@@ -13,7 +13,6 @@
 namespace slotlab::serve {
 namespace {
 
-constexpr const char* kDefaultListenIp = "127.0.0.1";
 constexpr int kMaxListenAttempts = 20;
 
 // Returns a loopback port that is currently free, as is its cluster bus port (port + 10000).
@@ -62,6 +61,8 @@ std::vector<Port> try_open_ports(boost::asio::io_context& io, const std::vector<
   return ports;
 }
 
+}  // namespace
+
 std::vector<Port> open_ports(boost::asio::io_context& io, const std::vector<std::string>& ips,
                              std::uint16_t first) {
   for (int attempt = 1;; ++attempt) {
@@ -72,21 +73,6 @@ std::vector<Port> open_ports(boost::asio::io_context& io, const std::vector<std:
       if (first != 0 || attempt == kMaxListenAttempts) throw;
     }
   }
-}
-
-}  // namespace
-
-std::vector<Port> listen_for_nodes(boost::asio::io_context& io,
-                                   const std::vector<scenario::NodeSpec>& nodes,
-                                   std::uint16_t first) {
-  std::vector<std::string> ips;
-  for (const scenario::NodeSpec& node : nodes)
-    ips.push_back(node.ip.empty() ? kDefaultListenIp : node.ip);
-  return open_ports(io, ips, first);
-}
-
-Port listen_for_control(boost::asio::io_context& io, std::uint16_t number) {
-  return std::move(open_ports(io, {kDefaultListenIp}, number).front());
 }
 
 }  // namespace slotlab::serve

@@ -1,5 +1,3 @@
-// run() calls poll() until the program ends. While the program sleeps, that calls try_skip_sleep().
-// Otherwise sample_activity() finds out whether it is waiting or busy; see program_runner.h.
 #include "tools/cluster/serve/program_runner.h"
 
 #include <algorithm>
@@ -15,6 +13,10 @@ constexpr sim::Duration kSampleInterval = sim::milliseconds(4);  // between read
 constexpr sim::Duration kWaitingSampleInterval = sim::milliseconds(25);  // while `is_waiting_`
 constexpr sim::Duration kMaxCpuDuringSleep = sim::milliseconds(50);      // more counts as computing
 constexpr unsigned kIdleSamples = 2;  // one sample can miss threads that wake each other
+
+sim::Duration measure_since(std::uint64_t start_us) {
+  return sim::microseconds(os::monotonic_us() - start_us);
+}
 
 }  // namespace
 
@@ -42,14 +44,14 @@ void ProgramRunner::kill() {
   process_.kill();
 }
 
-// Stores each sleep of the program in `sleep_`, where poll() finds it and calls try_skip_sleep().
+// Stores each sleep of the program in `sleep_`, where run() finds it and calls try_skip_sleep().
 void ProgramRunner::intercept_sleeps() {
   sleep_event_.async_wait(kReadable, [this](auto error) {
     if (error || killed_ || interceptor_.has_child_exited()) return;
     if (const auto sleep = interceptor_.next()) {
       if (sleep_) stop_skipping_sleeps();  // two threads sleep at once
       if (skips_sleeps_) {
-        sleep_ = sleep;
+        sleep_ = PendingSleep{*sleep};
       } else {
         interceptor_.release(*sleep);  // it takes real time
       }
@@ -61,64 +63,64 @@ void ProgramRunner::intercept_sleeps() {
 // Lets the pending sleep and all later ones take real time.
 void ProgramRunner::stop_skipping_sleeps() {
   skips_sleeps_ = false;
-  sleep_cpu_time_.reset();
-  interceptor_.release(*std::exchange(sleep_, std::nullopt));
+  interceptor_.release(std::exchange(sleep_, std::nullopt)->call);
+}
+
+bool ProgramRunner::handle_input_in_sleep() {
+  io_.poll();  // its handlers may call end_wait(), stop_skipping_sleeps() or kill()
+  return sleep_ && !killed_ && !exited_;
 }
 
 // Completes the pending sleep at once, but only when no other thread or process of the program is
 // runnable. A shell, for example, may not yet have begun to wait for its `sleep` child.
-void ProgramRunner::try_skip_sleep() {
-  // The first attempt handles the input that was sent before the sleep, and only then marks the
-  // sleep as begun. Any io_.poll() may end the sleep or the program, hence the is_sleeping() tests.
-  if (!has_sleep_begun()) io_.poll();
+sim::Duration ProgramRunner::try_skip_sleep() {
+  const std::uint64_t start = os::monotonic_us();
+  if (!handle_input_in_sleep()) return {};
+  sleep_->is_earlier_input_handled = true;
   const os::ChildProcess::Activity activity = process_.read_activity();
-  if (!is_sleeping()) return;
-  if (!has_sleep_begun()) sleep_cpu_time_ = activity.cpu_time;
-  const bool is_computing = activity.cpu_time.us > sleep_cpu_time_->us + kMaxCpuDuringSleep.us;
-  if (is_computing) return stop_skipping_sleeps();
-  if (activity.is_runnable) return;
-  io_.poll();  // Input that arrives now is from another thread; end_wait() then stops the skipping.
-  if (!is_sleeping()) return;
-  const os::SleepInterceptor::Sleep sleep = *std::exchange(sleep_, std::nullopt);
-  sleep_cpu_time_.reset();
+  if (!sleep_->initial_cpu_time) sleep_->initial_cpu_time = activity.cpu_time;
+  if (activity.cpu_time > *sleep_->initial_cpu_time + kMaxCpuDuringSleep) {
+    stop_skipping_sleeps();  // another thread computes
+  } else if (activity.is_runnable) {
+    io_.run_one_for(boost::asio::chrono::milliseconds(1));  // run() then tries again
+    return {};                           // the runnable thread may be starved of CPU
+  } else if (handle_input_in_sleep()) {  // a thread may have sent some just before it blocked
+    complete_sleep();
+  }
+  return std::min(measure_since(start), kSampleInterval);
+}
+
+void ProgramRunner::complete_sleep() {
+  const os::SleepInterceptor::Sleep sleep = std::exchange(sleep_, std::nullopt)->call;
   end_wait();  // reports a real wait that preceded the sleep
-  options_.on_wait(sleep.time, /*is_real=*/false);
+  options_.on_sleep(sleep.time);
   flush_();
   interceptor_.complete(sleep);  // the program's call returns now
 }
 
 void ProgramRunner::report_real_wait() {
-  const std::uint64_t now = os::monotonic_us();
-  const sim::Duration waited = sim::microseconds(now - wait_start_us_);
-  wait_start_us_ = now;
-  options_.on_wait(waited, /*is_real=*/true);
+  const sim::Duration waited = measure_since(wait_start_us_);
+  wait_start_us_ += waited.us;
+  options_.on_real_wait(waited);
 }
 
 void ProgramRunner::end_wait() {
-  if (has_sleep_begun()) stop_skipping_sleeps();  // the program has sent input during a sleep
+  if (sleep_ && sleep_->is_earlier_input_handled) stop_skipping_sleeps();  // another thread sends
   if (std::exchange(is_waiting_, false) && !killed_) report_real_wait();
   idle_samples_ = 0;
   busy_time_ = {};
   wait_start_us_ = os::monotonic_us();
 }
 
-// Handles an event or samples the program's threads. Returns the time that counts towards the
-// timeout, which excludes time in which the program or Slotlab is starved of CPU.
-sim::Duration ProgramRunner::poll() {
+// Handles the next event, or samples the program's threads if none arrives in time.
+sim::Duration ProgramRunner::await_event() {
   const std::uint64_t start = os::monotonic_us();
-  const auto measure_elapsed = [start] { return sim::microseconds(os::monotonic_us() - start); };
-  if (sleep_) {
-    try_skip_sleep();
-    if (!sleep_) return std::min(measure_elapsed(), kSampleInterval);
-    io_.run_one_for(boost::asio::chrono::milliseconds(1));  // a thread still runs; retry soon
-    return {};
-  }
   const sim::Duration interval = is_waiting_ ? kWaitingSampleInterval : kSampleInterval;
   // A command postpones the next sample. Printed text does not: a program may log while it waits.
   const std::uint64_t due = std::max(wait_start_us_, sampled_us_) + interval.us;
   const sim::Duration remaining = sim::microseconds(due > start ? due - start : 0);
   const bool had_event = io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0;
-  return had_event ? std::min(measure_elapsed(), remaining) : sample_activity(remaining);
+  return had_event ? std::min(measure_since(start), remaining) : sample_activity(remaining);
 }
 
 // Updates `is_waiting_`. Returns `waited` if the program is idle, or else the CPU time it used.
@@ -136,6 +138,7 @@ sim::Duration ProgramRunner::sample_activity(sim::Duration waited) {
   sampled_us_ = os::monotonic_us();
   if (is_waiting_ && is_idle) busy_time_ = {};
   if (is_idle) return waited;
+  // Commands may have postponed this sample, and their time has been counted, so cap the growth.
   const sim::Duration growth{cpu_time_ > previous ? cpu_time_.us - previous.us : 0};
   const sim::Duration used = std::min(growth, kWaitingSampleInterval);
   busy_time_ = busy_time_ + used;
@@ -148,7 +151,7 @@ ProgramResult ProgramRunner::run(const std::atomic<bool>* interrupt) {
   std::uint64_t progress = options_.count_progress();
   while (!exited_ && !killed_ && elapsed < options_.timeout) {
     if (interrupt != nullptr && *interrupt) break;
-    elapsed = elapsed + poll();
+    elapsed = elapsed + (sleep_ ? try_skip_sleep() : await_event());
     const std::uint64_t new_progress = options_.count_progress();
     if (new_progress != progress) elapsed = {};  // progress restarts the timeout
     progress = new_progress;
@@ -161,7 +164,7 @@ ProgramResult ProgramRunner::finish() {
   ProgramResult result{.outcome = exited_ ? Outcome::exited : Outcome::timed_out};
   if (killed_) result.outcome = Outcome::killed;
   kill();  // also ends its background processes
-  result.cpu_time = busy_time_;
+  result.busy_time = busy_time_;
   result.status = process_.wait();
   result.output = output_.finish();
   exit_event_.close();

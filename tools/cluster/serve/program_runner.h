@@ -1,10 +1,11 @@
 // Runs a real program, such as redis-cli, in the event loop of a SocketFrontend. The time for which
-// it waits must also pass in the cluster, so it is reported to ProgramOptions::on_wait().
+// it waits must also pass in the cluster, so it is reported to the callbacks in ProgramOptions.
 // The program is in one of three states:
 //   sleeping  It has called sleep(). The call is intercepted, reported and ended at once, so that
 //             `sleep 5` takes no real time.
 //   waiting   No thread is runnable, as during a timer of Go or Java. These check the real clock,
-//             so the wait cannot be shortened. The real time that passes is reported.
+//             so the wait cannot be shortened. The real time that passes is reported, until the
+//             program sends input or sleeps. Waking up without doing either does not end it.
 //   busy      Otherwise. Nothing is reported.
 // If another thread sends, computes or sleeps during a sleep, the sleep may be a timeout for that
 // thread, and must not end early. From then on, all sleeps take real time.
@@ -28,7 +29,7 @@ class ProgramRunner {
   ProgramRunner(boost::asio::io_context& io, const ProgramOptions& options,
                 std::function<void()> flush);
 
-  // Runs the event loop until the program has ended. `interrupt` may be null.
+  // Runs the event loop until the program has ended. `interrupt`, if set, acts as a timeout.
   // ERRORS: throws InputError if the program cannot be executed.
   ProgramResult run(const std::atomic<bool>* interrupt);
   // Call before handling input from the program. Ends its current wait, if any.
@@ -36,12 +37,20 @@ class ProgramRunner {
   void kill();
 
  private:
+  struct PendingSleep {
+    os::SleepInterceptor::Sleep call;
+    bool is_earlier_input_handled = false;  // any further input is then from another thread
+    std::optional<sim::Duration> initial_cpu_time = {};  // its growth reveals a computing thread
+  };
+
   void intercept_sleeps();
-  void try_skip_sleep();
+  bool handle_input_in_sleep();  // returns false if that has ended the sleep or the program
+  void complete_sleep();
   void stop_skipping_sleeps();
-  bool is_sleeping() const { return sleep_ && !killed_ && !exited_; }
-  bool has_sleep_begun() const { return sleep_cpu_time_.has_value(); }
-  sim::Duration poll();
+  // These three return the time that counts towards the timeout. They leave out the time in which
+  // the program or Slotlab is starved of CPU, so that a loaded machine causes no timeout.
+  sim::Duration try_skip_sleep();
+  sim::Duration await_event();
   sim::Duration sample_activity(sim::Duration waited);
   void report_real_wait();
   ProgramResult finish();
@@ -53,10 +62,7 @@ class ProgramRunner {
   ProgramOutput output_;
   os::ChildProcess process_;
   boost::asio::posix::stream_descriptor exit_event_, sleep_event_;
-  std::optional<os::SleepInterceptor::Sleep> sleep_;  // intercepted and not yet completed
-  // The CPU time at the start of `sleep_`, which reveals a computing thread. It is unset until the
-  // input sent before the sleep is handled, which must not count as input during the sleep.
-  std::optional<sim::Duration> sleep_cpu_time_;
+  std::optional<PendingSleep> sleep_;  // intercepted and not yet completed
   bool skips_sleeps_ = true;
   bool exited_ = false, killed_ = false;
   bool is_waiting_ = false;       // the program is in a wait that takes real time

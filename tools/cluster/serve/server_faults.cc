@@ -1,7 +1,4 @@
-// Applies three kinds of fault to a served cluster:
-//   sim::Fault    takes effect at once, as in "crash A", and also affects the clients' connections.
-//   CommandFault  applies to a node's next commands of some name, for example to delay the reply.
-//   FaultTrigger  fires at a command's number, as in "at 9 crash A"; if `midway`, inside a MIGRATE.
+// Applies faults to a served cluster: at once, to matching commands, or at the nth command.
 #include <fmt/format.h>
 
 #include "sim/base/text.h"
@@ -11,7 +8,7 @@
 namespace slotlab::serve {
 
 void ClusterServer::inject(const sim::Fault& fault, PortState port_state) {
-  const std::size_t node = cluster_->find_fault_target(fault.actor);
+  const std::size_t node = cluster_->node_index(fault.actor);
   const bool is_crash = fault.kind == sim::FaultKind::crash;
   // A restart resets the connections that the crash left hanging.
   if (is_crash && fault.recovery && status(node) == sim::Status::down) close_connections(node);
@@ -50,10 +47,9 @@ std::optional<CommandFault> ClusterServer::take_fault(std::size_t node,
            (fault.command == "*" || equals_ignore_case(fault.command, command));
   });
   if (it == faults_.end()) return std::nullopt;
-  --it->times;
-  it->fired = true;
+  ++it->applied;
   CommandFault fault = *it;
-  if (it->times == 0) faults_.erase(it);
+  if (fault.applied == fault.times) faults_.erase(it);
   return fault;
 }
 
@@ -95,9 +91,9 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
       // Closing the connection keeps the killed program's command from being executed.
       if (trigger.timing == FaultTrigger::Timing::before) close_connection(id, /*abruptly=*/false);
     } else if (injection != nullptr && injection->fault.kind == sim::FaultKind::drop_reply) {
-      fail_command(id, CommandFault::Kind::drop_reply);
+      disturb_current_command(id, CommandFault::Kind::drop_reply);
     } else if (command_fault != nullptr && command_fault->node.empty()) {  // "at 5 close" or "hang"
-      fail_command(id, command_fault->kind);
+      disturb_current_command(id, command_fault->kind);
     } else {
       apply_action(*this, trigger.action);
     }
@@ -108,7 +104,7 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
   }
 }
 
-void ClusterServer::fail_command(ConnectionId id, CommandFault::Kind kind) {
+void ClusterServer::disturb_current_command(ConnectionId id, CommandFault::Kind kind) {
   if (!clients_.contains(id)) throw cluster::FaultError("the connection was already closed");
   if (kind == CommandFault::Kind::reject) return close_connection(id, /*abruptly=*/false);
   clients_.at(id).fault = CommandFault{.kind = kind};
@@ -126,7 +122,7 @@ std::vector<UnfiredFault> ClusterServer::unfired_faults() const {
     out.push_back({fmt::format("at {}: {}", format_trigger(trigger), reason), reached});
   }
   for (const CommandFault& fault : faults_) {
-    if (fault.fired) continue;
+    if (fault.applied > 0) continue;
     out.push_back({format_action(fault) + ": no such command was sent"});
   }
   return out;

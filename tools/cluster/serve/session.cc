@@ -145,9 +145,9 @@ std::optional<Difference> replay_session(const sim::Trace& trace, const std::str
     if (!event.at)
       throw InputError(fmt::format("{}: expected a timestamp on every session event", path));
     // If an earlier input has already caused this event, its time has passed and this does nothing.
-    server.advance_to(*event.at);
+    server.advance_session_to(*event.at);
     if (event.id.kind == sim::EventKind::control) {
-      execute_control(server, transport, /*request_id=*/0, event.id.args);
+      execute_control(server, /*request_id=*/0, event.id.args);
     } else {
       replay_client_input(server, event.id);
     }

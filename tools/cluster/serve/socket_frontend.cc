@@ -50,7 +50,8 @@ constexpr BufferLimits kBinaryLimits = {1U << 30, 256U << 20, 1U << 30};
 struct Peer {
   explicit Peer(tcp::socket accepted) : socket(std::move(accepted)) {}
   tcp::socket socket;
-  ConnectionId id = 0;  // 0 for a control connection
+  ConnectionId id = 0;           // 0 for a control connection
+  std::uint64_t request_id = 0;  // of all requests on a control connection
   protocol::RequestReader requests;
   std::string lines;        // buffered control input; the last line may be incomplete
   std::string out;          // output buffer
@@ -84,9 +85,12 @@ class SocketFrontend::Impl final : public Transport {
   Impl(ClusterServerOptions server, FrontendOptions options) : options_(std::move(options)) {
     os::raise_open_file_limit();
     limits_ = server.binaries.empty() ? kModelLimits : kBinaryLimits;
-    ports_ = listen_for_nodes(io_, server.scenario.nodes, options_.first_port);
+    std::vector<std::string> ips;
+    for (const auto& node : server.scenario.nodes)
+      ips.push_back(node.ip.empty() ? kDefaultListenIp : node.ip);
+    ports_ = open_ports(io_, ips, options_.first_port);
     for (const Port& port : ports_) server.ports.push_back(port.number);
-    ports_.push_back(listen_for_control(io_, options_.control_port));
+    ports_.push_back(std::move(open_ports(io_, {kDefaultListenIp}, options_.control_port).front()));
     real_origin_ = os::monotonic_us();  // set first, so that the startup counts as virtual time
     server_ = std::make_unique<ClusterServer>(std::move(server), *this);
     for (std::size_t i = 0; i < ports_.size(); ++i) accept(i);
@@ -192,8 +196,9 @@ class SocketFrontend::Impl final : public Transport {
     peer->socket.set_option(tcp::no_delay(true), ignored);
     const bool is_control_port = port_index == ports_.size() - 1;
     if (is_control_port) {
-      control_peers_[++last_control_] = peer;
-      return read_control(last_control_, peer);
+      peer->request_id = ++last_control_;
+      control_peers_[peer->request_id] = peer;
+      return await_input(peer);
     }
     peer->requests.set_limit(limits_.request);
     peer->id = ++last_client_;
@@ -205,7 +210,7 @@ class SocketFrontend::Impl final : public Transport {
   template <class Event>
   void dispatch(Event event) {
     if (program_) program_->end_wait();  // the time that it has waited passes in the cluster first
-    server_->advance_to(virtual_now());
+    server_->advance_session_to(virtual_now());
     event();
     process_work();
   }
@@ -256,24 +261,30 @@ class SocketFrontend::Impl final : public Transport {
     // Apply backpressure if the client does not read its replies or runs ahead of a busy node.
     if (peer->unwritten() > limits_.soft_output) return;
     if (!server_->is_ready(peer->id) && peer->requests.pending_bytes() > kMaxInputBytes) return;
+    await_input(peer);
+  }
+
+  void await_input(const PeerPtr& peer) {
     peer->reading = true;
     peer->socket.async_wait(tcp::socket::wait_read, [this, peer](Error error) {
       peer->reading = false;
       if (error || peer->closing || !peer->socket.is_open()) return;
-      dispatch([&] {
-        const std::size_t size = receive(*peer);
-        if (size == 0) return disconnect(peer);
-        peer->requests.feed({chunk_.data(), size});
-        enqueue(peer);
-      });
+      dispatch([&] { receive(peer); });
     });
   }
 
-  // Returns the number of bytes read, or 0 if the connection is closed.
-  std::size_t receive(Peer& peer) {
+  void receive(const PeerPtr& peer) {
     Error error;
-    const std::size_t size = peer.socket.read_some(asio::buffer(chunk_), error);
-    return error ? 0 : size;
+    const std::size_t size = peer->socket.read_some(asio::buffer(chunk_), error);
+    if (error) return disconnect(peer);
+    if (peer->is_client()) {
+      peer->requests.feed({chunk_.data(), size});
+      return enqueue(peer);
+    }
+    peer->lines.append(chunk_.data(), size);
+    if (!execute_lines(peer->request_id, peer->lines) || peer->lines.size() > kMaxControlLineBytes)
+      return disconnect(peer);
+    await_input(peer);
   }
 
   void submit_commands(const PeerPtr& peer) {
@@ -321,7 +332,7 @@ class SocketFrontend::Impl final : public Transport {
       server_->disconnect(peer->id);
       peers_.erase(peer->id);
     } else {
-      std::erase_if(control_peers_, [&](const auto& entry) { return entry.second == peer; });
+      control_peers_.erase(peer->request_id);
     }
     close_socket(peer, /*abruptly=*/false);
   }
@@ -334,21 +345,6 @@ class SocketFrontend::Impl final : public Transport {
     for (const std::size_t port : std::exchange(stalled_ports_, {})) accept(port);
   }
 
-  void read_control(std::uint64_t number, const PeerPtr& peer) {
-    peer->socket.async_wait(tcp::socket::wait_read, [this, number, peer](Error error) {
-      if (error || !peer->socket.is_open()) return;
-      dispatch([&] {
-        const std::size_t size = receive(*peer);
-        if (size == 0) return disconnect(peer);
-        peer->lines.append(chunk_.data(), size);
-        if (!execute_lines(number, peer->lines) || peer->lines.size() > kMaxControlLineBytes) {
-          return disconnect(peer);
-        }
-        read_control(number, peer);
-      });
-    });
-  }
-
   // Executes the complete lines and removes them from `text`. Returns false at an HTTP request.
   bool execute_lines(std::uint64_t request_id, std::string& text) {
     std::vector<std::string_view> lines = split(text, '\n');
@@ -356,7 +352,8 @@ class SocketFrontend::Impl final : public Transport {
     lines.pop_back();
     for (const std::string_view line : lines) {
       if (request_id != kInputRequest && is_http_request(line)) return false;
-      execute_control_line(*server_, *this, request_id, line);
+      const Json reply = execute_control(*server_, request_id, line);
+      if (!reply.is_null()) send_control_reply(request_id, reply);
     }
     text = incomplete;
     return true;

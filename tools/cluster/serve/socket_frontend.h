@@ -31,18 +31,16 @@ struct ProgramOptions {
   // The program is killed if the value of count_progress() does not change for this much real time.
   sim::Duration timeout;
   std::function<std::uint64_t()> count_progress;
-  // Called when the program has waited for `time`, so that the cluster can advance. `is_real` is
-  // false for an intercepted sleep, and true for time that was measured with the wall clock.
-  std::function<void(sim::Duration time, bool is_real)> on_wait;
+  // Called with the length of a skipped sleep, or of a wait that the wall clock has measured.
+  std::function<void(sim::Duration)> on_sleep, on_real_wait;
 };
 
 struct ProgramResult {
   enum class Outcome : std::uint8_t { exited, killed, timed_out };
   Outcome outcome = Outcome::exited;
-  int status = 0;               // exit status; valid for `exited`
-  std::string output = {};      // the end of its stdout and stderr; untrusted
-  sim::Duration cpu_time = {};  // CPU time used since the program last sent data or waited
-  bool operator==(const ProgramResult&) const = default;
+  int status = 0;                // exit status; valid for `exited`
+  std::string output = {};       // the end of its stdout and stderr; untrusted
+  sim::Duration busy_time = {};  // CPU time used since the program last sent data or waited
 };
 
 class SocketFrontend {

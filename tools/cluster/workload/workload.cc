@@ -14,44 +14,28 @@ using scenario::DataType;
 constexpr std::uint64_t kWorkloadCommands = 40;
 constexpr const char* kLongExpirySeconds = "10000000";  // longer than any run
 
-protocol::Args make_write_command(DataType type, const std::string& key,
-                                  const std::string& element) {
+struct KeyCommands {
+  protocol::Args write, read;  // adds one element; returns all elements
+};
+
+KeyCommands make_commands(DataType type, const std::string& key, const std::string& element = {}) {
   switch (type) {
     case DataType::string:
-      return {"APPEND", key, element + " "};
+      return {{"APPEND", key, element + " "}, {"GET", key}};
     case DataType::list:
-      return {"RPUSH", key, element};
+      return {{"RPUSH", key, element}, {"LRANGE", key, "0", "-1"}};
     case DataType::set:
-      return {"SADD", key, element};
+      return {{"SADD", key, element}, {"SMEMBERS", key}};
     case DataType::hash:
-      return {"HSET", key, element, element};
+      return {{"HSET", key, element, element}, {"HVALS", key}};
     case DataType::zset:
-      return {"ZADD", key, element, element};
+      return {{"ZADD", key, element, element}, {"ZRANGE", key, "0", "-1"}};
     case DataType::stream:
-      return {"XADD", key, "*", "element", element};
+      return {{"XADD", key, "*", "element", element}, {"XRANGE", key, "-", "+"}};
     case DataType::expiry:  // a string with a TTL
       break;
   }
-  return {"SET", key, element, "EX", kLongExpirySeconds};
-}
-
-protocol::Args make_read_command(DataType type, const std::string& key) {
-  switch (type) {
-    case DataType::list:
-      return {"LRANGE", key, "0", "-1"};
-    case DataType::set:
-      return {"SMEMBERS", key};
-    case DataType::hash:
-      return {"HVALS", key};
-    case DataType::zset:
-      return {"ZRANGE", key, "0", "-1"};
-    case DataType::stream:
-      return {"XRANGE", key, "-", "+"};
-    case DataType::string:
-    case DataType::expiry:
-      break;
-  }
-  return {"GET", key};
+  return {{"SET", key, element, "EX", kLongExpirySeconds}, {"GET", key}};
 }
 
 }  // namespace
@@ -75,9 +59,8 @@ std::optional<ElementWrite> parse_element_write(const protocol::Args& args) {
   const std::string element =
       last == kLongExpirySeconds ? args[2] : last.substr(0, last.find_last_not_of(' ') + 1);
   for (std::size_t i = 0; i < scenario::kDataTypeNames.size(); ++i) {
-    const auto type = static_cast<DataType>(i);
-    if (make_write_command(type, args[1], element) != args) continue;
-    return ElementWrite{element, make_read_command(type, args[1])};
+    const auto [write, read] = make_commands(static_cast<DataType>(i), args[1], element);
+    if (write == args) return ElementWrite{element, read};
   }
   return std::nullopt;
 }
@@ -123,7 +106,7 @@ void Workload::send_next_command() {
   const DataType type = spec_.types[random_.below(spec_.types.size())];
   if (random_.bernoulli(1, 2)) return write_element(tag, type);
   const std::string key = make_key(tag, type);
-  protocol::Args args = make_read_command(type, key);
+  protocol::Args args = make_commands(type, key).read;
   if (random_.bernoulli(1, 2)) {
     if (type == DataType::expiry) {
       const std::uint64_t duration_ms = spec_.duration.us / 1000;
@@ -148,11 +131,11 @@ void Workload::write_element(const std::string& tag, DataType type) {
     if (exchange.succeeded()) ++acknowledged_writes_;
     schedule_next_command();
   };
-  client_.execute(make_write_command(type, key, element), on_reply);
+  client_.execute(make_commands(type, key, element).write, on_reply);
 }
 
 void Workload::check_key(const std::string& key, const KeyHistory& history, ValueCheck& result) {
-  const auto value = client_.read_even_if_down(make_read_command(history.type, key));
+  const auto value = client_.read_even_if_down(make_commands(history.type, key).read);
   const auto ttl = value ? client_.read_even_if_down({"PTTL", key}) : std::nullopt;
   if (!ttl) {
     ++result.unreadable_keys;

@@ -271,10 +271,9 @@ void PropertyChecks::record_coverage(const cluster::FinalJudgement& result) {
   const bool has_damage = std::ranges::any_of(result.violations, [](const Violation& each) {
     return each.severity > sim::Severity::transient;
   });
-  for (const auto& [check, reason] : result.unchecked) {
+  for (const auto& [check, reason, is_slot_unserved] : result.unchecked) {
     // If lasting damage explains why a key cannot be read, the check still counts as covered.
-    const bool reads_keys = check == properties::kNoLostWrites || check == properties::kNoKeyLoss;
-    const bool is_explained = has_damage && reads_keys && reason == cluster::kUnservedKey;
+    const bool is_explained = has_damage && is_slot_unserved;
     if (!is_explained) std::erase(completed, check);
   }
   for (const std::string& name : completed) context_.outcome.covered.insert(make_check_goal(name));
@@ -288,7 +287,7 @@ void PropertyChecks::record_unchecked(const cluster::FinalJudgement& result) {
                                            printable(key), printable(command)));
     }
   }
-  for (const auto& [check, reason] : result.unchecked) {
+  for (const auto& [check, reason, is_slot_unserved] : result.unchecked) {
     outcome.unchecked.insert(check + ": " + reason);
     // Only a check "P leads to Q" is not in the registry. Without its verdict, a run is incomplete.
     const bool is_leads_to = properties::find_property(check) == nullptr;

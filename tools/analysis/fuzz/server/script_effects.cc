@@ -10,7 +10,6 @@
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/script_runner.h"
-#include "tools/cluster/server_inspection.h"
 
 namespace slotlab::fuzz::server {
 

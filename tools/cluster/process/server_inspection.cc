@@ -1,5 +1,4 @@
-#include "tools/cluster/server_inspection.h"
-
+// The snapshots and the stability of a ProcessCluster, obtained through the servers' commands.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,6 +6,7 @@
 
 #include "models/protocol/server_text.h"
 #include "sim/base/text.h"
+#include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -128,30 +128,21 @@ std::optional<std::string> encode_views(const Cluster& cluster,
 
 }  // namespace
 
-bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line) {
-  return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
-    return node.port == line.port && node.ip == line.ip &&
-           cluster.status(node.name) != sim::Status::up;
-  });
-}
-
-properties::NodeSnapshot snapshot_server(Cluster& cluster, const std::string& node,
-                                         const std::string& nodes_conf,
-                                         const std::vector<protocol::Slot>& key_slots) {
-  const sim::Status status = cluster.status(node);
-  properties::NodeSnapshot result{.name = node, .status = status};
+properties::NodeSnapshot ProcessCluster::snapshot_node(
+    const std::string& node, const std::vector<protocol::Slot>& key_slots) {
+  properties::NodeSnapshot result{.name = node, .status = status(node)};
   try {
-    if (status == sim::Status::paused) {
+    if (result.status == sim::Status::paused) {
       result.error = "the server is paused";
-    } else if (status == sim::Status::down) {
+    } else if (result.status == sim::Status::down) {
       result.in_sync = false;
+      const std::string nodes_conf = simulation_.read_file(host(node), "nodes.conf").value_or("");
       result.view = parse_local_view(nodes_conf, "nodes.conf");
       result.view->config_epoch = result.view->compute_config_epoch();  // there is no CLUSTER INFO
     } else {
-      for (const protocol::Slot slot : key_slots)
-        result.keys[slot] = query_keys(cluster, node, slot);
-      result.view = query_local_view(cluster, node);
-      result.in_sync = query_in_sync(cluster, node, *result.view);
+      for (const protocol::Slot slot : key_slots) result.keys[slot] = query_keys(*this, node, slot);
+      result.view = query_local_view(*this, node);
+      result.in_sync = query_in_sync(*this, node, *result.view);
     }
   } catch (const InputError& error) {
     result.error = error.what();
@@ -159,30 +150,22 @@ properties::NodeSnapshot snapshot_server(Cluster& cluster, const std::string& no
   return result;
 }
 
-bool poll_until_stable(Cluster& cluster, sim::Duration limit, sim::Duration interval) {
-  const sim::Instant deadline = cluster.now() + limit;
+bool ProcessCluster::wait_until_stable(sim::Duration limit) {
+  constexpr sim::Duration kInterval = {kStablePeriod.us / 4};
+  const sim::Instant deadline = now() + limit;
   std::optional<std::string> previous;
   sim::Instant last_change;
   while (true) {
-    const properties::ClusterSnapshot state = cluster.snapshot();
-    const std::optional<std::string> views = encode_views(cluster, state);
-    const sim::Instant now = cluster.now();
-    if (views != previous) last_change = now;
+    const properties::ClusterSnapshot state = snapshot();
+    const std::optional<std::string> views = encode_views(*this, state);
+    if (views != previous) last_change = now();
     previous = views;
-    const bool has_settled = views && is_settled(cluster, state);
+    const bool has_settled = views && is_settled(*this, state);
     const sim::Duration period = has_settled ? kStablePeriod : kFallbackStablePeriod;
-    if (views && now - last_change >= period) return true;
-    if (now >= deadline) return false;
-    cluster.advance(std::min(interval, deadline - now));
+    if (views && now() - last_change >= period) return true;
+    if (now() >= deadline) return false;
+    advance(std::min(kInterval, deadline - now()));
   }
-}
-
-const protocol::Reply& find_map_value(const protocol::Reply& map, std::string_view name) {
-  static const protocol::Reply kMissing = protocol::Reply::nil();
-  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {  // names and values alternate
-    if (map.items[i].text == name) return map.items[i + 1];
-  }
-  return kMissing;
 }
 
 }  // namespace slotlab::cluster

@@ -586,3 +586,15 @@ def test_merge_is_not_the_cause_of_damage_to_other_slots(run):
 def test_key_can_have_the_name_of_a_word(run):
     steps = ["{to: C, send: SET key 1}", *STEAL]
     assert "B claims slot 3300" in run(*steps, status=1)["findings"][0]["cause"]
+
+
+@pytest.mark.parametrize("read", ["GET", "MGET"])
+def test_unreplicated_value_does_not_excuse_a_missing_key(run, read):
+    """A1 has the key, but not its last value. The client waits at B until A1 has lost the key."""
+    client = "clients: {sessions: {c: {program: [GET b, SET b new, SET c x, %s b]}}}\n" % read
+    checks = "check: {always: [linearizable]}\nexpect: {linearizable: holds}\n"
+    steps = ["{partition: [A, A1]}", "{to: B, send: CLIENT PAUSE 6000 WRITE}"]
+    steps += ["{to: A1, send: CLUSTER FAILOVER TAKEOVER, after: 3s}", "{heal: [A, A1]}"]
+    steps += ["{to: A1, send: DEL b, after: 1s}", "{to: A1, send: SET b new, after: 9s}"]
+    report = run(*steps, cluster=CLUSTER + client + checks, status=1)
+    assert [each["property"] for each in report["findings"]] == ["linearizable"]

@@ -188,7 +188,10 @@ void History::record_reply(const Exchange& exchange) {
   if (command == "SAVE") nodes_.at(exchange.node).saved_keys = nodes_.at(exchange.node).keys;
   if (args.size() < 2) return;
   if (command == "GET" || command == "MGET") {
-    for (std::size_t i = 1; i < args.size(); ++i) last_reads_[args[i]] = exchange;
+    const std::vector<protocol::Reply>& items = exchange.reply->items;  // empty for GET
+    for (std::size_t i = 1; i < args.size(); ++i)
+      last_reads_[args[i]] = {exchange.node, args,
+                              i <= items.size() ? items[i - 1] : exchange.reply};
     return;
   }
   const auto write = [&](const protocol::Args& read_command, const KeyContent& content) {

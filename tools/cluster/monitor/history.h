@@ -150,7 +150,7 @@ class History final : private ClusterListener {
   Cluster& cluster_;
   NodeObserver observer_{cluster_};
   std::map<std::string, NodeRecord> nodes_;
-  std::map<std::string, Exchange> last_reads_;  // by key, the last GET or MGET
+  std::map<std::string, Exchange> last_reads_;  // by key, the last read and its value
   // By key, each content that a failover or a crash may have destroyed, and how.
   std::map<std::string, std::map<KeyContent, properties::LossFacts>> risks_;
   std::vector<Failover> failovers_;

@@ -598,3 +598,11 @@ def test_unreplicated_value_does_not_excuse_a_missing_key(run, read):
     steps += ["{to: A1, send: DEL b, after: 1s}", "{to: A1, send: SET b new, after: 9s}"]
     report = run(*steps, cluster=CLUSTER + client + checks, status=1)
     assert [each["property"] for each in report["findings"]] == ["linearizable"]
+
+
+def test_saved_key_is_not_volatile_after_a_migration(run):
+    steps = [*OPEN, "{to: A, send: MIGRATE B b 0 1000}"]
+    steps += ["{to: [B, A], send: CLUSTER SETSLOT 3300 NODE B}"]
+    steps += ["{to: B, send: CONFIG SET dbfilename other.rdb}", "{to: B, send: SAVE}"]
+    servers = "persist-keys: false, options: {enable-protected-configs: 'yes'}"
+    run(*steps, "{crash: B, for: 10ms}", servers=servers, status=1)

@@ -185,7 +185,10 @@ void History::record_reply(const Exchange& exchange) {
   }
   if (!exchange.succeeded()) return;
   const std::string command = to_upper(args[0]);
-  if (command == "SAVE") nodes_.at(exchange.node).saved_keys = nodes_.at(exchange.node).keys;
+  if (command == "SAVE") {
+    observe(exchange.node, keys());  // it may have received keys by MIGRATE
+    nodes_.at(exchange.node).saved_keys = nodes_.at(exchange.node).keys;
+  }
   if (args.size() < 2) return;
   if (command == "GET" || command == "MGET") {
     const std::vector<protocol::Reply>& items = exchange.reply->items;  // empty for GET

@@ -606,3 +606,9 @@ def test_saved_key_is_not_volatile_after_a_migration(run):
     steps += ["{to: B, send: CONFIG SET dbfilename other.rdb}", "{to: B, send: SAVE}"]
     servers = "persist-keys: false, options: {enable-protected-configs: 'yes'}"
     run(*steps, "{crash: B, for: 10ms}", servers=servers, status=1)
+
+
+@pytest.mark.parametrize("command, status", [("PING", 0), ("DEBUG RELOAD NOSAVE", 1)])
+def test_empty_value_is_checked(run, command, status):
+    steps = ["{to: B, send: SET c old}", "{to: B, send: SAVE}", """{to: B, send: 'SET c ""'}"""]
+    run(*steps, f"{{to: B, send: {command}}}", status=status)

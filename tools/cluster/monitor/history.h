@@ -20,7 +20,7 @@ namespace slotlab::cluster {
 // What can be lost of a key: its value or one element of it ("x"), its existence with any value
 // (kKeyExists), or its absence after a DEL (nullopt).
 using KeyContent = std::optional<std::string>;
-inline constexpr const char* kKeyExists = "";
+inline constexpr const char* kKeyExists = "\xff any value";  // no scenario can write this text
 
 using Elements = std::set<std::string>;  // the contents of an existing key, including kKeyExists
 

@@ -603,3 +603,8 @@ def test_long_runs_are_sampled(slotlab):
     assert long["points"] - short["points"] == 170 * 6 * 14  # slots, commands and faults
     assert long["groups"] == short["groups"]
     assert 0 < long["groups_run"] == len(reports[1]["runs"]) < 20
+
+
+def test_client_kill_is_a_change(slotlab):
+    script = f"{CLI} client kill type replica; {RESHARD}"
+    expect_script(slotlab, 3, "do not implement the program's CLIENT", script)

@@ -37,6 +37,9 @@ bool may_mutate(const protocol::Args& args) {
                                                              "slaves",
                                                              "slot-stats",
                                                              "slots"};
+  for (const char* name : {"CLIENT KILL", "CLIENT PAUSE", "CLIENT UNBLOCK", "CLIENT UNPAUSE"}) {
+    if (is_call_of(args, name)) return true;  // it acts on other clients, or on replicas
+  }
   if (equals_ignore_case(args[0], "FUNCTION") && args.size() > 1)
     return !equals_ignore_case(args[1], "DUMP") && !equals_ignore_case(args[1], "LIST");
   if (!equals_ignore_case(args[0], "CLUSTER")) return !kReadOnly.contains(to_lower(args[0]));

@@ -608,3 +608,11 @@ def test_long_runs_are_sampled(slotlab):
 def test_client_kill_is_a_change(slotlab):
     script = f"{CLI} client kill type replica; {RESHARD}"
     expect_script(slotlab, 3, "do not implement the program's CLIENT", script)
+
+
+def test_refused_command_closes_no_slot(slotlab):
+    script = (
+        f"{CLI} -e ping || {CLI} cluster setslot 5 migrating {{B.id}}; "
+        f"{CLI} cluster setslot 5 node unknown; {OPEN_SLOT} && {MOVE_KEYS} && {CLOSE_SLOT}"
+    )
+    expect_script(slotlab, 1, "never undid", script, "--inject", "1 close")

@@ -146,10 +146,11 @@ std::optional<std::string> find_extra_opening(std::span<const ToolCommand> comma
   for (const ToolCommand& command : commands) {
     const protocol::Args& args = command.args;
     if (args.size() < 4 || to_upper(args[0] + " " + args[1]) != "CLUSTER SETSLOT") continue;
+    if (!command.executed || !command.error.empty()) continue;
     const std::string action = to_upper(args[3]);  // args[2] is the slot
     if (action != "IMPORTING" && action != "MIGRATING") {
       open.erase({command.node, args[2]});
-    } else if (command.error.empty()) {
+    } else {
       open[{command.node, args[2]}] = &command;
     }
   }

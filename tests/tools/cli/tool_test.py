@@ -616,3 +616,8 @@ def test_refused_command_closes_no_slot(slotlab):
         f"{CLI} cluster setslot 5 node unknown; {OPEN_SLOT} && {MOVE_KEYS} && {CLOSE_SLOT}"
     )
     expect_script(slotlab, 1, "never undid", script, "--inject", "1 close")
+
+
+def test_two_faults_of_one_command(slotlab):
+    faults = ["--inject", "1 drop-reply", "--inject", "1 close"]
+    expect_script(slotlab, 3, "never fired: at 1 close", f"{CLI} ping; {RESHARD}", *faults)

@@ -106,6 +106,7 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
 
 void ClusterServer::disturb_current_command(ConnectionId id, CommandFault::Kind kind) {
   if (!clients_.contains(id)) throw cluster::FaultError("the connection was already closed");
+  if (clients_.at(id).fault) throw cluster::FaultError("the command already has a fault");
   if (kind == CommandFault::Kind::reject) return close_connection(id, /*abruptly=*/false);
   clients_.at(id).fault = CommandFault{.kind = kind};
 }

@@ -478,3 +478,14 @@ def test_truncated_trace(slotlab, tmp_path):
 
 def test_model_nodes_refuse_a_delay(slotlab):
     slotlab.expect(2, "needs server binaries", "serve", THREE_NODES, input="delay A B 5ms\n")
+
+
+def test_command_that_triggers_a_pause_is_executed_later(cluster, connect):
+    cluster.send("at", 1, "pause", "A")
+    assert cluster.read_reply()["ok"]
+    connection = connect("A")
+    connection.send("PING")
+    while not cluster.log():
+        time.sleep(0.01)
+    cluster.resume("A")
+    assert connection.read() == "+PONG"

@@ -200,12 +200,13 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   client.command_number = command_count_;
   client.command_name.assign(args.begin(), args.begin() + (args.size() > 1 ? 2 : 1));
   fire_triggers(id);
-  if (!clients_.contains(id)) return;           // a trigger has closed the connection
-  if (status(node) != sim::Status::up) return;  // a trigger has stopped the node; the client hangs
+  if (!clients_.contains(id)) return;             // a trigger has closed the connection
+  if (status(node) == sim::Status::down) return;  // after "crash A hang", no reply ever comes
   if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
   if (!clients_.contains(id)) return;  // the node has closed the connection in that time
   if (options_.prepare_command) options_.prepare_command(args);
-  execute_or_intercept(id, client, std::move(args));
+  if (status(node) != sim::Status::paused) return execute_or_intercept(id, client, std::move(args));
+  client.unread_command = std::move(args);  // until the node resumes
 }
 
 // A `reply` or `block` fault keeps the command from the node. Other faults apply in send_reply().

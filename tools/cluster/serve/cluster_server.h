@@ -142,6 +142,7 @@ class ClusterServer {
     std::optional<CommandFault> fault = {};  // applies to the current command
     std::uint64_t command_number = 0;        // log number of the current command
     Args command_name = {};                  // its first two words, for may_reveal_secret()
+    Args unread_command = {};                // a trigger has paused the node at this command
   };
   struct ScheduledTrigger {
     FaultTrigger trigger;

@@ -26,8 +26,11 @@ void ClusterServer::resume_clients(std::size_t node) {
   for (const ConnectionId id : pending_disconnects_[node]) nodes_->disconnect(id, node);
   pending_disconnects_.erase(node);
   deliver_output();
-  for (const auto& [id, client] : clients_) {
-    if (client.node == node && !client.busy) transport_.notify_ready(id);
+  for (const auto& [id, client] : std::map(clients_)) {  // a copy: a command can close connections
+    if (client.node != node || !clients_.contains(id)) continue;
+    if (!client.busy) transport_.notify_ready(id);
+    const Args unread = std::exchange(clients_.at(id).unread_command, {});
+    if (!unread.empty()) execute_or_intercept(id, clients_.at(id), unread);
   }
 }
 

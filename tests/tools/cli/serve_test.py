@@ -489,3 +489,9 @@ def test_command_that_triggers_a_pause_is_executed_later(cluster, connect):
         time.sleep(0.01)
     cluster.resume("A")
     assert connection.read() == "+PONG"
+
+
+def test_subscriber_that_never_reads_is_disconnected(cluster, connect):
+    subscriber, publisher = connect("A"), connect("A")
+    subscriber.call("SUBSCRIBE", "events")
+    assert any(publisher.call("PUBLISH", "events", "x" * (1 << 19)) == 0 for _ in range(150))

@@ -276,7 +276,7 @@ class SocketFrontend::Impl final : public Transport {
   void receive(const PeerPtr& peer) {
     Error error;
     const std::size_t size = peer->socket.read_some(asio::buffer(chunk_), error);
-    if (error) return disconnect(peer);
+    if (error && error != asio::error::would_block) return disconnect(peer);
     if (peer->is_client()) {
       peer->requests.feed({chunk_.data(), size});
       return enqueue(peer);
@@ -303,7 +303,9 @@ class SocketFrontend::Impl final : public Transport {
   }
 
   void flush(const PeerPtr& peer) {
-    if (peer->writing || !peer->socket.is_open()) return;
+    if (!peer->socket.is_open()) return;
+    if (peer->unwritten() > limits_.hard_output) return disconnect(peer);
+    if (peer->writing) return;
     if (peer->unwritten() > 0) {
       Error error;
       peer->written += peer->socket.write_some(
@@ -319,7 +321,6 @@ class SocketFrontend::Impl final : public Transport {
       if (peer->is_client() && !peer->reading && server_->is_ready(peer->id)) enqueue(peer);
       return;
     }
-    if (peer->unwritten() > limits_.hard_output) return disconnect(peer);
     peer->writing = true;
     peer->socket.async_wait(tcp::socket::wait_write, [this, peer](Error error) {
       peer->writing = false;

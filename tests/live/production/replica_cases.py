@@ -235,6 +235,17 @@ def deletes(lab, command, *args):
     until(lambda: not lab.find_damage())
 
 
+@case("more-keys-missing-than-deletions")
+def more_keys_missing(lab):
+    _, b, _ = lab.cluster()
+    lab.half(count=60)
+    child = lab.start_on_cluster("repair", "--yes", "--batch", 1, "--batch-interval", "50ms")
+    until(lambda: b.count_keys() > 15)
+    b.many([["ASKING"], ["DEL", *b("CLUSTER", "GETKEYSINSLOT", 100, 10)]])
+    report = lab.finish(child)
+    assert report["outcome"] == "unverified" and "lack 10 keys" in report["reason"]
+
+
 @case("keys-expire-by-themselves")
 def keys_expire(lab):
     a, _, _ = lab.cluster()

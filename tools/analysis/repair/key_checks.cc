@@ -231,10 +231,18 @@ void verify_key_total(const RepairEnvironment& environment, const Topology& star
                      fmt::format("the slots lack {}, and the statistics of {} do not show why",
                                  missing, decrease.node_without_statistics)};
   }
-  // The repair itself sends one DEL per duplicate. One more call may have deleted all missing keys.
-  if (decrease.client_calls > result.duplicates) return;
-  throw RepairStop{RepairOutcome::keys_lost,
-                   fmt::format("the slots lack {} that no client has deleted", missing)};
+  // The repair itself sends one DEL per duplicate.
+  const std::uint64_t client_calls = count_growth(result.duplicates, decrease.client_calls);
+  if (client_calls == 0) {
+    throw RepairStop{RepairOutcome::keys_lost,
+                     fmt::format("the slots lack {} that no client has deleted", missing)};
+  }
+  if (accounted + client_calls >= result.keys_before) return;
+  // One call can delete several keys, but the statistics do not show whether it did.
+  throw RepairStop{
+      RepairOutcome::unverified,
+      fmt::format("the slots lack {}, but clients have sent only {} that can delete keys", missing,
+                  format_count(client_calls, "command"))};
 }
 
 }  // namespace slotlab::repair

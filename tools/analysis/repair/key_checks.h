@@ -21,7 +21,7 @@ void verify_replicas(const RepairEnvironment& environment, const Topology& start
                      const Topology& now, const Names& receivers);
 
 // If the repaired slots had 100 keys and now have 90, requires an explanation for the other 10:
-// deleted duplicates, expiry, eviction or a client's command. A flushed node always fails.
+// deleted duplicates, expiry, eviction or a client's command for each. A flushed node always fails.
 // REQUIRES: RepairResult::keys_after is set, from `now`.
 void verify_key_total(const RepairEnvironment& environment, const Topology& start,
                       const Topology& now, const Names& receivers);

@@ -246,6 +246,18 @@ def more_keys_missing(lab):
     assert report["outcome"] == "unverified" and "lack 10 keys" in report["reason"]
 
 
+@case("no-reply-to-the-first-migrate")
+def no_reply_to_first_migrate(lab):
+    a, _, _ = lab.cluster()
+    lab.half()
+    local, drops = find_port(), [True]
+    Proxy(lab, local, a.port).drop = lambda request: b"MIGRATE" in request and drops and drops.pop()
+    lab.flags = ["--map", f"{a.address}={lab.host}:{local}"]
+    report = lab.attempt()
+    assert report["exit"] == 0 and report["duplicates_file"]
+    assert b"RESTORE" in (lab.dir / report["duplicates_file"]).read_bytes()
+
+
 @case("keys-expire-by-themselves")
 def keys_expire(lab):
     a, _, _ = lab.cluster()

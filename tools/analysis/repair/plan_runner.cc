@@ -256,7 +256,13 @@ Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Reques
   const std::optional<LosingCopy> copy = read_copy(
       environment_.transport, topology_, {request.node, op.state().cursor.database(), key->text});
   const std::optional<std::uint64_t> before = sessions_.count_restores(target.name);
-  Reply reply = execute(op, request, args);
+  Reply reply;
+  try {
+    reply = execute(op, request, args);
+  } catch (const RepairStop&) {
+    if (copy) environment_.observer.save(*copy);  // the key may have left
+    throw;
+  }
   // Without statistics the route cannot be tested, and is accepted.
   if (!before || sessions_.count_restores(target.name) != before) {
     tested_sources_.insert(request.node);

@@ -164,6 +164,20 @@ def test_unhealthy_views_are_never_ok(slotlab, text, status, kind):
     assert report["status"] == status and (kind in report["kinds"] or kind is None)
 
 
+@pytest.mark.parametrize("link", ("connected", "disconnected"))
+def test_split_brain_needs_two_running_masters(slotlab, link):
+    """B lists A as the owner, C lists its successor R, and each flags the other claimant."""
+    text = ""
+    for viewer, owner, failed in (B, A, R), (C, R, A):
+        lines = dict(LINES)
+        lines[owner] = f"{LINES[owner].split()[0]} master - 0 0 4 {link} 0-5460"
+        lines[failed] = f"{LINES[failed].split()[0]} master,fail - 0 0 1 disconnected"
+        text += format_views([viewer], lines)
+    report = diagnose(slotlab, text)
+    assert report["status"] == "failed"
+    assert ("no-split-brain" in report["kinds"]) == (link == "connected")
+
+
 def test_split_brain_is_the_first_line(slotlab):
     result = slotlab.run("diagnose", FIELD / "split-brain.txt")
     assert result.stdout.startswith("PROBLEM: split brain: 192.0.2.11:6379 and 192.0.2.12:6379")

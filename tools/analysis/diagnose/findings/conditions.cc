@@ -31,13 +31,13 @@ constexpr ConditionSpec kConditions[] = {
 static_assert(std::size(kConditions) ==
               static_cast<std::size_t>(Condition::former_owner_known) + 1);
 
-// Returns the member's own claims or, if it has not replied, its slots in the views that do not
-// flag it as failing.
+// Returns the member's own claims or, if it has not replied, its slots in the views that show
+// it to be running: with a connected link and without a failure flag.
 SlotSet collect_claims(const Member& member) {
   if (member.replied) return member.slots;
   SlotSet claims;
   for (const auto& [viewer, line] : member.seen_by) {
-    if (!member.flagged_by.contains(viewer)) claims |= make_slot_set(line);
+    if (line.connected && !member.flagged_by.contains(viewer)) claims |= make_slot_set(line);
   }
   return claims;
 }

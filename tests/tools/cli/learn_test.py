@@ -3,6 +3,7 @@
 import json
 import os
 import random
+import re
 import socket
 import subprocess
 
@@ -47,6 +48,11 @@ def replay(server, scenario, lines):
     response = server.call("open", scenario=scenario, lines=lines)
     assert "stopped" not in response
     return [entry for entry in response["entries"] if "cluster" in entry][-1]["cluster"]
+
+
+def test_a_title_can_have_quotes(server):
+    level = re.sub("(?m)^title:.*", 'title: The "ASK" reply', LEVELS[1])
+    assert server.call("open", level=level)["info"]["title"] == 'The "ASK" reply'
 
 
 def test_list(slotlab):

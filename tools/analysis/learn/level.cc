@@ -7,6 +7,7 @@
 
 #include "models/properties/goal.h"
 #include "models/scenario/reader.h"
+#include "models/scenario/write.h"
 #include "sim/base/text.h"
 
 namespace slotlab::learn {
@@ -76,7 +77,8 @@ Level parse_level(std::string_view text, const std::string& file) {
   level.title = top.require("title").text();
   level.intro = top.require("intro").text();
   level.lesson = read_text(top, "lesson");
-  level.scenario = fmt::format("title: \"{}\"\n{}", level.title, top.require("scenario").text());
+  level.scenario = fmt::format("title: {}\n{}", scenario::format_scalar(level.title),
+                               top.require("scenario").text());
   level.setup = read_texts(top, "setup");
   for (const Value& item : read_items(top, "steps")) {
     const MapReader map = item.map({"text", "line", "done"});

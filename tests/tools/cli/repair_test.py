@@ -120,3 +120,4 @@ def test_invalid_input_is_rejected(slotlab, tmp_path):
     assert_rejected(slotlab.run(*command), "127.0.0.1:1")
     assert_rejected(slotlab.run(*command, "--batch", "0"), "--batch")
     assert_rejected(slotlab.run(*command, "--journal", tmp_path / "none/file"), "--journal")
+    assert "secret" not in slotlab.run(*command, "--map", "redis://:secret@host:1").stderr

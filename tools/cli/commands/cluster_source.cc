@@ -120,8 +120,7 @@ std::unique_ptr<repair::Transport> make_transport(const ClusterSource& source) {
           static_cast<os::Milliseconds>(std::clamp(source.timeout_seconds * 1000, 1.0, 1e9))};
   for (const std::string& mapping : source.address_map) {
     const auto sides = split(mapping, '=');
-    if (sides.size() != 2)
-      throw InputError("--map: expected HOST:PORT=HOST:PORT, found " + quote_input(mapping));
+    if (sides.size() != 2) throw InputError("--map: expected HOST:PORT=HOST:PORT");
     options.address_map[parse_address_option("--map", sides[0]).text()] =
         parse_address_option("--map", sides[1]);
   }

@@ -386,6 +386,7 @@ def test_session_is_a_trace_that_replays(slotlab, tmp_path):
     assert "the same replies" in result.stdout
     assert "command 1 -> A: GET {b}1\n" in result.stdout
     changed = tmp_path / "changed.trace"
+    slotlab.expect_error("supports only", "show", path, "--trace", changed)
     changed.write_text(re.sub(r"fingerprint: .*\n", "", text).replace("-ASK 3300", "-ASK 7"))
     result = slotlab.run("show", changed)
     assert result.returncode == 2

@@ -165,7 +165,7 @@ ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& 
 
 // Replays a session recorded by `slotlab serve` and prints its commands and replies.
 ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
-  if (options.format != "text" || options.json) {
+  if (options.format != "text" || options.json || options.trace || options.property) {
     throw InputError(fmt::format("show: {} is a serve session, which supports only --format text",
                                  options.file));
   }

@@ -356,6 +356,12 @@ def test_verdicts_are_colored_only_on_a_terminal(slotlab):
         assert b"\x1b" not in plain
 
 
+def test_junit_report_is_utf8(slotlab, tmp_path, write_file):
+    report, bad = tmp_path / "report.xml", write_file("x", "\udcff.yaml")
+    slotlab.run("check", RIGHT_ORDER, bad, "--junit", report, errors="replace")
+    assert xml.parse(report).getroot()[0].get("errors") == "1"
+
+
 def test_junit_report_has_no_color_codes(slotlab, tmp_path):
     report = tmp_path / "report.xml"
     run_on_terminal(slotlab, "check", write_inverted(tmp_path, WRONG_ORDER), "--junit", report)

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "sim/base/printable.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -13,6 +14,7 @@ namespace {
 
 // For element text and attribute values. XML 1.0 cannot represent most control characters.
 std::string escape_xml(std::string text) {
+  if (first_invalid_utf8(text) < text.size()) text = printable_lines(text);
   std::ranges::replace_if(
       text, [](char c) { return is_control(c) && c != '\n' && c != '\t'; }, '?');
   replace_all(text, "&", "&amp;");

@@ -263,6 +263,8 @@ def test_the_console_completes_repeats_and_shows_text_as_text(page):
     enter(page, "SET {alice}<img/src=x> 1", "crsh B")
     assert "{alice}<img" in page.text("[data-node=A]") and not page.find_all("img")
     assert "did you mean 'crash'" in page.text("#log")
+    page.press("clu", Keys.UP, Keys.UP, Keys.TAB)
+    assert page.find("#input").get_attribute("value") == "SET {alice}<img/src=x> 1"
 
 
 def test_the_editor_and_the_checker(page):

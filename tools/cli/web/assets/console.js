@@ -172,6 +172,7 @@ input.onkeydown = (event) => {
     historyIndex += event.key === "ArrowUp" ? -1 : 1;
     historyIndex = Math.max(0, Math.min(typed.length, historyIndex));
     input.value = typed[historyIndex] ?? "";
+    showCompletions();
   } else {
     if (event.key === "Escape") byId("completions").textContent = "";
     return;

@@ -226,6 +226,10 @@ def test_a_mistake_has_a_reason_and_undo_starts_a_branch(page):
     page.click("#run-step")
     enter(page, "deliver B B1")
     assert "it will inherit the slot" in page.text("#feedback")
+    announced = page.find("#feedback p")
+    page.execute_script("document.querySelector('#position').dispatchEvent(new Event('input'))")
+    page.wait_until_idle()
+    assert page.find("#feedback p") == announced
     page.click("#undo-mistake")
     enter(page, "crash B", "settle")
     page.click("#hint")

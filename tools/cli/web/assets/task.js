@@ -117,8 +117,9 @@ function chooseFeedback() {
 }
 
 function drawFeedback(feedback) {
-  if (feedback === drawnFeedback) return; // a screen reader would repeat it
-  const { kind, text, lines, apply } = (drawnFeedback = feedback);
+  if (JSON.stringify(feedback) === drawnFeedback) return; // a screen reader would repeat it
+  drawnFeedback = JSON.stringify(feedback);
+  const { kind, text, lines, apply } = feedback;
   const findLastGood = () =>
     listPath().findLast((entry) => entry !== app.current && !entry.progress.mistake);
   byId("feedback").className = kind ? "bad" : "";

@@ -87,12 +87,12 @@ def test_the_attacks_of_levels_8_and_10_fail_in_level_15(server):
         entry = play(server, 15, [migrate, "advance 10ms", *attack, "settle"])
         assert not entry["progress"]["solved"]
         assert list_claims(entry, 749) == [owner]
-        assert entry["cluster"]["nodes"][0]["version"] == 2
+        assert entry["cluster"]["nodes"][0]["slot_version"] == 2
 
 
 def test_level_15_has_an_attack_without_each_rule(server):
     level = describe(server, 15)
-    dialects = [f"handover-{rule}" for rule in level["without"]]
+    dialects = [f"handover-{rule}" for rule in level["removable_rules"]]
     assert play(server, 15, level["solution"], dialects[0])["progress"]["solved"]
     for dialect in dialects:
         lines = server.call("hint", level=LEVELS[15], dialect=dialect)["lines"]
@@ -151,7 +151,7 @@ def test_the_checker_attacks_a_procedure(server):
     wait, steps = level["solution"][0], level["procedure"].splitlines()
     assert check(level["solution"])["status"] == "passed"
     attack = check(steps)
-    assert (attack["status"], attack["reason"]) == ("failed", "alice is lost")
+    assert (attack["status"], attack["reason"]) == ("failed", "the key alice is lost")
     end = replay(server, attack["scenario"], attack["lines"])
     assert [node["keys"] for node in end["nodes"][:3]] == [[], [], []]
     attack = check([wait, *steps])
@@ -203,7 +203,7 @@ def test_a_failure_of_the_crash_map_ends_as_it_says(server, slotlab, write_file,
     assert sum(line.startswith("take step operator") for line in cell["lines"][:crash]) == step
     end = replay(server, cell["scenario"], cell["lines"])
     assert (list_claims({"cluster": end}, 749) == []) == (label == "LOST")
-    assert [probe["hops"][-1][1] for probe in end["probes"]] != ['"v0"'] * 2
+    assert [probe["hops"][-1]["reply"]["text"] for probe in end["probes"]] != ['"v0"'] * 2
 
 
 def test_the_crash_map_does_not_call_a_bounded_search_a_pass(server):
@@ -235,7 +235,8 @@ def test_each_finding_opens_as_a_replay(server):
         assert run["violation"] and replay(server, run["scenario"], run["lines"]), name
     scenario = texts["findings/fix-deletes-keys"]
     lines = server.call("search", scenario=scenario)["lines"]
-    assert replay(server, scenario, lines)["violations"] == [["no-key-loss", "{foo}1 is lost"]]
+    (violation,) = replay(server, scenario, lines)["violations"]
+    assert violation == {"property": "no-key-loss", "text": "{foo}1 is lost"}
 
 
 def test_requests_need_the_token_and_this_origin(server):

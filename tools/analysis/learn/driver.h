@@ -21,8 +21,8 @@ namespace slotlab::learn {
 // The reply to a typed command.
 struct Answer {
   std::string line;   // Line::text of the command
-  std::string reply;  // see format_reply()
-  bool is_error = false;
+  std::string reply;  // format_reply() of `value`
+  protocol::Reply value;
 };
 
 struct EventRecord {
@@ -91,8 +91,8 @@ class Driver {
     sim::Instant at;
   };
   struct Call {  // A typed command that awaits its reply. A Console (model.h) sends one at a time.
-    std::string line = {};    // empty: the console is free
-    std::size_t replies = 0;  // Console::reply_count() when the command was sent
+    std::string line = {};           // empty: the console is free
+    std::size_t replies_before = 0;  // Console::reply_count() when the command was sent
   };
 
   void run(const Line& line, const RedisCommand& command);

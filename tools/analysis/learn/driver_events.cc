@@ -69,11 +69,11 @@ bool Driver::record(EventRecord result) {
   }
   for (std::size_t i = 0; i < calls_.size(); ++i) {
     const auto& console = static_cast<const Console&>(world_.actor(model_->consoles[i]));
-    if (calls_[i].line.empty() || console.reply_count() == calls_[i].replies) continue;
+    if (calls_[i].line.empty() || console.reply_count() == calls_[i].replies_before) continue;
     result.is_visible = true;
     result.answers.push_back({std::exchange(calls_[i].line, {}),
                               format_reply(console.last_reply(), model_->roles->directory),
-                              console.last_reply().is_error()});
+                              console.last_reply()});
     answers_.push_back(result.answers.back());
   }
   if (observer_ != nullptr && observer_->on_event) observer_->on_event(*this, result);

@@ -91,7 +91,7 @@ Level parse_level(std::string_view text, const std::string& file) {
   level.solution = read_texts(top, "solution");
   level.hidden = read_texts(top, "hide");
   level.crash_map = read_texts(top, "crash-map");
-  level.without = read_texts(top, "without");
+  level.removable_rules = read_texts(top, "without");
   level.procedure = read_text(top, "procedure");
   level.node = read_text(top, "node");
   if (const auto slot = top.find("slot")) {
@@ -163,7 +163,7 @@ void Referee::update_steps(const Driver& driver, const std::vector<Answer>& answ
   for (std::size_t i = 0; i < level_.steps.size(); ++i) {
     const LevelStep& step = level_.steps[i];
     const auto succeeds = [&](const Answer& answer) {
-      return normalize_line(answer.line) == normalize_line(step.line) && !answer.is_error;
+      return normalize_line(answer.line) == normalize_line(step.line) && !answer.value.is_error();
     };
     const bool is_done = step.done.empty() ? std::ranges::any_of(answers, succeeds)
                                            : predicates_.at(step.done)(driver.world());

@@ -37,9 +37,9 @@ struct Level {
   std::vector<Condition> mistakes;  // each makes the level unsolvable until it is undone
   std::vector<std::string> moves;   // the lines that a hint may use besides the steps
   std::vector<std::string> solution;
-  std::vector<std::string> hidden;     // parts of the page that the level does not need
-  std::vector<std::string> crash_map;  // the processes whose crash outcomes are shown
-  std::vector<std::string> without;    // the rules of which the learner may remove one
+  std::vector<std::string> hidden;           // parts of the page that the level does not need
+  std::vector<std::string> crash_map;        // the processes whose crash outcomes are shown
+  std::vector<std::string> removable_rules;  // the rules of which the learner may remove one
   std::string procedure;               // if set, the learner edits this text; see check_procedure()
   std::string node;                    // the console's initial node
   std::optional<protocol::Slot> slot;  // the slot that the page shows

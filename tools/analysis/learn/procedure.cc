@@ -51,6 +51,7 @@ std::string explain_to_learner(const sim::Property& property, const sim::SystemV
   const properties::PropertyInfo& info = *properties::find_row(property);
   if (info.input == properties::Input::values) return std::string(info.message);
   const std::string text = property.explain(view);
+  if (property.name == properties::kNoKeyLoss) return "the key " + text;  // "alice is lost"
   return text.empty() ? property.name + " is violated" : text;
 }
 

@@ -54,7 +54,7 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
   json["epoch"] = mine.config_epoch;
   const auto slot_class = slot ? roles.slots.find_class(*slot) : std::nullopt;
   if (state.config.handover && slot_class) {  // the proposal of docs/handover.md
-    json["version"] = state.config.handover->slots[*slot_class].record.version;
+    json["slot_version"] = state.config.handover->slots[*slot_class].record.version;
   }
   json["ok"] = state.memory.state_ok;  // cluster_state:ok
   json["owners"] = slot_map_to_json(roles, state.config.owner);
@@ -86,6 +86,25 @@ Json node_card_to_json(const learn::Driver& driver, sim::ActorId id,
     entry["state"] = node::state_name(actor.settings().migrations, job);
   }
   json["writes_paused"] = node::pauses_writes(state.jobs);
+  return json;
+}
+
+// "text" is the reply as the console prints it. The other keys depend on its type.
+Json reply_to_page_json(const protocol::Reply& reply, const protocol::Directory& directory) {
+  using Type = protocol::Reply::Type;
+  Json json{{"text", learn::format_reply(reply, directory)},
+            {"is_ok", reply == protocol::Reply::ok()},
+            {"is_nil", reply.type == Type::nil},
+            {"is_string", reply.type == Type::bulk}};
+  if (reply.type == Type::integer) json["integer"] = reply.number;
+  if (!reply.is_error()) return json;
+  json["error"] = {
+      {"code", reply.text.substr(0, reply.text.find(' '))},
+      {"message", learn::format_reply(protocol::Reply::status(reply.text), directory)}};
+  if (const auto redirection = protocol::parse_redirection(reply.text)) {
+    const auto target = protocol::replace_addresses(redirection->address, directory.identities);
+    json["redirection"] = {{"slot", redirection->slot}, {"target", target}};
+  }
   return json;
 }
 
@@ -122,8 +141,8 @@ Json probe_to_json(const learn::Driver& driver, sim::ActorId first, const std::s
       break;
     }
     const std::optional<protocol::Reply> reply = send_probe(driver, id, key, is_asking);
-    const std::string text = reply ? learn::format_reply(*reply, directory) : "no reply";
-    json["hops"].push_back(Json::array({driver.model().system->name(id), text}));
+    const Json shown = reply ? reply_to_page_json(*reply, directory) : Json{{"text", "no reply"}};
+    json["hops"].push_back({{"node", driver.model().system->name(id)}, {"reply", shown}});
     if (!reply || !reply->is_error()) break;
     const auto redirection = protocol::parse_redirection(reply->text);
     if (!redirection) break;
@@ -198,28 +217,29 @@ Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) 
   for (const sim::Property& property : driver.model().properties) {
     if (property.modality != sim::Modality::always || property.holds(driver.world())) continue;
     const std::string text = property.explain ? property.explain(driver.world()) : "";
-    json["violations"].push_back(Json::array({property.name, text}));
+    json["violations"].push_back({{"property", property.name}, {"text", text}});
   }
   return json;
 }
 
-Json session_event_to_json(const learn::EventRecord& record) {
+Json session_event_to_json(const learn::EventRecord& record, const protocol::Directory& directory) {
   const sim::EventLabel& label = record.event.label;
   Json json;
-  const std::string id = sim::format_event_id(label.id);  // "KIND/VARIANT FROM -> TO: ARGS"
-  json["kind"] = id.substr(0, id.find_first_of(" /:"));
+  json["kind"] = sim::format_event_id({.kind = label.id.kind});  // such as "deliver"
   json["from"] = label.id.actor;
   json["to"] = label.id.peer;
   json["args"] = label.id.args;
   json["text"] = label.text();
   json["description"] = label.description;
-  for (const char* key : {"notes", "replies", "answers"}) json[key] = Json::array();
-  for (const sim::Note& note : record.event.notes) json["notes"].push_back(note.text);
-  for (const sim::World::Event::Reply& reply : record.event.replies) {
-    json["replies"].push_back(reply.text);
+  json["scenario_replies"] = json["console_answers"] = Json::array();
+  for (const sim::World::Event::Reply& each : record.event.replies) {  // to operators and clients
+    const auto* message = dynamic_cast<const protocol::ReplyMessage*>(each.message.get());
+    json["scenario_replies"].push_back(message ? reply_to_page_json(message->reply, directory)
+                                               : Json{{"text", each.text}});
   }
   for (const learn::Answer& answer : record.answers) {
-    json["answers"].push_back(Json::array({answer.line, answer.reply}));
+    json["console_answers"].push_back(
+        {{"line", answer.line}, {"reply", reply_to_page_json(answer.value, directory)}});
   }
   return json;
 }

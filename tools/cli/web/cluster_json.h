@@ -12,6 +12,6 @@ namespace slotlab::cli {
 // client gets for a key in `slot`.
 Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot);
 
-Json session_event_to_json(const learn::EventRecord& record);
+Json session_event_to_json(const learn::EventRecord& record, const protocol::Directory& directory);
 
 }  // namespace slotlab::cli

@@ -49,7 +49,7 @@ Json level_to_page_json(const learn::Level& level) {
   json["lesson"] = level.lesson;
   json["hide"] = level.hidden;  // parts of the page
   json["crash_map"] = level.crash_map;
-  json["without"] = level.without;  // the rules of which the learner may remove one
+  json["removable_rules"] = level.removable_rules;
   json["node"] = level.node;
   json["procedure"] = level.procedure;
   json["solution"] = level.solution;
@@ -140,9 +140,7 @@ class PageApi::Attempt {
     for (const std::string& text : setup) {
       const std::vector<learn::Answer> answers = session_.execute(session_.parse(text));
       make_referee().update_steps(session_.driver(), answers, progress_);
-      for (const learn::Answer& each : answers) {
-        setup_answers_.push_back(Json::array({each.line, each.reply}));
-      }
+      for (const learn::Answer& each : answers) setup_commands_.push_back(each.line);
     }
   }
 
@@ -160,7 +158,8 @@ class PageApi::Attempt {
     const auto add_frame = [&](learn::Driver& driver, const learn::EventRecord& record) {
       if (!record.is_visible) return;
       if (frames.size() >= kMaxFrames && record.answers.empty()) return;
-      Json& frame = frames.emplace_back(session_event_to_json(record));
+      Json& frame =
+          frames.emplace_back(session_event_to_json(record, driver.model().roles->directory));
       frame["cluster"] = cluster_to_json(driver, choose_slot(line));
     };
     execute(line, {sim::TraceLevel::notes, add_frame});
@@ -182,18 +181,20 @@ class PageApi::Attempt {
     json["next_ms"] = wait ? Json(wait->us / 1000) : Json();
     json["unanswered"] = driver.list_unanswered();
     // The next commands of the scenario's operators and clients, and the faults that it allows.
-    json["commands"] = json["faults"] = Json::array();
+    json["next_commands"] = json["allowed_faults"] = Json::array();
     for (const sim::Action action : world.enabled_actions()) {
       const sim::ActionKind kind = action.kind();
       const bool is_fault = kind == sim::ActionKind::fault || kind == sim::ActionKind::recovery;
-      // For a step, a() is the ID of its actor. Operators and clients come after the nodes.
-      const bool is_command =
-          kind == sim::ActionKind::step && action.a() >= driver.model().roles->nodes.size();
+      // The IDs of operators and clients come after those of the nodes.
+      const bool is_command = kind == sim::ActionKind::step &&
+                              index(action.actor()) >= driver.model().roles->nodes.size();
       if (is_fault && !session_.setup().allows_all_faults) {  // otherwise the page offers them all
-        json["faults"].push_back(sim::format_event_id(world.identify(action)));
+        const sim::EventId id = world.identify(action);
+        json["allowed_faults"].push_back(
+            {{"kind", sim::format_event_id({.kind = id.kind})}, {"node", id.actor}});
       } else if (is_command) {
         const sim::EventLabel label = world.describe(action);
-        json["commands"].push_back(
+        json["next_commands"].push_back(
             Json::array({learn::format_event(label), "take " + sim::format_event_id(label.id)}));
       }
     }
@@ -213,8 +214,9 @@ class PageApi::Attempt {
     json["description"] = session_.scenario().description;
     json["scenario"] = session_.setup().text;
     json["dialect"] = session_.driver().model().dialect;
-    json["all_faults"] = session_.setup().allows_all_faults;
-    json["setup"] = setup_answers_;
+    json["base_dialect"] = protocol::strip_switches(session_.driver().model().dialect);
+    json["allows_all_faults"] = session_.setup().allows_all_faults;
+    json["setup_commands"] = setup_commands_;
     json["level"] = level_ ? level_to_page_json(*level_) : Json();
     return json;
   }
@@ -265,7 +267,7 @@ class PageApi::Attempt {
   learn::Progress progress_;
   PageLines lines_;                     // without the level's setup
   std::optional<protocol::Slot> slot_;  // see choose_slot()
-  Json setup_answers_ = Json::array();
+  PageLines setup_commands_;
 };
 
 PageApi::PageApi() = default;

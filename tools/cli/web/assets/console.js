@@ -1,19 +1,22 @@
-// The console: its log, history and completion.
+// The console: its log, history and completion. The log shows the entries up to `app.current`. An
+// entry is the result of one console `line`, with one of its `frames` per event. A frame has the
+// `console_answers` to typed commands, and the `scenario_replies` to the scenario's own operator or
+// clients. shows(part) is false while the level hides the passing of "time" or the nodes' "state".
 
-import { byId, el, hues, nodeName, setChildren } from "./dom.js";
+import { byId, el, hues, nodeName, setChildren, stripMarkup } from "./dom.js";
 import { finishAnimation, goTo, runLine } from "./controls.js";
 import { catalog, hasEngine } from "./engine.js";
-import { RANK, formatOperatorReply, narrateFrames, splitLine } from "./narration.js";
+import { RANK, narrateFrames, splitLine } from "./narration.js";
 import { findNode } from "./slots.js";
 import { app, listPath, shows } from "./state.js";
 
+const ALL_FRAMES = Infinity;
 const input = byId("input");
 const typed = []; // the history of the input line
 let historyIndex = 0;
 
 const isTaken = (entry) => entry.line.startsWith("take "); // one event, chosen by its ID
-const drawReply = (reply) =>
-  el("div", { class: reply.startsWith("(error)") ? "error" : "reply" }, reply);
+const drawReply = ({ error, text }) => el("div", { class: error ? "error" : "reply" }, text);
 
 function drawLine(line, kind = "") {
   const { node, command } = splitLine(line);
@@ -26,30 +29,30 @@ function drawLine(line, kind = "") {
 function drawEventRows(entry, frame, sentence) {
   const isSentToNode = !findNode(frame.cluster, frame.from) && findNode(frame.cluster, frame.to);
   if (isSentToNode) {
-    const replies = frame.replies.map((reply) => formatOperatorReply(reply).slice(0, 600));
+    const replies = frame.scenario_replies.map((r) => ({ ...r, text: r.text.slice(0, 600) }));
     return [drawLine(`${frame.to}> ${frame.description}`), replies.map(drawReply)];
   }
-  const minRank = entry.frames.length > 3 ? RANK.notable : RANK.minor;
-  const repeatsLine = sentence.rank === RANK.fault && !isTaken(entry); // such as `crash B`
-  if (frame.answers.length > 0 || sentence.rank < minRank || repeatsLine) return [];
-  return el("div", { class: "note" }, sentence.text.replace(/[*`]/g, ""));
+  if (frame.console_answers.length > 0) return []; // drawEntry() shows those instead
+  if (sentence.rank === RANK.fault && !isTaken(entry)) return []; // the line says it: "crash B"
+  const isLongEntry = entry.frames.length > 3; // its minor events would flood the log
+  if (sentence.rank < (isLongEntry ? RANK.notable : RANK.minor)) return [];
+  return el("div", { class: "note" }, stripMarkup(sentence.text));
 }
 
-// Returns the log rows of an entry (see state.js), with only its first `frameCount` events.
+// Returns the log rows of an entry. While it is animated, only `frameCount` events have happened.
 function drawEntry(entry, frameCount) {
   const isRedisCommand = Boolean(splitLine(entry.line).node);
   const rows = isTaken(entry) ? [] : [drawLine(entry.line)];
   const sentences = narrateFrames(entry);
   for (const [i, frame] of entry.frames.slice(0, frameCount).entries()) {
     if (!isRedisCommand) rows.push(drawEventRows(entry, frame, sentences[i]));
-    for (const [line, reply] of frame.answers) {
+    for (const { line, reply } of frame.console_answers) {
       rows.push(line !== entry.line && drawLine(line, "earlier"), drawReply(reply));
     }
   }
-  if (entry.unanswered.includes(entry.line) && app.current.unanswered.includes(entry.line)) {
-    rows.push(drawReply("(no reply yet; let time pass)"));
-  }
-  if (frameCount !== Infinity) return rows;
+  const isStillUnanswered = [entry, app.current].every((at) => at.unanswered.includes(entry.line));
+  if (isStillUnanswered) rows.push(drawReply({ text: "(no reply yet; let time pass)" }));
+  if (frameCount !== ALL_FRAMES) return rows;
   // The log repeats the level's result, because a phone cannot show the task panel beside it.
   const isNewly = (state) => entry.progress?.[state] && !entry.parent.progress?.[state];
   if (isNewly("solved")) rows.push(el("div", { class: "success" }, "✓ Level solved."));
@@ -57,25 +60,25 @@ function drawEntry(entry, frameCount) {
   return rows;
 }
 
-export function appendToLog(...rows) {
-  byId("log").append(...rows);
-  byId("log").scrollTop = byId("log").scrollHeight;
-}
-export function logError(line, text) {
+const scrollLogToEnd = () => (byId("log").scrollTop = byId("log").scrollHeight);
+
+// Logs a line that has no entry, such as "help" or one with an error. The next redraw removes it.
+export function logUnrecorded(line, reply) {
   finishAnimation();
-  appendToLog(drawLine(line), el("div", { class: "error" }, text));
+  byId("log").append(drawLine(line), drawReply(reply));
+  scrollLogToEnd();
 }
 
-export function drawLog(frameCount = Infinity) {
-  const earlier = app.info.setup.map(([line]) => drawLine(line, "earlier"));
+export function drawLog(frameCount = ALL_FRAMES) {
+  const earlier = app.info.setup_commands.map((line) => drawLine(line, "earlier"));
   const entries = listPath().slice(1); // without the initial state
   const note = (text) => el("div", { class: "earlier" }, `# ${text}`);
   setChildren(byId("log"),
     earlier.length > 0 && [note("Already sent:"), earlier],
     hasEngine && earlier.length === 0 && note("Type below and press Enter. Up repeats a command."),
     !hasEngine && note("This file only replays the run. To type commands, run: slotlab learn"),
-    entries.map((each) => drawEntry(each, each === app.current ? frameCount : Infinity)));
-  appendToLog(); // scrolls to the end
+    entries.map((each) => drawEntry(each, each === app.current ? frameCount : ALL_FRAMES)));
+  scrollLogToEnd();
 }
 
 export function markSelectedNode() {
@@ -115,8 +118,8 @@ function listControls() {
   const isFault = (name) => /crash|restart|pause|resume|partition|heal/.test(name);
   return catalog.controls.filter(([name]) => {
     if (["step", "take"].includes(name)) return !app.level;
-    const isAllowed = app.current.faults.some((id) => id.startsWith(name));
-    return isFault(name) ? app.info.all_faults || isAllowed : shows("time");
+    const isAllowed = app.current.allowed_faults.some(({ kind }) => kind === name);
+    return isFault(name) ? app.info.allows_all_faults || isAllowed : shows("time");
   });
 }
 
@@ -130,8 +133,7 @@ function showHelp() {
     ["Tab, Up, Down", "Complete a word; repeat a command"],
   ];
   const text = rows.map(([usage, what]) => `${usage.padEnd(24)} ${what}`).join("\n");
-  finishAnimation();
-  appendToLog(drawLine("help"), el("div", { class: "reply" }, text));
+  logUnrecorded("help", { text });
 }
 
 // Returns the candidates for the last word of the input.
@@ -162,7 +164,7 @@ function showCompletions() {
   byId("completions").textContent = words.length > 0 ? `Tab: ${words.slice(0, 4).join(" ")}` : "";
 }
 
-new ResizeObserver(() => appendToLog()).observe(byId("log"), { box: "border-box" });
+new ResizeObserver(scrollLogToEnd).observe(byId("log"), { box: "border-box" });
 input.oninput = showCompletions;
 input.onkeydown = (event) => {
   if (event.key === "Tab" && !event.shiftKey && byId("completions").textContent !== "") {

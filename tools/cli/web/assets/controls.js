@@ -1,10 +1,11 @@
 // Executes console lines, moves between their entries (see state.js), and animates both.
 
 import { byId, el, isAnimated, setChildren, sleep } from "./dom.js";
-import { drawLog, logError, selectNode } from "./console.js";
+import { drawLog, logUnrecorded, selectNode } from "./console.js";
 import { hasEngine } from "./engine.js";
 import { RANK, narrateEntry, narrateFrames, splitLine } from "./narration.js";
-import { animateArrival, drawStage } from "./stage.js";
+import { animateArrival } from "./routes.js";
+import { drawStage } from "./stage.js";
 import { addEntry, app, askAboutSession, enqueue, findLast, listLeaves } from "./state.js";
 import { listPath, select, shows } from "./state.js";
 
@@ -17,7 +18,7 @@ export function drawCurrent() {
   ++animation;
   isAnimating = false;
   const entry = app.current;
-  const answer = entry.frames.flatMap((frame) => frame.answers).at(-1);
+  const answer = entry.frames.flatMap((frame) => frame.console_answers).at(-1);
   drawStage(entry.cluster, (entry.parent ?? entry).cluster, narrateEntry(entry), answer);
 }
 
@@ -60,11 +61,11 @@ async function execute(line) {
   return addEntry(app.current, entry);
 }
 
-export function runLine(line) {
+export function runLine(line) { // `void` lets the next line run without awaiting the animation
   app.isPlaying = false;
   return enqueue(() => execute(line).then((entry) => void advanceTo(entry), (error) => {
     if (error.text === undefined) throw error; // only an error of the engine has `text`
-    logError(line, error.text);
+    logUnrecorded(line, { error, text: error.text });
   }));
 }
 

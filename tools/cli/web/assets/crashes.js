@@ -5,7 +5,7 @@
 import { byId, el, hues, keepFocus, nodeName, rich, setChildren } from "./dom.js";
 import { play } from "./controls.js";
 import { callEngine, catalog } from "./engine.js";
-import { adopt, app, enqueue, isSolved, select } from "./state.js";
+import { startSession, app, enqueue, isSolved, select } from "./state.js";
 import { toSentence } from "./task.js";
 
 const CRASH_CLASSES = { FAIL: "bad", PASS: "good", "NO FAILURE FOUND": "plain" }; // else "warn"
@@ -21,7 +21,7 @@ function describeCrashCell({ answer, meaning, delays }) {
 function makeCrashRequest() {
   const { level, place } = app;
   // The procedure is the one that the learner has written, or else the level's own steps.
-  const text = level.procedure ? app.accepted : level.steps.map(([, line]) => line).join("\n");
+  const text = app.passedProcedure ?? level.steps.map(([, line]) => line).join("\n");
   const source = catalog.levels[Number(place.level) || 0].text;
   return { op: "crashes", level: source, dialect: place.dialect, text };
 }
@@ -53,22 +53,23 @@ async function computeCrashMap() {
   drawCrashMap();
 }
 
-// Plays the cell's run in a new session. `back` keeps the learner's session for leaveReplay().
+// Plays the cell's run in a new session. `ownSession` keeps the learner's for leaveReplay().
 const replayCrash = (cell, title) => enqueue(async () => {
   const source = { name: "crash map", scenario: cell.scenario, dialect: app.place.dialect };
   const response = await callEngine({ op: "open", ...source, lines: cell.lines });
   const { info, root, current } = app;
-  const back = app.replay?.back ?? { source: app.source, info, root, current };
+  const ownSession = app.crashReplay?.ownSession ?? { source: app.source, info, root, current };
   const kind = CRASH_CLASSES[cell.answer] ?? "warn";
-  app.replay = { cell, title, kind, text: describeCrashCell(cell), back };
-  adopt(source, response);
+  app.crashReplay = { cell, title, kind, text: describeCrashCell(cell), ownSession };
+  startSession(source, response);
   select(app.root);
   app.onChange();
   play();
 });
 
 export const leaveReplay = () => enqueue(() => {
-  Object.assign(app, app.replay?.back, { replay: null, isPlaying: false, feedback: null });
+  Object.assign(app, app.crashReplay?.ownSession);
+  Object.assign(app, { crashReplay: null, isPlaying: false, feedback: null });
   app.onChange();
 });
 
@@ -82,7 +83,7 @@ function drawCrashCell(row, column, label) {
   const caption = (content) => () => (byId("crash-caption").textContent = content);
   return el("td", {}, el("button", {
     class: kind, title: `${title}. ${text}`, "data-key": `crash ${title}`,
-    "aria-pressed": `${app.replay?.cell === cell}`,
+    "aria-pressed": `${app.crashReplay?.cell === cell}`,
     onclick: cell.lines.length > 0 ? () => replayCrash(cell, title) : caption(text),
     onfocus: caption(text), onmouseenter: caption(text), onmouseleave: caption(CRASH_CAPTION),
   }, cell.label));
@@ -115,7 +116,7 @@ export function drawCrashMap() {
   const request = makeCrashRequest();
   const map = crashMaps.get(JSON.stringify(request));
   // Redraws only after a change: replacing a button during playback would swallow a click on it.
-  const signature = JSON.stringify([request, map?.count, map?.isRunning, app.replay?.title]);
+  const signature = JSON.stringify([request, map?.count, map?.isRunning, app.crashReplay?.title]);
   if (signature === drawnCrashMap) return;
   drawnCrashMap = signature;
   const hasTable = map && !map.error;

@@ -52,6 +52,7 @@ export function rich(text) {
     return hues.has(inner) ? nodeName(inner) : el("b", {}, inner);
   });
 }
+export const stripMarkup = (text) => text.replace(/[*`]/g, "");
 export const paragraphs = (text) =>
   text.trim().split(/\n\n+/).map((each) => el("p", {}, rich(each.replaceAll("\n", " "))));
 

@@ -5,8 +5,9 @@
 //   do=LINES (the user's input, one action per line), or at=N for N lines of the checker's run
 //
 // These parameters, without `do` and `at`, are a place. load() turns a place into a source (the
-// text of a level or scenario), and has the engine, Slotlab in WebAssembly, execute the lines. A
-// page without an engine can only show the embedded run, `catalog.run`. state.js describes `app`.
+// text of a level or scenario), and has the engine, the simulator, execute the lines. The result of
+// each line is an entry. A page from `slotlab show` embeds a run of the checker, `catalog.run`, and
+// the engine's response to it, `catalog.opened`, so that it can show that run without an engine.
 
 import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js";
 import { drawLog, resetConsole } from "./console.js";
@@ -15,27 +16,21 @@ import { drawCrashMap } from "./crashes.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
 import { splitLine } from "./narration.js";
 import { layOutStage } from "./stage.js";
-import { adopt, app, enqueue, listLines, listPath, listSolved } from "./state.js";
-import { saveProgress, select, shows } from "./state.js";
+import { app, enqueue, getOwnEntry, listLines, listPath, listSolved, saveProgress, select, shows,
+  startSession } from "./state.js";
 import { drawTask, giveFeedback, scheduleReachabilityCheck } from "./task.js";
 
-// Returns the user's input lines, even while a run of the crash map is shown in their place.
-const listOwnLines = () => listLines(app.replay?.back.current);
-
-function updateLink() {
-  const place = { ...app.place };
-  const lines = app.level?.procedure ? [] : listLines();
-  // A prefix of the checker's run is written as its length, which keeps the link short.
-  if (app.run && !place.scenario && lines.every((line, i) => line === app.run.lines[i])) {
-    if (lines.length < app.run.lines.length) place.at = lines.length;
-  } else if (lines.length > 0) {
-    place.do = lines.join("\n");
-    if (app.run?.hasOwnScenario) { // the lines replay only on that variant, so the link includes it
-      delete place.finding;
-      place.scenario = app.run.scenario;
-    }
-  }
-  history.replaceState(null, "", `#${new URLSearchParams(place)}`);
+function makeLink() {
+  const { place, run } = app;
+  if (app.level?.procedure) return place; // such a level has an editor, and no typed lines
+  const lines = listLines();
+  // The link to a finding or to the embedded run implies the run, so a position in it suffices.
+  const followsRun = run && !place.scenario && lines.every((line, i) => line === run.lines[i]);
+  if (followsRun) return lines.length < run.lines.length ? { ...place, at: lines.length } : place;
+  if (lines.length === 0) return place;
+  if (!run?.isInVariant) return { ...place, do: lines.join("\n") };
+  const { finding, ...rest } = place; // the lines replay only on the variant; see searchRun()
+  return { ...rest, do: lines.join("\n"), scenario: run.scenario };
 }
 
 function drawProgress() {
@@ -59,10 +54,11 @@ app.onChange = ({ isArriving } = {}) => {
   byId("console").hidden = Boolean(app.level?.procedure);
   const hasGoals = app.level?.goals.length > 0;
   byId("open-editor").hidden = hasGoals;
-  byId("dialect").hidden = hasGoals && app.level.without.length === 0;
+  byId("dialect").hidden = hasGoals && app.level.removable_rules.length === 0;
   drawLog(isArriving ? 0 : Infinity);
   drawTimeControls();
-  if (!app.replay) updateLink();
+  // A run of the crash map only covers the learner's session, which the link still names.
+  if (!app.crashReplay) history.replaceState(null, "", `#${new URLSearchParams(makeLink())}`);
   // The task panel is updated at once after a Redis command. After other lines, it waits for the
   // end of the animation, so that it does not reveal the outcome.
   if (!isArriving || splitLine(app.current.line).node) drawTask();
@@ -73,61 +69,69 @@ app.onChange = ({ isArriving } = {}) => {
   scheduleReachabilityCheck();
 };
 
-// Returns the `app.source` for the link parameters `place`. If they name nothing that exists,
-// selects the embedded run, or else sets `place.level` to the first unsolved level.
-function findSource(place) {
-  if (hasEngine) {
-    const finding = catalog.findings.find(({ name }) => name === `findings/${place.finding}`);
-    if (finding) return { name: finding.name, scenario: finding.text };
-    if (place.scenario) return { name: "scenario", scenario: place.scenario };
-  }
-  delete place.finding;
-  const numbers = catalog.levels.map((_, i) => (i === 0 ? "sandbox" : `${i}`));
-  if (!numbers.includes(place.level)) {
-    delete place.level;
-    if (catalog.opened) {
-      const { scenario, dialect } = catalog.opened.info;
-      return { name: catalog.name, scenario, dialect };
-    }
-    place.level = numbers.find((_, i) => i > 0 && !listSolved().includes(i)) ?? "sandbox";
-  }
-  return { level: catalog.levels[numbers.indexOf(place.level)].text };
+const LEVEL_NAMES = catalog.levels.map((_, i) => (i === 0 ? "sandbox" : `${i}`));
+const findFinding = (name) => catalog.findings.find((each) => each.name === `findings/${name}`);
+
+// Returns a place that exists: the requested one, the embedded run, or the first unsolved level.
+function resolvePlace({ finding, scenario, level, ...options }) {
+  if (!hasEngine) return {};
+  if (findFinding(finding)) return { finding, ...options };
+  if (scenario) return { scenario, ...options };
+  if (LEVEL_NAMES.includes(level)) return { level, ...options };
+  if (catalog.run) return options;
+  const unsolved = LEVEL_NAMES.find((_, i) => i > 0 && !listSolved().includes(i));
+  return { level: unsolved ?? "sandbox", ...options };
+}
+
+function makeSource({ finding, scenario, level, dialect }) {
+  if (finding) return { name: `findings/${finding}`, scenario: findFinding(finding).text, dialect };
+  if (scenario) return { name: "scenario", scenario, dialect };
+  if (level) return { level: catalog.levels[LEVEL_NAMES.indexOf(level)].text, dialect };
+  const embedded = catalog.opened.info;
+  return { name: catalog.name, scenario: embedded.scenario, dialect: dialect || embedded.dialect };
 }
 
 // Returns the name and label of each dialect in the menu.
 function listDialects() {
-  const rules = app.level?.without ?? []; // the protocol rules that the learner may switch off
+  const rules = app.level?.removable_rules ?? [];
   if (rules.length === 0) {
     return [...new Set([...catalog.dialects, app.info.dialect])].map((name) => [name, name]);
   }
-  // The dialect "NAME-RULE" is the dialect NAME without that rule.
-  const base = rules.reduce((name, rule) => name.replace(`-${rule}`, ""), app.info.dialect);
+  const base = app.info.base_dialect; // "BASE-RULE" is that dialect without the rule
   return [[base, "All rules"], ...rules.map((rule) => [`${base}-${rule}`, `No ${rule}`])];
 }
 
-// Opens the session that the link parameters name. With `searches`, shows the checker's run of it.
-async function load({ do: typedLines, at, ...place }, { searches } = {}) {
-  app.isPlaying = false;
-  const source = findSource(place);
-  const isEmbedded = !source.level && !place.finding && !place.scenario;
-  const changesDialect = place.dialect && hasEngine;
-  if (changesDialect) source.dialect = place.dialect;
-  let run = isEmbedded && !changesDialect ? catalog.run : null;
+// The checker may find its run in a variant of the scenario, with other epochs or node IDs.
+async function searchRun(source) {
+  giveFeedback("", "The checker is searching for a counterexample…");
+  const run = await callEngine({ op: "search", ...source });
+  return { ...run, isInVariant: run.scenario !== source.scenario };
+}
+
+// Returns the `source`, the checker's `run` if there is one, and the engine's `response` to "open".
+async function fetchSession(place, typedLines, searches) {
+  const open = async (source, run) => {
+    const lines = typedLines?.split("\n") ?? run?.lines ?? [];
+    return { source, run, response: await callEngine({ op: "open", ...source, lines }) };
+  };
+  const source = makeSource(place);
   if (searches || (place.finding && !typedLines)) {
-    giveFeedback("", "The checker is searching for a counterexample…");
-    run = await callEngine({ op: "search", ...source });
-    // The checker may find its run in a variant of the scenario, with other epochs or node IDs.
-    run.hasOwnScenario = run.scenario !== source.scenario;
-    source.scenario = run.scenario;
+    const run = await searchRun(source);
+    return open({ ...source, scenario: run.scenario }, run);
   }
-  let lines = run?.lines ?? [];
-  if (hasEngine && typedLines !== undefined) lines = typedLines.split("\n");
-  // The page embeds the response for its own run, so that the run can be shown without an engine.
-  const response = lines === catalog.run?.lines ? catalog.opened
-    : await callEngine({ op: "open", ...source, lines });
-  Object.assign(app, { place, run, level: response.info.level, verdict: null });
-  app.accepted = app.replay = null;
-  adopt(source, response); // builds the history of the session, and selects its end
+  if (place.level || place.finding || place.scenario || place.dialect) return open(source, null);
+  if (hasEngine && typedLines !== undefined) return open(source, catalog.run);
+  return { source, run: catalog.run, response: catalog.opened };
+}
+
+// Opens the session that the link parameters name. With `searches`, shows the checker's run of it.
+async function load({ do: typedLines, at, ...requested }, { searches } = {}) {
+  app.isPlaying = false;
+  const place = resolvePlace(requested);
+  const { source, run, response } = await fetchSession(place, typedLines, searches);
+  Object.assign(app, { place, run, level: response.info.level });
+  app.procedureVerdict = app.passedProcedure = app.crashReplay = null; // of the previous level
+  startSession(source, response);
   if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
   drawNewSession();
 }
@@ -149,8 +153,8 @@ export const findCounterexample = () => enqueue(() => load(app.place, { searches
 const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
 
 // Replays the user's lines in another dialect, and stops at the first that is not possible there.
-byId("dialect").onchange = ({ target }) =>
-  openPlace({ ...app.place, dialect: target.value, do: listOwnLines().join("\n") || undefined });
+byId("dialect").onchange = ({ target: { value: dialect } }) =>
+  openPlace({ ...app.place, dialect, do: listLines(getOwnEntry()).join("\n") || undefined });
 
 byId("copy-link").onclick = async ({ target }) => {
   const copy = async () => navigator.clipboard.writeText(location.href);

@@ -1,20 +1,24 @@
 // Describes what a console line did, in Markdown: "**A** loses slot 7 to **B**." The result of a
-// line is an entry, which has a frame for each event. narrateFrame() gives each frame a sentence
-// and a rank, and narrateEntry() picks the highest. An explain* function returns nothing if it does
-// not apply. `before` and `after` are the cluster around the event, and `was` and `now` the
-// affected node in each. Its `keys` are [key, value, slot], and its `master` is set on a replica.
-// shows("epochs") tells whether the level displays that part; sentences omit the hidden parts.
+// line is an entry, which has a frame for each event:
+//   kind, from, to     "deliver" a message, a "step" of `from` (a timer or command), or a fault
+//   args               the words that identify the event; for a message, its type and fields
+//   description, text  the command or message, and the same with its sender and receiver
+//   console_answers    {line, reply} for each typed command that the event answers
+//   scenario_replies   the replies to a command of the scenario's own operator or clients
+// A frame gets the sentence of the first explain* function that applies; the others return nothing.
+// `before` and `after` are the cluster around the event, and `was` and `now` the affected node in
+// each. Its `keys` are [key, value, slot], and its `master` is set on a replica. shows("epochs")
+// tells whether the level displays that part; sentences omit the hidden parts.
 import { listNames } from "./dom.js";
 import { findNode, formatRange, listSegments, lookUp, summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
 
 // The importance of a sentence. Of an entry's events, the page describes the most important one.
 export const RANK = {
-  noEffect: 0, minor: 1, routine: 2, notable: 3, command: 4,
-  newClaim: 5, slotLoss: 6, demotion: 7, promotion: 8, fault: 9,
+  noEffect: 0, minor: 1, routine: 2, notable: 3, commandResult: 4,
+  newClaim: 5, slotLoss: 6, dataReplaced: 7, promotion: 8, fault: 9,
 };
 
-const ERROR = "(error) ";
 const say = (rank, text) => ({ rank, text });
 const subtractKeys = (keys, others) => keys.filter(([a]) => !others.some(([b]) => a === b));
 const listKeys = (keys) =>
@@ -26,12 +30,12 @@ export function splitLine(line) {
   return { node, command, words: command.split(/\s+/) };
 }
 
-function explainError(node, reply, cluster) {
-  const [code, slot, target] = reply.split(/\s+/);
+function explainError(node, { error, redirection }, cluster) {
+  const { slot, target } = redirection ?? {};
   const peer = findNode(cluster, target) ? `**${target}**` : "another node";
-  switch (code) {
+  switch (error.code) {
     case "MOVED":
-      if (lookUp(findNode(cluster, node).importing, Number(slot)) && shows("state")) {
+      if (lookUp(findNode(cluster, node).importing, slot) && shows("state")) {
         return `**${node}** is only importing slot ${slot}. Without \`ASKING\` right before the ` +
           `command, it replies **MOVED** and names the owner, ${peer}.`;
       }
@@ -48,7 +52,7 @@ function explainError(node, reply, cluster) {
     case "CLUSTERDOWN":
       return `**${node}** replies **CLUSTERDOWN**: in its view, some slot has no working owner.`;
     default:
-      return `**${node}** refuses the command: ${reply}`;
+      return `**${node}** refuses the command: ${error.message}`;
   }
 }
 
@@ -79,18 +83,18 @@ function explainSetslot(node, [, , slot, action, peer], before, after) {
 }
 
 function explainCommand(node, words, reply, before, after) {
-  if (reply.startsWith(ERROR)) return explainError(node, reply.slice(ERROR.length), after);
+  if (reply.error) return explainError(node, reply, after);
   const name = words.slice(0, /^cluster$/i.test(words[0]) ? 2 : 1).join(" ").toUpperCase();
   const stored = findNode(after, node).keys.find(([key]) => key === words[1]);
   if (name === "CLUSTER SETSLOT") return explainSetslot(node, words, before, after);
-  if (name === "SET" && stored && reply === "OK") {
+  if (name === "SET" && stored && reply.is_ok) {
     const [key, , slot] = stored;
     const isOwner = lookUp(findNode(after, node).owners, slot) === node;
     const isCopied = after.nodes.some((each) => each.master === node);
     return `**${node}** stores \`${key}\`: the key is in slot ${slot}, which it ` +
       (isOwner ? "owns." : "is importing.") + (isCopied ? " Its replica has no copy yet." : "");
   }
-  if (name === "MIGRATE" && reply === "OK") {
+  if (name === "MIGRATE" && reply.is_ok) {
     return `**${node}** has moved data to **${words[1]}**: it sent each key, waited for OK, and ` +
       "then deleted its own copy.";
   }
@@ -99,12 +103,13 @@ function explainCommand(node, words, reply, before, after) {
     return `**${node}** will serve the next command, and only that one, if it is importing the ` +
       "key's slot.";
   }
-  if (name === "GET" && reply === "(nil)") return `**${node}** has no key \`${words[1]}\`.`;
+  if (name === "GET" && reply.is_nil) return `**${node}** has no key \`${words[1]}\`.`;
   if (name === "MGET") return `**${node}** serves the command: all the keys are in one slot.`;
-  if (name === "CLUSTER KEYSLOT") return `\`${words[2]}\` is in slot ${reply.split(" ")[1]}.`;
+  if (name === "CLUSTER KEYSLOT") return `\`${words[2]}\` is in slot ${reply.integer}.`;
   if (name === "CLUSTER NODES") return `**${node}** lists the cluster as it sees it.`;
-  if (reply.includes("\n") || reply.length > 40) return `**${node}** executes \`${name}\`.`;
-  return `**${node}** replies \`${reply}\` to \`${words.join(" ")}\`.`;
+  const isLong = reply.text.includes("\n") || reply.text.length > 40;
+  if (isLong) return `**${node}** executes \`${name}\`.`;
+  return `**${node}** replies \`${reply.text}\` to \`${words.join(" ")}\`.`;
 }
 
 function explainFault({ kind, from, to, args, text }) {
@@ -122,7 +127,7 @@ function explainFault({ kind, from, to, args, text }) {
   }[kind];
 }
 
-function explainOwnerChange(event, was, now, after, lostKeys) {
+function explainOwnerChange(frame, was, now, after) {
   const segment = listSegments(after, after.slot).find(
     ({ first }) => lookUp(was.owners, first) !== lookUp(now.owners, first),
   );
@@ -139,6 +144,7 @@ function explainOwnerChange(event, was, now, after, lostKeys) {
   const why = shows("epochs") && newEpoch > oldEpoch
     ? `, because epoch ${newEpoch} beats ${oldEpoch}` : "";
   if (old === now.name) {
+    const lostKeys = subtractKeys(was.keys, now.keys);
     return say(RANK.slotLoss, `**${old}** loses ${slots} to **${owner}**${why}.` +
       (lostKeys.length > 0 ? ` It deletes ${listKeys(lostKeys)}.` : ""));
   }
@@ -146,7 +152,7 @@ function explainOwnerChange(event, was, now, after, lostKeys) {
   if (!wasKnownAsMaster) {
     return say(RANK.minor, `${name} learns that **${owner}** has replaced **${old}**.`);
   }
-  const source = event.from === owner || event.kind !== "deliver" ? "" : ` from **${event.from}**`;
+  const source = frame.from === owner || frame.kind !== "deliver" ? "" : ` from **${frame.from}**`;
   return say(RANK.routine, `${name} learns${source} that **${owner}** owns ${slots}${why}.`);
 }
 
@@ -156,7 +162,7 @@ function explainMigrationJob(was, now) {
   const name = `**${now.name}**`;
   if (!job) {
     const ending = was.writes_paused ? " It accepts writes for the slot again." : "";
-    return say(RANK.command, `${name} gives up the migration.${ending}`);
+    return say(RANK.commandResult, `${name} gives up the migration.${ending}`);
   }
   if (now.writes_paused) return say(RANK.routine, `${name} pauses writes and hands the slot over.`);
   if (!job.import) {
@@ -167,15 +173,15 @@ function explainMigrationJob(was, now) {
     : `${name} requests the slot from **${job.peer}**.`);
 }
 
-function explainFailover(event, was, now, after) {
+function explainFailover(frame, was, now) {
   const name = `**${now.name}**`;
   const [failed] = now.failed.filter((each) => !was.failed.includes(each));
   const [suspect] = now.suspects.filter((each) => !was.suspects.includes(each));
   const [back] = [...was.failed, ...was.suspects].filter(
     (each) => !now.failed.includes(each) && !now.suspects.includes(each),
   );
-  if (failed && event.args[0] === "FAIL") {
-    return say(RANK.minor, `${name} learns from **${event.from}** that **${failed}** has failed.`);
+  if (failed && frame.args[0] === "FAIL") {
+    return say(RANK.minor, `${name} learns from **${frame.from}** that **${failed}** has failed.`);
   }
   if (failed) {
     return say(RANK.notable,
@@ -184,15 +190,19 @@ function explainFailover(event, was, now, after) {
   if (suspect) {
     return say(RANK.routine, `${name} suspects **${suspect}**, which has been silent too long.`);
   }
-  if (now.voted > was.voted) return say(RANK.routine, `${name} votes for **${event.from}**.`);
+  if (now.voted > was.voted) return say(RANK.routine, `${name} votes for **${frame.from}**.`);
   const startsElection = now.votes === 0 && was.votes !== 0; // `votes` is -1 without an election
   if (startsElection) {
     return say(RANK.notable, `${name} asks the masters to let it replace **${now.master}**.`);
   }
   if (now.votes > was.votes) return say(RANK.minor, `${name} has a vote, and needs a majority.`);
   if (back) return say(RANK.minor, `${name} sees that **${back}** is back.`);
-  const peer = findNode(after, event.from);
-  if (event.kind === "deliver" && peer && was.epochs[peer.name] !== now.epochs[peer.name]) {
+}
+
+function explainGossip(frame, was, now, after) {
+  const name = `**${now.name}**`;
+  const peer = findNode(after, frame.from);
+  if (frame.kind === "deliver" && peer && was.epochs[peer.name] !== now.epochs[peer.name]) {
     return say(RANK.minor, shows("epochs") && !peer.master
       ? `${name} learns that **${peer.name}** has epoch ${now.epochs[peer.name]}. No owner changes.`
       : `${name} receives the latest claim of **${peer.name}**.`);
@@ -216,72 +226,77 @@ function explainPromotion(was, now, after) {
     `it knew **${was.master}** to own${ending}`;
 }
 
-function explainChange(event, before, after) {
-  const name = event.kind === "deliver" ? event.to : event.from;
-  const [was, now] = [findNode(before, name), findNode(after, name)];
-  if (!now) return null;
+function explainEpochCollision(frame, was, now) {
+  const hadSendersEpoch = frame.kind === "deliver" && now.epochs[frame.from] === was.epoch;
+  if (now.master || !hadSendersEpoch || now.epoch === was.epoch) return null;
+  return say(RANK.newClaim, `**${now.name}** finds that **${frame.from}** has the same epoch, ` +
+    `${was.epoch}, and moves to epoch ${now.epoch}.`);
+}
+
+function explainKeyChange(frame, was, now) {
   const lostKeys = subtractKeys(was.keys, now.keys);
-  if (was.master && !now.master) return say(RANK.promotion, explainPromotion(was, now, after));
-  if (now.master !== was.master) {
-    return say(RANK.demotion,
-      `**${name}** becomes a replica of **${now.master}**, which has won the slots.`);
-  }
-  const ownerChange = explainOwnerChange(event, was, now, after, lostKeys);
-  const hasNotableOwnerChange = ownerChange?.rank >= RANK.notable;
-  if (event.notes.includes("epoch collision: moved to a new epoch") && !hasNotableOwnerChange) {
-    return say(RANK.newClaim, `**${name}** finds that **${event.from}** has the same epoch, ` +
-      `${was.epoch}, and moves to epoch ${now.epoch}.`);
-  }
-  const other = ownerChange ?? explainMigrationJob(was, now);
-  if (other) return other;
   if (lostKeys.length > 0) {
     const why = now.master ? `, to match its master **${now.master}**` : "";
-    const isFullSync = now.master && event.args[0] !== "replicate";
-    const rank = isFullSync ? RANK.demotion : RANK.minor; // as important as a demotion
-    return say(rank, `**${name}** deletes ${listKeys(lostKeys)}${why}.`);
+    const isFullSync = now.master && frame.args[0] !== "replicate";
+    const rank = isFullSync ? RANK.dataReplaced : RANK.minor;
+    return say(rank, `**${now.name}** deletes ${listKeys(lostKeys)}${why}.`);
   }
   const isUnchanged = ([key, value]) => was.keys.some(([k, v]) => k === key && v === value);
   const written = now.keys.filter((each) => !isUnchanged(each));
-  if (written.length > 0) {
-    const how = now.master ? "copies" : "receives";
-    return say(RANK.minor, `**${name}** ${how} ${listKeys(written)} from **${event.from}**.`);
-  }
-  return explainFailover(event, was, now, after);
+  if (written.length === 0) return null;
+  const how = now.master ? "copies" : "receives";
+  return say(RANK.minor, `**${now.name}** ${how} ${listKeys(written)} from **${frame.from}**.`);
 }
 
-// Converts a reply to a scenario's operator, such as "-ASK 7 ...", to the console's format.
-export const formatOperatorReply = (reply) => reply.replace(/^-/, ERROR).replace(/^\+/, "");
+// Explains the change of the node that receives a message or takes a step of its own.
+function explainChange(frame, before, after) {
+  const name = frame.kind === "deliver" ? frame.to : frame.from;
+  const [was, now] = [findNode(before, name), findNode(after, name)];
+  if (!now) return null;
+  if (was.master && !now.master) return say(RANK.promotion, explainPromotion(was, now, after));
+  if (now.master !== was.master) {
+    return say(RANK.dataReplaced,
+      `**${name}** becomes a replica of **${now.master}**, which has won the slots.`);
+  }
+  const ownerChange = explainOwnerChange(frame, was, now, after);
+  if (ownerChange?.rank >= RANK.notable) return ownerChange; // a lesser one yields to a collision
+  return explainEpochCollision(frame, was, now) ?? ownerChange ?? explainMigrationJob(was, now) ??
+    explainKeyChange(frame, was, now) ?? explainFailover(frame, was, now) ??
+    explainGossip(frame, was, now, after);
+}
 
-// In order of preference: a fault, a major change of a node, the reply to a typed command, any
-// other change, and the reply to a command of the scenario's operator or clients.
-export function narrateFrame(frame, before) {
-  const after = frame.cluster;
-  const fault = explainFault(frame);
-  if (fault) return say(RANK.fault, fault);
-  const isCommand = frame.kind === "step" && !findNode(after, frame.from); // not a node's step
-  const change = isCommand ? null : explainChange(frame, before, after);
-  const outranksCommand = change?.rank > RANK.command;
-  if (frame.answers.length > 0 && !outranksCommand) {
-    const [line, reply] = frame.answers.at(-1); // `answers` are the replies to typed commands
-    const { node, words } = splitLine(line);
-    return say(RANK.command, explainCommand(node, words, reply, before, after));
-  }
-  if (change) return change;
-  if (!isCommand || !findNode(after, frame.to)) return say(RANK.noEffect, `${frame.text}.`);
+function explainConsoleAnswer(frame, before, after) {
+  if (frame.console_answers.length === 0) return null;
+  const { line, reply } = frame.console_answers.at(-1);
+  const { node, words } = splitLine(line);
+  return say(RANK.commandResult, explainCommand(node, words, reply, before, after));
+}
+
+// Explains a command of the scenario's operator or clients, or a typed one that has no reply yet.
+function explainSentCommand(frame, before, after) {
+  const isFromOutside = frame.kind === "step" && !findNode(after, frame.from);
+  if (!isFromOutside || !findNode(after, frame.to)) return null;
   const words = frame.description.split(/\s+/);
-  if (frame.replies.length > 0) {
-    const reply = formatOperatorReply(frame.replies[0]);
-    return say(RANK.command, explainCommand(frame.to, words, reply, before, after));
-  }
+  const [reply] = frame.scenario_replies;
+  if (reply) return say(RANK.commandResult, explainCommand(frame.to, words, reply, before, after));
   const [name, target] = words;
   return say(RANK.noEffect, /^migrate$/i.test(name) && findNode(after, target)
     ? `**${frame.to}** sends the keys to **${target}**, and keeps them until it gets OK.`
     : `**${frame.to}** receives \`${frame.description}\`.`);
 }
 
-export const narrateFrames = (entry) =>
-  (entry.sentences ??= entry.frames.map((frame, i) =>
-    narrateFrame(frame, (entry.frames[i - 1] ?? entry.parent).cluster)));
+function narrateFrame(frame, before) {
+  const after = frame.cluster;
+  const fault = explainFault(frame);
+  if (fault) return say(RANK.fault, fault);
+  const change = explainChange(frame, before, after);
+  if (change?.rank > RANK.commandResult) return change; // a lesser one yields to a typed command
+  return explainConsoleAnswer(frame, before, after) ?? change ??
+    explainSentCommand(frame, before, after) ?? say(RANK.noEffect, `${frame.text}.`);
+}
+
+export const narrateFrames = (entry) => entry.frames.map((frame, i) =>
+  (frame.cachedSentence ??= narrateFrame(frame, (entry.frames[i - 1] ?? entry.parent).cluster)));
 
 // Returns the sentence for the most important event of an entry.
 export function narrateEntry(entry) {
@@ -297,21 +312,22 @@ export function narrateEntry(entry) {
   const [command, from, to] = entry.line.split(" ");
   if (command === "hold") return `Messages from **${from}** to **${to}** now wait for you.`;
   if (command === "release") return `Messages from **${from}** to **${to}** flow again.`;
-  if (command === "take" && sentences.length === 0) return "An event without a visible effect.";
+  const isSingleEvent = command === "take"; // "take ID" executes the event with that ID
+  if (isSingleEvent && sentences.length === 0) return "An event without a visible effect.";
   if (sentences.length === 0) return "Time passes, and nothing changes.";
   return sentences.reduce((best, each) => (each.rank >= best.rank ? each : best)).text;
 }
 
-// Returns [a short label, details] for a message. `args` are its type and its fields.
+// Returns [a short label, details] for a message. Its `args` are those of a trace file
+// (docs/reference/formats.md): the type, and fields that are positional or named, as "pfail=B".
 export function labelMessage({ args, text }) {
+  const findField = (name) => args.find((arg) => arg.startsWith(`${name}=`))?.split("=")[1];
   const [type, , epoch] = args; // `epoch` applies only to heartbeats
-  const suspicion = args.find((arg) => /^p?fail=/.test(arg))?.split("=")[1];
-  const claim = shows("epochs") ? `, epoch ${epoch}` : "";
   if (["HEARTBEAT", "PING", "PONG"].includes(type)) {
-    const isReport = suspicion && args.some((arg) => arg.startsWith("pfail="));
-    return isReport ? [`${suspicion} is silent`, ""] : ["claim", claim];
+    if (findField("pfail")) return [`${findField("pfail")} is silent`, ""];
+    return ["claim", shows("epochs") ? `, epoch ${epoch}` : ""];
   }
-  const about = args.find((arg) => arg.startsWith("about="))?.slice("about=".length);
+  const about = findField("about");
   const labels = {
     FAIL: [`${about} failed`, ""],
     UPDATE: ["update", ` about ${about}`],

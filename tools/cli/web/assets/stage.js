@@ -5,14 +5,16 @@
 // `cluster` is the JSON of cluster_json.h, and app.root.cluster is its initial value. `was` is a
 // node before the last event; what differs from it is highlighted. shows(part) is false if the
 // level (the lesson) hides that part. el(tag, attributes, ...children) omits false and null.
+// A `reply` has its `text` and, if they apply, an `error` and a `redirection`.
 
-import { byId, el, hues, isAnimated, keepFocus, nodeName, rich, setChildren, svg } from "./dom.js";
-import { shorten, shrinkToFit } from "./dom.js";
+import { byId, el, hues, isAnimated, keepFocus, nodeName, rich, setChildren, shorten, shrinkToFit,
+  stripMarkup } from "./dom.js";
 import { markSelectedNode, talkTo } from "./console.js";
 import { runLine } from "./controls.js";
 import { openMessages, openNodeMenu } from "./dialogs.js";
 import { hasEngine } from "./engine.js";
 import { labelMessage, splitLine } from "./narration.js";
+import { animateDeparture, drawRoutes, identifyMessage } from "./routes.js";
 import { findNode, formatRange, listSegments, listShownSlots, lookUp } from "./slots.js";
 import { summarizeSlot } from "./slots.js";
 import { app, shows } from "./state.js";
@@ -28,9 +30,6 @@ const softText = (...content) => el("span", { class: "soft" }, content);
 const wideOnly = (text) => el("span", { class: "long" }, text); // hidden where space is short
 const capitalize = (text) => text[0].toUpperCase() + text.slice(1);
 const hasPair = (pairs, from, to) => pairs.some(([a, b]) => a === from && b === to);
-const findCard = (name) => document.querySelector(`.card[data-node="${CSS.escape(name)}"]`);
-const identifyMessage = ({ from, to, connection }) => `${from} ${to} ${connection}`;
-const findMessage = (id) => byId("shards").querySelector(`[data-message="${CSS.escape(id)}"]`);
 
 // Returns the initial owner of each slot range, for the levels that hide the current state.
 function listInitialSegments() {
@@ -44,7 +43,7 @@ function listInitialSegments() {
 }
 
 const describeSegment = ({ first, last, text }) =>
-  `${formatRange(first, last)} ${text.replaceAll("*", "")}`;
+  `${formatRange(first, last)} ${stripMarkup(text)}`;
 
 // `share` is the segment's part of the bar. A narrow segment has no room for a label.
 function drawSegment(segment, share) {
@@ -108,9 +107,10 @@ function drawView(node, was, slot) {
 // If there are too many keys, prefers those that have changed, then those in the shown slot.
 function drawKeys(node, was, cluster) {
   const isNew = ([name, value]) => !hasPair(was.keys, name, value);
-  const weight = ([name, value, slot]) => 2 * isNew([name, value]) + (slot === cluster.slot);
+  const isInSlot = ([, , slot]) => slot === cluster.slot;
+  const compare = (a, b) => isNew(b) - isNew(a) || isInSlot(b) - isInSlot(a);
   const keys = node.keys.length <= MAX_CARD_KEYS ? node.keys
-    : node.keys.toSorted((a, b) => weight(b) - weight(a)).slice(0, MAX_CARD_KEYS - 1);
+    : node.keys.toSorted(compare).slice(0, MAX_CARD_KEYS - 1);
   const drawKey = ([name, value]) => tag("key", isNew([name, value]), shorten(name, 16),
     el("span", { class: "soft value" }, `=${shorten(value, 16)}`));
   return el("p", { class: "row" }, keys.map(drawKey),
@@ -135,10 +135,11 @@ function listFlags(node, cluster) {
 // Returns [label, console command] for each fault or recovery of `node` that is allowed now.
 export function listFaults(node, cluster) {
   const byStatus = { up: ["crash", "pause"], paused: ["resume", "crash"], down: ["restart"] };
-  const faults = byStatus[node.status].map((kind) => [capitalize(kind), `${kind} ${node.name}`]);
-  if (!app.info.all_faults) {
-    return faults.filter(([, line]) => app.current.faults.some((id) => id.split(":")[0] === line));
-  }
+  const isAllowed = (kind) => app.info.allows_all_faults ||
+    app.current.allowed_faults.some((each) => each.kind === kind && each.node === node.name);
+  const kinds = byStatus[node.status].filter(isAllowed);
+  const faults = kinds.map((kind) => [capitalize(kind), `${kind} ${node.name}`]);
+  if (!app.info.allows_all_faults) return faults; // only the sandbox does, and offers partitions
   for (const { name } of cluster.nodes.filter((peer) => peer !== node)) {
     faults.push(hasPair(cluster.partitions, node.name, name)
       ? [`Reconnect to ${name}`, `heal ${node.name} ${name}`]
@@ -150,7 +151,7 @@ export function listFaults(node, cluster) {
 // The sandbox has a menu of faults. A level has a button for the fault that it allows, if any.
 function drawMenu(node, cluster) {
   const attributes = { class: "menu push", "data-key": `menu ${node.name}` };
-  if (app.info.all_faults) {
+  if (app.info.allows_all_faults) {
     const onclick = () => openNodeMenu(node.name);
     return el("button", { ...attributes, "aria-label": `Node ${node.name}`, onclick }, "⋯");
   }
@@ -169,7 +170,8 @@ function drawRole(node, was) {
 }
 
 function drawEpoch(node, was) {
-  if (node.version) return tag("", node.version !== was.version, `version ${node.version}`);
+  const version = node.slot_version; // the handover proposal orders claims by it, not by epochs
+  if (version) return tag("", version !== was.slot_version, `version ${version}`);
   if (!shows("epochs") || node.master) return null;
   const isNew = node.epoch !== was.epoch;
   const previous = isNew && !was.master ? `${was.epoch} → ` : "";
@@ -227,20 +229,21 @@ function drawInbox(node, cluster) {
         `+${messages.length - 1}`));
 }
 
+function summarizeReply({ text, error, redirection }) { // returns [style, short text]
+  if (redirection) return ["warn", `${error.code} ${redirection.slot} ${redirection.target}`];
+  return error ? ["bad", error.code] : ["good", text.replaceAll(/\s+/g, " ")];
+}
+
 // Shows the last command and its reply under the node that has answered.
-function drawExchange(name, [line, reply] = [""]) {
-  const { node, command } = splitLine(line);
-  if (node !== name) {
+function drawExchange(name, answer) {
+  if (!answer || splitLine(answer.line).node !== name) {
     return el("div", { class: "exchange" }, el("p", { class: "next" }, "Your commands go here"));
   }
-  const [, target] = reply.match(/^\(error\) (?:MOVED|ASK) \d+ (\S+)/) ?? [];
-  let kind = reply.startsWith("(error)") ? "bad" : "good";
-  if (target) kind = "warn";
-  const text = reply.replace(/^\(error\) /, "").replaceAll(/\s+/g, " ");
+  const [style, text] = summarizeReply(answer.reply);
   return el("div", { class: "exchange" },
-    el("p", { "data-target": target },
-      el("code", {}, shorten(command, 60)),
-      el("code", { class: kind }, kind === "bad" ? text.split(" ")[0] : shorten(text, 28))));
+    el("p", { "data-target": answer.reply.redirection?.target },
+      el("code", {}, shorten(splitLine(answer.line).command, 60)),
+      el("code", { class: style }, shorten(text, 28))));
 }
 
 // Draws a column per shard. Cards are placed by their initial roles, so a failover moves none.
@@ -250,76 +253,31 @@ function drawNodes(cluster, before, answer) {
   const rows = masters.map(() => 0); // the number of cards in each column
   const slots = listShownSlots(cluster);
   const replicas = initial.filter((node) => node.master);
+  const hasRoomBelow = replicas.length === 0;
   setChildren(byId("shards"), [...masters, ...replicas].map((atStart) => {
     const shard = masters.findIndex(({ name }) => name === (atStart.master ?? atStart.name));
-    const column = Math.max(0, shard);
+    const column = Math.max(0, shard); // the replica of a replica has no shard, and goes first
     const node = findNode(cluster, atStart.name);
     const style = `grid-area: ${++rows[column]} / ${column + 1}`;
     return el("div", { class: `place ${hues.get(node.name)}`, style },
       drawInbox(node, cluster), drawCard(node, findNode(before, node.name), cluster, slots),
-      replicas.length === 0 && app.level && drawExchange(node.name, answer));
+      hasRoomBelow && app.level && drawExchange(node.name, answer));
   }));
   markSelectedNode();
-}
-
-// Returns the centre `x`, `top`, `bottom` and `width` of an element, relative to #routes, the SVG
-// layer on which the lines between the cards are drawn.
-function measure(element) {
-  const origin = byId("routes").getBoundingClientRect();
-  const { left, width, height, y } = element.getBoundingClientRect();
-  const top = y - origin.top;
-  return { x: left - origin.left + width / 2, top, bottom: top + height, width };
-}
-
-// A vertical line between a replica and its master, if their cards are in one column.
-function drawReplicationRoute(node) {
-  if (!node.master || !findCard(node.master)) return null;
-  const [upper, lower] = [findCard(node.master), findCard(node.name)].map(measure)
-    .sort((a, b) => a.top - b.top);
-  if (Math.abs(upper.x - lower.x) > 20) return null;
-  const d = `M${lower.x - lower.width / 2 + 22} ${upper.bottom} V${lower.top}`;
-  return svg("path", { d, class: `replication ${hues.get(node.name)}` });
-}
-
-// A curve from the sender's card to the nearer side of the message, if that is shown.
-function drawMessageRoute(message) {
-  const element = findMessage(identifyMessage(message));
-  if (!element) return null;
-  const [from, to] = [findCard(message.from), element].map(measure);
-  const side = Math.abs(to.x - from.x) > 40 ? Math.sign(to.x - from.x) : 0;
-  const x = from.x + side * from.width * 0.42;
-  const y = to.top > from.top ? from.bottom : from.top;
-  const middle = (to.top + to.bottom) / 2;
-  const d = `M${x} ${y} Q${x} ${middle} ${to.x - (side * to.width) / 2} ${middle}`;
-  return svg("path", { d, class: element.className.replace("message", "") });
-}
-
-// An arrow from a MOVED or ASK reply to the card of the node that it names.
-function drawRedirectionRoute() {
-  const reply = byId("shards").querySelector("[data-target]");
-  if (!reply?.offsetParent || !findCard(reply.dataset.target)) return null;
-  const [from, to] = [reply, findCard(reply.dataset.target)].map(measure);
-  const side = Math.sign(to.x - from.x);
-  const [x, y] = [to.x - side * to.width * 0.4, to.bottom + 3]; // of the arrowhead
-  const level = from.bottom - 15;
-  const d = `M${from.x + (side * from.width) / 2} ${level} Q${x} ${level} ${x} ${y}`;
-  return [svg("path", { d, class: "redirect" }),
-    svg("polygon", { points: `${x},${y - 2} ${x - 6},${y + 9} ${x + 6},${y + 9}` })];
 }
 
 // Scales the cards to the stage, and connects them.
 export function layOutStage() {
   if (!drawn) return;
   shrinkToFit(byId("cluster"), byId("shards"));
-  setChildren(byId("routes"), drawn.nodes.map(drawReplicationRoute),
-    drawn.messages.map(drawMessageRoute), drawRedirectionRoute());
+  drawRoutes(drawn);
 }
 
-function drawHop([name, reply], i) {
-  const error = reply.match(/^\(error\) (\S+)/)?.[1];
-  let kind = reply.startsWith('"') ? "good" : "bad";
-  if (error === "MOVED" || error === "ASK") kind = "warn";
-  return [i === 0 ? "at" : "→", nodeName(name), tag(kind, false, error ?? reply.slice(0, 20))];
+function drawHop({ node, reply }, i) {
+  const finalKind = reply.is_string ? "good" : "bad";
+  const text = reply.error?.code ?? reply.text.slice(0, 20);
+  return [i === 0 ? "at" : "→", nodeName(node),
+    tag(reply.redirection ? "warn" : finalKind, false, text)];
 }
 
 // Shows the redirections that a client would follow to read a key.
@@ -337,9 +295,9 @@ function findWorstSlot(cluster) {
 function drawOutcome(cluster) {
   const isShown = shows("state") && shows("views") && cluster.slot != null;
   const summary = isShown ? findWorstSlot(cluster) : null;
-  const violation = app.level ? null : cluster.violations[0]?.[1];
+  const violation = app.level ? null : cluster.violations[0]?.text;
   const text = violation ? capitalize(violation)
-    : summary && `Slot ${summary.slot} ${summary.text.replaceAll("*", "")}`;
+    : summary && `Slot ${summary.slot} ${stripMarkup(summary.text)}`;
   const kinds = { owned: "good", unowned: "bad", unserved: "bad" };
   byId("slot-status").className = violation ? "bad" : (kinds[summary?.kind] ?? "warn");
   byId("slot-status").textContent = text ?? "";
@@ -349,44 +307,7 @@ function drawOutcome(cluster) {
   byId("outcome").hidden = !isShown && !violation;
 }
 
-// Returns the CSS translation that moves the centre of the box `to` onto that of `from`.
-function offsetBetween(from, to) {
-  const centre = (box) => [box.left + box.width / 2, box.top + box.height / 2];
-  const [[x, y], [toX, toY]] = [centre(from), centre(to)];
-  return `${x - toX}px ${y - toY}px`;
-}
-
-// Moves the message or command of `frame` to its receiver. Resolves when it has arrived.
-export async function animateArrival(frame, duration) {
-  const receiver = findCard(frame.to);
-  if (!receiver || !["deliver", "step"].includes(frame.kind)) return;
-  const isDelivery = frame.kind === "deliver";
-  const waiting = ["bus", "replication", "migration"]
-    .map((connection) => findMessage(identifyMessage({ ...frame, connection }))).find(Boolean);
-  const start = (isDelivery && waiting) || findCard(frame.from) || byId("time");
-  const label = isDelivery ? labelMessage({ ...frame, text: frame.description }).join("")
-    : frame.description.slice(0, 40);
-  const moving = el("span", { class: `moving ${hues.get(frame.from) ?? ""}` }, label);
-  document.body.append(moving);
-  const target = receiver.getBoundingClientRect();
-  moving.style.left = `${target.left + (target.width - moving.offsetWidth) / 2}px`;
-  moving.style.top = `${target.top + (target.height - moving.offsetHeight) / 2}px`;
-  const translate = [offsetBetween(start.getBoundingClientRect(), target), "0 0"];
-  if (start === waiting) waiting.style.visibility = "hidden";
-  await moving.animate({ translate }, { duration, easing: "ease-in-out" }).finished;
-  moving.remove();
-}
-
-// Moves a new message from its sender to its place above the receiver.
-function animateDeparture(message) {
-  const element = findMessage(identifyMessage(message));
-  if (!element) return;
-  const boxes = [findCard(message.from), element].map((each) => each.getBoundingClientRect());
-  element.animate({ translate: [offsetBetween(...boxes), "0 0"], opacity: [0.2, 1] },
-    { duration: 450, easing: "ease-out" });
-}
-
-// Highlights what differs from `before`. `answer` is the last [line, reply], if there is one.
+// Highlights what differs from `before`. `answer` is the last {line, reply}, if there is one.
 export function drawStage(cluster, before, sentence, answer) {
   const known = new Set(drawn?.messages.map(identifyMessage));
   drawn = cluster;

@@ -1,6 +1,10 @@
-// The state of the page: what is open, and the tree of entries that the user has visited. An entry
-// is the engine's result for one console line (see page_api.h), with one of its `frames` per event.
-// It has a `parent`, `children` and the `next` child for redo. Typing after an undo adds a branch.
+// The state of the page: what is open, and the tree of entries that the user has visited. Typing
+// after an undo adds a branch. The engine (the simulator) returns a result for each console line:
+//   line      such as "A> GET k"
+//   frames    its visible events
+//   cluster   the state after it; absent, like the level's `progress`, if nothing visible happened
+// An entry is a result with a `parent`, `children`, the `next` child for redo, and the `lines` that
+// lead to it from its parent: any lines without a visible effect, and then `line`.
 
 import { hues, loadStored, store } from "./dom.js";
 import { callEngine } from "./engine.js";
@@ -9,14 +13,17 @@ export const app = {
   place: {}, // the URL parameters that open this session, such as {level: "3"}
   source: null, // the fields that identify the session in each request to the engine
   info: null, // the `info` field of the engine's response to the "open" request
-  level: null, // the open level; stays set while a counterexample to a procedure is shown
+  level: null, // the open level; stays set while it shows a run of the checker
   run: null, // the checker's result, if its run is shown
   root: null, // the entry of the initial state
   current: null, // the entry that is shown
   feedback: null, // {kind, text, lines} about the current entry
-  verdict: null, // {kind, text} about the last check of the learner's procedure
-  accepted: null, // the learner's procedure, if its check has found no failure
-  replay: null, // the crash map's `cell` that is being replayed, and the session to go `back` to
+  // In one level, the learner writes a procedure, a list of commands that the checker examines.
+  procedureVerdict: null, // {kind, text} about its last check
+  passedProcedure: null, // its text, if that check has found no failure
+  // The crash map is a table of runs with faults. While one of them is shown, this describes it,
+  // and its `ownSession` keeps the learner's `source`, `info`, `root` and `current`.
+  crashReplay: null,
   isPlaying: false,
   onChange: () => {}, // redraws the page; main.js sets it
 };
@@ -24,10 +31,8 @@ export const app = {
 // Whether a part of the page is visible. A level can hide parts; solving it reveals the state.
 export const shows = (part) =>
   !app.level?.hide.includes(part) || (part === "state" && isSolved());
-export function isSolved() {
-  const learnerSession = app.replay?.back ?? app; // a replay from the crash map solves nothing
-  return Boolean(app.accepted || learnerSession.current.progress?.solved);
-}
+export const getOwnEntry = () => (app.crashReplay?.ownSession ?? app).current;
+export const isSolved = () => Boolean(app.passedProcedure || getOwnEntry().progress?.solved);
 // The numbers of the solved levels. flat() gives an array even if the stored value is not one.
 export const listSolved = () => [loadStored("solved", [])].flat();
 
@@ -62,34 +67,37 @@ export function select(entry) { // makes `entry` current, and its branch the one
   app.feedback = null;
 }
 
-// Returns the child of `parent` for these console lines, and creates it from `entry` if it is new.
-export function addEntry(parent, entry, lines = [entry.line]) {
+// Returns the child of `parent` for these console lines, and creates it from `result` if it is new.
+export function addEntry(parent, result, lines = [result.line]) {
   const known = parent.children.find((each) => each.lines.join("\n") === lines.join("\n"));
   if (known) return known;
-  // An entry without a visible effect has no state of its own, and inherits that of its parent.
-  const added = { ...parent, ...entry, lines, parent, children: [], next: null };
-  added.sentences = null; // the cache of narrateFrames(), which must not be the parent's
-  parent.children.push(added);
-  return (parent.next = added);
+  const state = result.cluster ? result : parent;
+  const { line, frames } = result;
+  parent.next = { ...state, line, frames, lines, parent, children: [], next: null };
+  parent.children.push(parent.next);
+  return parent.next;
 }
 
-// Starts a session from the response to "open". A line without a visible effect has no `cluster`,
-// and is merged into the next entry, so that each undo changes something.
-export function adopt(source, response) {
-  const [first, ...entries] = response.entries;
-  Object.assign(app, { source, info: response.info });
-  let last = (app.root = { ...first, lines: [], frames: [], children: [] });
-  let lines = [];
-  for (const entry of entries) {
-    lines.push(entry.line);
-    if (!entry.cluster && entry !== entries.at(-1)) continue;
-    last = addEntry(last, entry, lines);
-    lines = [];
-  }
-  hues.clear(); // each master gets one of six colours, which its replicas share
-  const masters = first.cluster.nodes.filter((node) => !node.master).map((node) => node.name);
-  for (const node of first.cluster.nodes) {
+function assignColours(nodes) { // each master gets one of six, which its replicas share
+  hues.clear();
+  const masters = nodes.filter((node) => !node.master).map((node) => node.name);
+  for (const node of nodes) {
     hues.set(node.name, `hue${Math.max(0, masters.indexOf(node.master ?? node.name)) % 6}`);
+  }
+}
+
+// Builds the entries from the engine's response to "open", and selects the last.
+export function startSession(source, response) {
+  const [start, ...results] = response.entries;
+  Object.assign(app, { source, info: response.info });
+  assignColours(start.cluster.nodes);
+  let last = (app.root = { ...start, lines: [], frames: [], children: [] });
+  let lines = [];
+  for (const result of results) {
+    lines.push(result.line);
+    if (!result.cluster && result !== results.at(-1)) continue; // an undo of it would show nothing
+    last = addEntry(last, result, lines);
+    lines = [];
   }
   select(last);
   if (response.stopped) app.feedback = { kind: "bad", text: `Stopped at ${response.stopped}.` };

@@ -1,27 +1,27 @@
 // The task panel: a level's text, goals, steps and hints, or the checker's result for a scenario.
 // In most levels the learner types commands. In a level with a `procedure`, the learner edits a
-// list of steps for the checker instead. state.js describes `app`.
+// list of steps for the checker instead. An entry, such as `app.current`, is the state after one
+// console line. `app.crashReplay` is set while a run from the level's table of crashes is shown.
 
-import { byId, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit, store } from "./dom.js";
+import { byId, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit } from "./dom.js";
 import { fillConsole } from "./console.js";
 import { goTo, play, runLine } from "./controls.js";
 import { leaveReplay } from "./crashes.js";
-import { callEngine, catalog, hasEngine } from "./engine.js";
+import { catalog, hasEngine } from "./engine.js";
 import { findCounterexample } from "./main.js";
-import { adopt, app, askAboutSession, enqueue, findLast, isSolved, listPath } from "./state.js";
-import { select } from "./state.js";
+import { checkProcedure, requestProcedureHint } from "./procedure.js";
+import { app, askAboutSession, enqueue, findLast, isSolved, listPath } from "./state.js";
 
-// In a session entry, such as `app.current`, bit i of `progress.goals` or `progress.steps` is set
-// if goal or step i is done.
+// Bit i of an entry's `progress.goals` or `progress.steps` is set if goal or step i is done.
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
-const button = (id, label, onclick, style = "quiet") =>
+const button = (id, label, onclick, style = "quiet") => // or "normal" or "primary"
   el("button", { id, class: style, "data-key": id, onclick }, label);
 export const toSentence = (text) => `${text[0].toUpperCase()}${text.slice(1).replace(/\.$/, "")}.`;
 
-// Shows a message. `kind` is "" (neutral), "bad", or "stuck" (bad, with an undo button). The
-// optional `lines` are commands to suggest.
-export function giveFeedback(kind, text, lines) {
-  app.feedback = { kind, text, lines };
+// Shows a message until another entry is selected. `kind` is "" (neutral), "bad", or "stuck" (bad,
+// with an undo button). It can suggest console `lines`, or offer a button that calls `apply`.
+export function giveFeedback(kind, text, { lines, apply } = {}) {
+  app.feedback = { kind, text, lines, apply };
   drawTask();
 }
 
@@ -34,12 +34,13 @@ function giveHint({ result, lines }, count) {
     giveFeedback("stuck", "The goal can no longer be reached with this level's commands.");
   } else {
     const text = count === 1 ? "Try this next:" : "One solution from here:";
-    giveFeedback("", text, lines.slice(0, count));
+    giveFeedback("", text, { lines: lines.slice(0, count) });
   }
 }
 
-// Whether the level asks to remove a rule, and the dialect menu still shows "All rules".
-const mustRemoveRule = () => app.level.without.length > 0 && byId("dialect").selectedIndex === 0;
+// Whether the level asks to remove a rule of the protocol, and the learner has not done so.
+const mustRemoveRule = () =>
+  app.level.removable_rules.length > 0 && app.info.dialect === app.info.base_dialect;
 
 const requestHint = (count) => enqueue(async () => {
   if (mustRemoveRule()) return giveFeedback("", "First remove a rule, in the menu at the top.");
@@ -62,58 +63,14 @@ export function scheduleReachabilityCheck() {
   }, 800);
 }
 
-// Checks the learner's procedure, shows the verdict, and plays the counterexample if there is one.
-const checkProcedure = () => enqueue(async () => {
-  app.isPlaying = false;
-  giveFeedback("", "Searching for a counterexample…");
-  const level = catalog.levels[app.place.level].text;
-  const text = byId("procedure-text").value;
-  store("procedure", text);
-  const result = await callEngine({ op: "procedure", level, text });
-  const source = result.scenario ? { scenario: result.scenario, name: "procedure" } : { level };
-  adopt(source, await callEngine({ op: "open", ...source, lines: result.lines }));
-  select(app.root);
-  app.replay = null;
-  app.accepted = result.status === "passed" ? text : null;
-  // The checker's text begins with the bare name of a lost key, which must not be capitalized.
-  const reason = result.reason.replace(/^\S+ is lost/, "the key $&") || "-";
-  app.verdict = {
-    passed: { kind: "", text: `**NO FAILURE FOUND** in ${result.extent}.` },
-    failed: { kind: "bad", text: `**FAIL** ${toSentence(reason)}` },
-    inconclusive: { kind: "", text: `**INCONCLUSIVE** ${toSentence(reason)}` },
-  }[result.status];
-  app.onChange();
-  if (result.lines.length > 0) play();
-});
-
-const requestProcedureHint = () => enqueue(async () => {
-  app.isPlaying = false;
-  giveFeedback("", "Searching…");
-  const editor = byId("procedure-text");
-  const level = catalog.levels[app.place.level].text;
-  const hint = await callEngine({ op: "hint", level, text: editor.value });
-  const apply = () => {
-    editor.value = hint.text;
-    app.verdict = null;
-    giveFeedback("", "Changed. Check it again.");
-  };
-  if (hint.status === "passed") return giveFeedback("", "No failure found. Press **Check it**.");
-  if (!hint.advice) return giveFeedback("", `**No hint.** ${toSentence(hint.reason || "-")}`);
-  app.feedback = { kind: "", text: toSentence(hint.advice), apply };
-  drawTask();
-});
-
-byId("procedure-numbers").textContent = Array.from({ length: 99 }, (_, i) => i + 1).join("\n");
-byId("procedure-text").onscroll = ({ target }) =>
-  (byId("procedure-numbers").scrollTop = target.scrollTop);
-
 let drawnFeedback = null;
 
 function chooseFeedback() {
   const mistake = app.current.progress?.mistake;
   if (mistake) return { kind: "stuck", text: `**The goal can no longer be reached.** ${mistake}` };
   if (app.feedback) return app.feedback;
-  return app.verdict && !app.replay ? app.verdict : {};
+  // The verdict of the last check stays while the learner steps through its counterexample.
+  return app.procedureVerdict && !app.crashReplay ? app.procedureVerdict : {};
 }
 
 function drawFeedback(feedback) {
@@ -127,8 +84,8 @@ function drawFeedback(feedback) {
     text && el("p", {}, rich(text)),
     lines && el("div", { class: "row" }, lines.map((line) =>
       el("button", { class: "line", onclick: () => fillConsole(line) }, line))),
-    lines?.length > 1 && button("run-solution", "Run it", () => lines.forEach(runLine), ""),
-    apply && button("apply-hint", "Do it", apply, ""),
+    lines?.length > 1 && button("run-solution", "Run it", () => lines.forEach(runLine), "normal"),
+    apply && button("apply-hint", "Do it", apply, "normal"),
     kind === "stuck" && button("undo-mistake", "↶ Undo that", () => goTo(findLastGood), "primary"));
 }
 
@@ -177,13 +134,14 @@ function drawLevel() {
   if (level.procedure) {
     const reveal = () => (byId("procedure-text").value = level.solution.join("\n"));
     return [button("check", "Check it", checkProcedure, "primary"),
-      button("hint", "Hint", requestProcedureHint, ""), button("solution", "Solution", reveal)];
+      button("hint", "Hint", requestProcedureHint, "normal"),
+      button("solution", "Solution", reveal)];
   }
   const [, nextLine] = level.steps[next] ?? [];
   const runNext = () => runLine(nextLine);
   return [
     next >= 0 && button("run-step", `Run step ${next + 1}`, runNext, "primary"),
-    number > 0 && !mistake && [button("hint", "Hint", () => requestHint(1), ""),
+    number > 0 && !mistake && [button("hint", "Hint", () => requestHint(1), "normal"),
       button("solution", "Solution", () => requestHint(Infinity))],
     restart,
   ];
@@ -192,7 +150,7 @@ function drawLevel() {
 const replayFromStart = () => goTo(() => app.root).then(play);
 
 function drawCrashReplay() {
-  const { title, kind, text } = app.replay;
+  const { title, kind, text } = app.crashReplay;
   byId("kicker").textContent = "Crash map";
   byId("title").textContent = title;
   setChildren(byId("intro"),
@@ -218,18 +176,19 @@ function drawScenario() {
       run.violation
         ? el("p", { class: `result ${run.severity === "permanent" ? "bad" : "warn"}` },
           `FAIL: ${run.violation} (${run.severity || "violated"})`)
-        : section("Result", run.origin),
+        : section("Result", run.origin), // the check's answer, and which run is shown instead
       section("Cause", run.cause),
       run.assumptions && el("details", {}, el("summary", {}, "Assumptions"), run.assumptions),
     ]);
   setChildren(byId("goals"));
-  setChildren(byId("steps"), hasEngine && app.current.commands.map(([text, line], i) =>
+  // Offer the command that each of the scenario's operators and clients would send next.
+  setChildren(byId("steps"), hasEngine && app.current.next_commands.map(([text, line], i) =>
     el("li", { class: "current" },
       el("button", { "data-key": `command ${i}`, onclick: () => runLine(line) },
         el("span", { class: "mark", "aria-hidden": "true" }, "▸"), el("code", {}, text)))));
   return [
     app.root.next && button("replay", "Replay from the start", replayFromStart, "primary"),
-    hasEngine && !run && button("search", "Find a counterexample", findCounterexample, ""),
+    hasEngine && !run && button("search", "Find a counterexample", findCounterexample, "normal"),
   ];
 }
 
@@ -238,9 +197,9 @@ let drawnActions = "";
 export function drawTask() {
   if (!app.current) return (byId("feedback").textContent = app.feedback?.text ?? "");
   keepFocus(() => {
-    byId("task").className = app.level && !app.replay && isSolved() ? "solved" : "";
+    byId("task").className = app.level && !app.crashReplay && isSolved() ? "solved" : "";
     const drawSession = app.level ? drawLevel : drawScenario;
-    const actions = el("div", {}, app.replay ? drawCrashReplay() : drawSession());
+    const actions = el("div", {}, app.crashReplay ? drawCrashReplay() : drawSession());
     // Replacing a button can discard a click on it, so replace the buttons only if they change.
     const signature = `${app.place.level} ${actions.innerHTML}`;
     if (signature !== drawnActions) setChildren(byId("task-actions"), [...actions.children]);

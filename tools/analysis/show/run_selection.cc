@@ -58,47 +58,52 @@ std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
   return std::nullopt;
 }
 
-// Returns the first inconclusive property, or else the first that holds only within a bound, or
-// null. If a property is selected, considers only that one.
-const sim::PropertyResult* find_undecided_property(const CheckResult& result) {
-  const sim::PropertyResult* bounded = nullptr;
+// Returns how certain it is that the property that the user has selected, or else every property,
+// has no counterexample. A `sometimes` property has none, so it `holds` even if it is unreachable.
+sim::Verdict judge_absence_of_violation(const CheckResult& result) {
+  bool is_bounded = false;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     if (result.selected_property && *result.selected_property != i) continue;
-    const sim::PropertyResult& property = result.search.properties[i];
-    if (property.verdict == sim::Verdict::inconclusive) return &property;
-    if (property.verdict == sim::Verdict::bounded && bounded == nullptr) bounded = &property;
+    const sim::Verdict verdict = result.search.properties[i].verdict;
+    if (verdict == sim::Verdict::inconclusive) return verdict;
+    if (verdict == sim::Verdict::bounded) is_bounded = true;
   }
-  return bounded;
+  if (!is_bounded) return sim::Verdict::holds;
+  return result.status == Status::inconclusive ? sim::Verdict::inconclusive : sim::Verdict::bounded;
 }
 
-// Returns a run to look at when the check reports no counterexample, with the result of the check.
-SelectedRun select_run_without_violation(const CheckTarget& target, CheckResult result) {
-  const auto& properties = result.search.properties;
-  sim::Verdict verdict = sim::Verdict::holds;
-  const BriefAnswer brief = make_brief_answer(result);
-  std::string outcome = fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
-  if (const sim::PropertyResult* const undecided = find_undecided_property(result)) {
-    verdict = undecided->verdict;
-    if (result.status == Status::inconclusive) verdict = sim::Verdict::inconclusive;
-  } else if (result.selected_property) {
-    const sim::PropertyResult& property = properties[*result.selected_property];
+// Returns text such as "'slot-has-owner' is not violated" if the user's property is decided.
+// Otherwise returns the answer of the whole check, which also says how far the search went.
+std::string describe_absence_of_violation(const CheckResult& result, sim::Verdict verdict) {
+  if (result.selected_property && verdict == sim::Verdict::holds) {
+    const sim::PropertyResult& property = result.search.properties[*result.selected_property];
     const bool is_goal = property.modality == sim::Modality::sometimes;
     const std::string label = to_lower(verdict_label(property.modality, property.verdict));
-    outcome = fmt::format("'{}' is {}", property.name, is_goal ? label : "not violated");
+    return fmt::format("'{}' is {}", property.name, is_goal ? label : "not violated");
   }
-  // Choose the witness for make_trace(): the one that `check` would show, or else the last.
-  result.selected_property = find_displayed_property(result);
-  if (!result.selected_property) result.selected_property = find_last_witness(result.search);
-  SelectedRun selected;
-  if (result.selected_property) {
-    selected.trace = *make_trace(target, result);
-    selected.origin = fmt::format("a witness for '{}'", properties[*result.selected_property].name);
-  } else {
-    selected = simulate_timed_run(target, /*seed=*/1, kDefaultTimedEvents);
-  }
-  selected.verdict = verdict;
-  selected.origin = outcome + "; " + selected.origin;
-  return selected;
+  const BriefAnswer brief = make_brief_answer(result);
+  return fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
+}
+
+sim::Trace make_property_trace(const CheckTarget& target, CheckResult result, std::size_t index) {
+  result.selected_property = index;  // make_trace() returns the run of that property
+  return *make_trace(target, result);
+}
+
+// Returns the counterexample or witness that `check` prints, or else the last witness, or else a
+// run in virtual time. Only a counterexample has a verdict.
+SelectedRun choose_run(const CheckTarget& target, const CheckResult& result) {
+  std::optional<std::size_t> index = find_displayed_property(result);
+  if (!index) index = find_last_witness(result.search);
+  if (!index) return simulate_timed_run(target, /*seed=*/1, kDefaultTimedEvents);
+  const sim::PropertyResult& property = result.search.properties[*index];
+  const sim::Trace trace = make_property_trace(target, result, *index);
+  if (!result.violations[*index])
+    return {.trace = trace, .origin = fmt::format("a witness for '{}'", property.name)};
+  return {.trace = trace,
+          .origin = fmt::format("a counterexample for '{}'", property.name),
+          .violation = property.explanation,
+          .verdict = sim::Verdict::violated};
 }
 
 }  // namespace
@@ -110,16 +115,10 @@ SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::str
   if (property) selected = find_property_index(*target.space, *property, "--property");
   CheckResult result = check_pruned_target(target, search, context);
   result.selected_property = selected;
-  const auto reported = find_reported_property(result);
-  SelectedRun run;
-  if (reported && result.violations[*reported]) {  // and not a witness
-    const sim::PropertyResult& violated = result.search.properties[*reported];
-    run = {.trace = *make_trace(target, result),
-           .origin = fmt::format("a counterexample for '{}'", violated.name),
-           .violation = violated.explanation,
-           .verdict = sim::Verdict::violated};
-  } else {
-    run = select_run_without_violation(target, std::move(result));
+  SelectedRun run = choose_run(target, result);
+  if (run.verdict != sim::Verdict::violated) {
+    run.verdict = judge_absence_of_violation(result);
+    run.origin = describe_absence_of_violation(result, *run.verdict) + "; " + run.origin;
   }
   // The check may have found the run with other config epochs or node IDs than those of `target`.
   const bool is_variant = run.trace.scenario_text != target.scenario_text;

@@ -29,7 +29,8 @@ struct SelectedRun {
 
 // Checks the scenario as `slotlab check` does, and returns the run that it reports for `property`
 // (default: any). If it reports none, returns a witness of a `sometimes` property or else a timed
-// run; `origin` and `verdict` then have the result of the check.
+// run; `origin` and `verdict` then have the result of the check. If the run needs other config
+// epochs or node IDs, replaces `target` with that variant.
 // REQUIRES: `target` is a scenario. ERRORS: throws InputError if `property` is not checked.
 SelectedRun select_checked_run(CheckTarget& target, const std::optional<std::string>& property,
                                SearchOptions search, const AnalysisContext& context = {});

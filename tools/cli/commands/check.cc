@@ -103,11 +103,9 @@ std::string format_replays(const ServerReport& server, bool is_verbose) {
   if (is_verbose || server.confirmed == 0 || !server.problem.empty()) {
     return server.verdicts + server.method + "\n";  // `method` says what the verdicts mean.
   }
-  return wrap_text(
-      "Server:   ",
-      fmt::format(
-          "confirmed on {} {}: unmodified binaries run the same events with the same result",
-          server.json["product"].get<std::string>(), server.json["version"].get<std::string>()));
+  return wrap_text("Server:   ",
+                   "confirmed on " + server.release +
+                       ": unmodified binaries run the same events with the same result");
 }
 
 // Adds what would avoid the violation, and how the procedure differs from the documented one.

@@ -3,12 +3,15 @@
 // and a witness is a run that reaches it. A scenario that lists no properties has the default
 // checks, which fail only on permanent damage; milder violations are `tolerated`. A delay is one
 // deviation from the default schedule. A target without a scenario is a textbook (non-Redis) model.
+// A scenario can expect a verdict for each property; a different one is a mismatch. If the user has
+// changed the documented migration steps, `comparison` says what harm only that change does.
 #include "tools/cli/report/answer_report.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 #include "models/properties/names.h"
 #include "models/properties/violation_text.h"
@@ -62,6 +65,17 @@ std::vector<std::string> list_modified_rules(
   return lines;
 }
 
+// Whether the operator has ended without moving its slots.
+bool leaves_slots_unmoved(const properties::Violation& violation) {
+  return violation.row() == properties::kSlotsMoved;
+}
+
+// Joins the parts that are not empty with newlines.
+std::string join_answer_parts(std::vector<std::string> parts) {
+  std::erase(parts, "");
+  return fmt::format("{}", fmt::join(parts, "\n"));
+}
+
 class AnswerWriter {
  public:
   AnswerWriter(const CheckTarget& target, const CheckResult& result, const AnswerParts& parts)
@@ -76,7 +90,7 @@ class AnswerWriter {
         reported_(find_displayed_property(result)) {}
 
   std::string write() const {
-    std::vector<std::string> sections = {format_result(), format_context()};
+    std::vector<std::string> sections = {format_banners(), format_context()};
     // A textbook model has no other summary of its properties, and no table of its run.
     if (parts_.verbose || !target_.scenario) {
       sections.push_back(format_verdict_table(target_, result_));
@@ -85,8 +99,7 @@ class AnswerWriter {
     }
     if (parts_.verbose) sections.push_back(format_search_section(target_, result_));
     if (parts_.explanation) sections.push_back(format_explanation(target_, *parts_.explanation));
-    std::erase(sections, "");
-    return fmt::format("{}", fmt::join(sections, "\n"));
+    return join_answer_parts(sections);
   }
 
  private:
@@ -97,45 +110,56 @@ class AnswerWriter {
   bool shows_violation() const {
     return reported_ && properties_[*reported_].verdict == sim::Verdict::violated;
   }
-  // Whether the reported run is the reason for a failure. An expected violation is not.
-  bool shows_reason_for_failure() const {
+  bool is_inconclusive() const {
+    return result_.status == Status::inconclusive || !parts_.server_problem.empty();
+  }
+  bool shows_unexpected_violation() const {
     return shows_violation() && (!target_.has_expectations || result_.unexpected[*reported_]);
   }
+  // Whether the check fails for a reason that no run shows, such as a goal that is not reached.
+  bool fails_without_counterexample() const {
+    return result_.status == Status::failed && !shows_unexpected_violation();
+  }
 
-  // Returns the banners and the table of the run.
-  std::string format_result() const {
-    std::string text = format_inconclusive();
-    if (result_.answer == Answer::documented_loss) return format_documented_loss() + text;
-    if (result_.status == Status::failed && !shows_reason_for_failure()) {
-      text += format_banner("FAIL", red, list_mismatches());
-    }
-    if (shows_violation()) return text + format_violation(*reported_);
-    if (reported_) return text + format_witness(*reported_);
-    return text.empty() ? format_pass() : text;
+  // Most reports have one banner. An inconclusive check can also have found a loss or a run, and a
+  // check with a mismatch can also have found the run that it expects.
+  std::string format_banners() const {
+    const std::string doubts = is_inconclusive() ? format_inconclusive() : "";
+    if (result_.answer == Answer::documented_loss) return format_documented_loss() + doubts;
+    if (fails_without_counterexample())
+      return doubts + format_banner("FAIL", red, list_mismatches()) + format_reported_run();
+    if (reported_ || is_inconclusive()) return doubts + format_reported_run();
+    return format_pass();
+  }
+
+  // Returns the banner and the table of the counterexample or witness, if there is one.
+  std::string format_reported_run() const {
+    if (!reported_) return {};
+    return shows_violation() ? format_violation(*reported_) : format_witness(*reported_);
   }
 
   // Returns the labelled lines, such as "Fix:" and "Checked:", that follow the table of the run.
   std::string format_context() const {
     std::string text = parts_.server + format_conditions();
-    text += format_answer_line("Fix:", fmt::format("{}", fmt::join(parts_.fixes, "\n")));
+    text += format_answer_line("Fix:", join_answer_parts(parts_.fixes));
     // The name of a default property is omitted, because the user did not choose that property.
     if (shows_violation() && !has_default_checks_) {
       text += format_answer_line("Violates:", properties_[*reported_].name);
     }
-    text += format_other_results();
+    text += format_answer_line("Also:", list_other_results());
     text += format_answer_line(target_.scenario ? "Scenario:" : "Model:", target_.title);
-    text += format_answer_line("Modified:", fmt::format("{}", fmt::join(modified_rules_, "\n")));
+    text += format_answer_line("Modified:", join_answer_parts(modified_rules_));
     // A counterexample is valid whatever the bounds are.
     const bool depends_on_bounds = !shows_violation() || result_.status == Status::inconclusive;
     if (depends_on_bounds || parts_.verbose || parts_.explanation) text += format_bounds();
-    if (shows_violation() && target_.has_expectations) {
-      if (result_.status == Status::passed) {
-        text += format_answer_line("Expected:", "this result, so the exit status is 0");
-      } else if (shows_reason_for_failure()) {
-        text += format_answer_line("Expected:", list_mismatches());
-      }
-    }
-    return text + format_watch_line();
+    return text + format_answer_line("Expected:", compare_with_expectation()) + format_watch_line();
+  }
+
+  // Says whether the scenario expects the violation that is shown.
+  std::string compare_with_expectation() const {
+    if (!shows_violation() || !target_.has_expectations) return {};
+    if (result_.status == Status::passed) return "this result, so the exit status is 0";
+    return shows_unexpected_violation() ? list_mismatches() : "";
   }
 
   // Returns how many delays the reported run needs, and its order of config epochs and node IDs.
@@ -152,12 +176,12 @@ class AnswerWriter {
     return format_answer_line("Needs:", needs) + format_answer_line("Start:", origin.order);
   }
 
-  // Says where the operator can get stuck or leave slots unmoved, and what only its steps cause.
+  // Says where the operator can get stuck or leave slots unmoved, and adds the comparison.
   std::string format_procedure_notes() const {
     std::string text =
         result_.stop ? "\n" + make_sentence(format_procedure_stop(*result_.stop)) : "";
     for (const properties::Violation& each : result_.tolerated) {
-      if (each.row() != properties::kSlotsMoved) continue;  // row() names the violated check.
+      if (!leaves_slots_unmoved(each)) continue;
       text += "\nAfter a fault, the procedure can end without an error although " +
               properties::format_violation(each) + ".";
     }
@@ -180,9 +204,8 @@ class AnswerWriter {
                        format_dialect(protocol::strip_switches(target_.dialect)));
   }
 
-  // Returns the INCONCLUSIVE banner with each distinct reason, or "" if the result is known.
+  // Returns the INCONCLUSIVE banner with each distinct reason.
   std::string format_inconclusive() const {
-    if (result_.status != Status::inconclusive && parts_.server_problem.empty()) return {};
     std::vector<std::string> reasons;
     const auto add = [&](const std::string& clause) {
       if (!clause.empty()) add_distinct_text(reasons, make_sentence(clause));
@@ -193,14 +216,16 @@ class AnswerWriter {
     const std::optional<sim::StopCause> cause = result_.search.stopped_by;
     const bool stopped_early =  // Neither finished within the delay bound, nor sure of the answer.
         cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
-    for (std::size_t i = 0; i < properties_.size(); ++i) {
-      // The default properties would each repeat how far the search went.
-      if (has_default_checks_ && stopped_early) break;
-      if (!meets_expectation(target_, result_, i)) add(describe_unmet_expectation(i));
+    // After an early stop, each of the default properties would only repeat how far the search
+    // went.
+    if (!has_default_checks_ || !stopped_early) {
+      for (std::size_t i = 0; i < properties_.size(); ++i) {
+        if (!meets_expectation(target_, result_, i)) add(describe_unmet_expectation(i));
+      }
     }
     if (result_.status == Status::inconclusive && stopped_early) add(describe_early_stop(*cause));
-    if (!parts_.comparison.effect.empty()) reasons.push_back(parts_.comparison.effect);
-    return format_banner("INCONCLUSIVE", yellow, fmt::format("{}", fmt::join(reasons, "\n")));
+    reasons.push_back(parts_.comparison.effect);
+    return format_banner("INCONCLUSIVE", yellow, join_answer_parts(reasons));
   }
 
   // Says how far the search went, and which option accepts that.
@@ -240,7 +265,7 @@ class AnswerWriter {
         lines.push_back(describe_mismatch(i));
       }
     }
-    return fmt::format("{}", fmt::join(lines, "\n"));
+    return join_answer_parts(lines);
   }
 
   std::string format_violation(std::size_t index) const {
@@ -254,23 +279,23 @@ class AnswerWriter {
     std::string detail = severity_name(*property.severity);
     if (property.severity == sim::Severity::documented) detail += " risk";
     const std::string headline = make_sentence(violation.headline + format_version(detail));
-    std::string text = violation.cause.empty() ? headline : headline + "\n" + violation.cause;
-    // The cause has a paragraph of its own, unless that makes the banner too long.
-    if (std::ranges::count(format_banner("FAIL", red, text), '\n') > kMaxBannerLines) {
-      text = headline + " " + violation.cause;
-    }
-    const ProcedureComparison& comparison = parts_.comparison;
-    const std::string effect = comparison.effect.empty() ? "" : "\n" + comparison.effect;
-    if (comparison.shares_failure) {  // The user has asked about the change, so that comes first.
-      text = headline + " The documented order has this failure too." + effect;
-      if (!violation.cause.empty()) text += "\nThe failure of both: " + violation.cause;
-    } else {
-      text += effect;
-    }
+    std::string text = explain_failure(headline, violation.cause);
     if (result_.stop && result_.stop->is_in_every_run) {  // No run finishes the procedure.
       text += "\n" + make_sentence(format_procedure_stop(*result_.stop));
     }
     return format_banner("FAIL", red, text) + format_run_table(violation.table);
+  }
+
+  std::string explain_failure(const std::string& headline, const std::string& cause) const {
+    const std::string& effect = parts_.comparison.effect;
+    if (parts_.comparison.shares_failure) {  // The user's change is not at fault; say so first.
+      return join_answer_parts({headline + " The documented order has this failure too.", effect,
+                                cause.empty() ? "" : "The failure of both: " + cause});
+    }
+    // The cause has a paragraph of its own, unless that makes the banner too long.
+    const std::string apart = join_answer_parts({headline, cause});
+    const auto lines = std::ranges::count(format_banner("FAIL", red, apart), '\n');
+    return join_answer_parts({lines <= kMaxBannerLines ? apart : headline + " " + cause, effect});
   }
 
   std::string format_witness(std::size_t index) const {
@@ -297,8 +322,9 @@ class AnswerWriter {
     std::vector<std::string> losses, reasons;
     for (const properties::Violation& each : result_.tolerated) {
       if (!each.is_documented_loss()) continue;
-      // The views of a lost slot, and the cluster state, only follow from its loss.
-      if (!losses.empty() && each.key.empty()) continue;
+      // Name the first loss and each lost key. The rest, such as a cluster that is down, follow.
+      const bool is_consequence = !losses.empty() && each.key.empty();
+      if (is_consequence) continue;
       add_distinct_text(losses, properties::format_violation(each));
       add_distinct_text(reasons, format_excuse(each.excuse));  // Such as asynchronous replication.
     }
@@ -341,40 +367,44 @@ class AnswerWriter {
     return format_banner(word, green, make_sentence(headline + format_version()) + text);
   }
 
-  // Lists the results other than the reported one: further violations, violations that are expected
-  // in another release but absent in this one, and violations too mild to fail the check.
-  std::string format_other_results() const {
+  // Whether the scenario expects a violation of another release, and this release does not have it.
+  bool is_fixed_in_this_release(std::size_t index) const {
+    const sim::Verdict verdict = properties_[index].verdict;
+    if (!target_.has_expectations || verdict == sim::Verdict::inconclusive) return false;
+    const auto expected_here = find_expected_verdict(target_, index, verdict);
+    return expected_here != target_.expected[index];
+  }
+
+  // Returns the tolerated violations that still deserve a mention. Next to a failure, none does.
+  std::vector<properties::Violation> list_minor_violations() const {
+    if (shows_violation()) return {};
+    std::vector<properties::Violation> minor = result_.tolerated;
+    // Omit those in the banner: from format_documented_loss(), and from format_procedure_notes().
+    std::erase_if(minor, [](const auto& each) { return each.is_documented_loss(); });
+    if (result_.status != Status::inconclusive) std::erase_if(minor, leaves_slots_unmoved);
+    return minor;
+  }
+
+  // Lists the results that no banner has. Several properties can have one outcome, which is said
+  // once.
+  std::string list_other_results() const {
+    std::set<std::string> said;
+    if (reported_ && result_.violations[*reported_])
+      said.insert(result_.violations[*reported_]->headline);
     std::vector<std::string> lines;
-    const auto add = [&](const std::string& text, const std::string& detail) {
-      const auto repeats = [&](const std::string& line) { return line.starts_with(text); };
-      if (std::ranges::none_of(lines, repeats))
-        lines.push_back(fmt::format("{} ({})", text, detail));
+    const auto add = [&](const std::string& outcome, const std::string& detail) {
+      if (said.insert(outcome).second) lines.push_back(fmt::format("{} ({})", outcome, detail));
     };
-    const ViolationSummary* const shown =
-        reported_ && result_.violations[*reported_] ? &*result_.violations[*reported_] : nullptr;
     for (std::size_t i = 0; i < properties_.size(); ++i) {
-      const auto& violation = result_.violations[i];
-      const bool repeats_shown = violation && shown && violation->headline == shown->headline;
-      if (violation && !repeats_shown) {
-        add(violation->headline,
-            properties_[i].name + ", " + severity_name(*properties_[i].severity));
-      }
-      const sim::Verdict verdict = properties_[i].verdict;
-      if (!target_.has_expectations || verdict == sim::Verdict::inconclusive) continue;
-      // find_expected_verdict() waives a violation that is expected only of another release.
-      const bool is_fixed_here = target_.expected[i] != find_expected_verdict(target_, i, verdict);
-      if (is_fixed_here) {
-        add(properties_[i].name + " is not violated", "unlike in " + target_.expected_dialect);
-      }
+      const sim::PropertyResult& property = properties_[i];
+      if (const auto& violation = result_.violations[i])
+        add(violation->headline, property.name + ", " + severity_name(*property.severity));
+      if (is_fixed_in_this_release(i))
+        add(property.name + " is not violated", "unlike in " + target_.expected_dialect);
     }
-    for (const properties::Violation& violation : result_.tolerated) {
-      const bool is_in_banner =
-          violation.is_documented_loss() ||
-          (violation.row() == properties::kSlotsMoved && result_.status != Status::inconclusive);
-      if (shown == nullptr && !is_in_banner)
-        add(format_headline(violation), severity_name(violation.severity));
-    }
-    return format_answer_line("Also:", fmt::format("{}", fmt::join(lines, "\n")));
+    for (const properties::Violation& violation : list_minor_violations())
+      add(format_headline(violation), severity_name(violation.severity));
+    return join_answer_parts(lines);
   }
 
   std::string format_bounds() const {

@@ -17,7 +17,7 @@ namespace slotlab::cli {
 // What the report needs besides the result of the check. Every part is optional.
 struct AnswerParts {
   std::vector<std::string> fixes = {};  // Changes that avoid the violation: find_fixes().
-  ProcedureComparison comparison = {};  // Its `effect`: harm that the documented steps avoid.
+  ProcedureComparison comparison = {};  // Of the user's steps with the documented ones.
   std::string server = {};              // Text on the runs replayed on a server binary.
   std::string server_problem = {};      // Why the binary has not confirmed such a run.
   std::string trace = {};               // The file to which the run was saved.

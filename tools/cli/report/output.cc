@@ -45,9 +45,9 @@ std::string escape_character(std::string_view bytes) {
 
 // A CI runner executes "::name ...::" after leading white space, and "##[name]" or "##vso[name]"
 // anywhere in a line.
-bool starts_workflow_command(std::string_view rest, bool is_first_word) {
+bool starts_workflow_command(std::string_view rest, bool is_line_blank) {
   if (rest.starts_with("##[") || rest.starts_with("##vso[")) return true;
-  return is_first_word && rest.starts_with("::") && rest.find("::", 2) != rest.npos;
+  return is_line_blank && rest.starts_with("::") && rest.find("::", 2) != rest.npos;
 }
 
 // Returns the bytes of the first character. REQUIRES: `text` is valid UTF-8, and not empty.
@@ -57,7 +57,7 @@ std::string_view first_utf8_character(std::string_view text) {
 
 void append_safe_line(std::string_view line, bool keeps_colours, std::string& out) {
   const bool is_utf8 = first_invalid_utf8(line) == line.size();
-  bool is_first_word = true;
+  bool is_line_blank = true;
   while (!line.empty()) {
     std::string_view piece = is_utf8 ? first_utf8_character(line) : line.substr(0, 1);
     const bool is_visible = piece[0] > ' ' && piece[0] <= '~';
@@ -65,14 +65,14 @@ void append_safe_line(std::string_view line, bool keeps_colours, std::string& ou
     if (const std::size_t colour_length = measure_colour(line); colour_length > 0) {
       piece = line.substr(0, colour_length);
       if (keeps_colours) out += piece;
-    } else if (starts_workflow_command(line, is_first_word)) {
+    } else if (starts_workflow_command(line, is_line_blank)) {
       out += fmt::format("\\u{:04x}", static_cast<int>(piece[0]));
     } else if (is_visible || is_safe_space) {
       out += piece;
     } else {
       out += is_utf8 ? escape_character(piece) : printable(piece);
     }
-    if (is_visible) is_first_word = false;
+    if (is_visible) is_line_blank = false;
     line.remove_prefix(piece.size());
   }
 }

@@ -179,6 +179,7 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
   }
   const bool has_cycle = std::ranges::any_of(confirmations, &Confirmation::has_cycle);
   report.method = describe_replay_method(report, target, binary, has_cycle);
+  report.release = binary.product + " " + binary.version();
   report.json = {{"path", binary.path},
                  {"product", binary.product},
                  {"version", binary.version()},

@@ -11,6 +11,7 @@ namespace slotlab::cli {
 
 struct ServerReport {
   std::size_t confirmed = 0, diverged = 0, inconclusive = 0;  // replays
+  std::string release = {};                                   // Such as "redis 7.0.15".
   std::string problem = {};   // One line about the first replay that was not confirmed.
   std::string verdicts = {};  // The result of each replay, and what was not run on the binary.
   std::string method = {};    // What a confirmation means, or what to do about a divergence.

@@ -16,7 +16,7 @@ class LineWrapper {
       : indent_(prefix.size(), ' '), line_(prefix), columns_(columns) {}
 
   void add(const std::string& piece) {
-    const std::size_t size = piece.find_last_not_of(' ') + 1;
+    const std::size_t size = piece.find_last_not_of(' ') + 1;  // 0 if it has only spaces
     const bool has_text = line_.size() > indent_.size();
     if (has_text && line_.size() + size > columns_) end_line();
     line_ += piece;

@@ -195,7 +195,7 @@ class FaultRun final : public Transport, public RepairObserver {
     cluster_.advance(time);
   }
   bool confirm(const Assessment&) override { return true; }
-  void save(const LosingCopy& copy) override { saved_ += copy.payload; }
+  void save(const KeyBackup& copy) override { saved_ += copy.payload; }
   void on_plan_start(const Assessment& assessment) override {
     executing_ = true;
     dialect_ = assessment.evidence.dialect;

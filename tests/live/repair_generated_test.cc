@@ -87,7 +87,7 @@ Names break_cluster(const scenario::Scenario& scenario, const scenario::Compiled
 class PlanRecorder final : public RepairObserver {
  public:
   bool confirm(const Assessment&) override { return true; }
-  void save(const LosingCopy&) override {}
+  void save(const KeyBackup&) override {}
   void on_plan_start(const Assessment& assessment) override {
     const Repair& repair = assessment.plans.repairs[*assessment.plans.next];
     summaries.push_back(repair.chosen.summary);

@@ -1,5 +1,7 @@
 // A repair is a loop of rounds. Each plans from the last diagnosis, has the plan confirmed,
 // executes it and diagnoses again. Throwing RepairStop ends the loop or, with `retry`, restarts it.
+// A diagnosis has `findings`, the problems of slots. Its `plans` have one repair for each finding,
+// the index of the `next` one to execute, if any, and the `unmet` conditions that forbid them all.
 #include "tools/analysis/repair/executor.h"
 
 #include <fmt/format.h>
@@ -44,7 +46,6 @@ class PlanSet {
     const auto entry = slots_.find(list_actions(repair));
     return entry != slots_.end() && (slots & ~entry->second).none();
   }
-  bool empty() const { return slots_.empty(); }
 
  private:
   // The recipients and commands of a plan, independent of its slot and its checks.
@@ -91,7 +92,7 @@ class Executor {
           environment_.wait(sim::seconds(retries));
           diagnose_and_check_drift();
         }
-        while (run_round()) diagnose_and_check_drift();
+        while (run_round() == Next::diagnose_again) diagnose_and_check_drift();
         return conclude();
       } catch (const RepairStop& stop) {
         result_.outcome = stop.outcome;
@@ -103,6 +104,8 @@ class Executor {
   }
 
  private:
+  enum class Next : std::uint8_t { diagnose_again, conclude };
+
   const Topology& topology() const { return last_.diagnosis.topology; }
 
   void diagnose_cluster(Evidence evidence) {
@@ -128,7 +131,7 @@ class Executor {
   // full probe runs only after the node tables have converged.
   void diagnose_and_check_drift() {
     while (!has_converged()) {
-      if (!wait_for_gossip()) break;
+      if (wait_for_gossip() == Next::conclude) break;
     }
     const Topology previous = topology();
     diagnose_cluster(probe(ProbeScope::topology_and_data));
@@ -161,24 +164,28 @@ class Executor {
     }
   }
 
-  // Pauses once. Returns false if the pauses since the last plan have reached `max_wait`.
-  bool wait_for_gossip() {
+  // Pauses once, or gives up if the pauses since the last plan have reached `max_wait`.
+  Next wait_for_gossip() {
     const std::vector<UnmetCondition>& unmet = last_.plans.unmet;
     environment_.context.on_progress(unmet.empty() ? "waiting for the cluster to converge"
                                                    : "waiting: " + unmet.front().fact);
-    return backoff_.wait(environment_);
+    return backoff_.wait(environment_) ? Next::diagnose_again : Next::conclude;
   }
 
-  // Executes one plan or waits. Returns false if there is nothing more to do.
-  bool run_round() {
-    Sessions sessions(environment_.transport, topology());
-    if (!last_.diagnosis.findings.empty()) sessions.require_no_other_tool();  // sets its baseline
+  void make_plans() {
     PlanOptions plan_options = options_.plan;
-    plan_options.next_only = !confirmed_.empty();  // the first confirmation shows all plans
+    plan_options.next_only = has_confirmed_;  // only the first confirmation shows all plans
     if (plan_options.cache == nullptr) plan_options.cache = &cache_;
     last_.plans = plan_repairs(last_.evidence, last_.diagnosis, plan_options, environment_.context);
     environment_.check_interrupt();
-    if (!last_.plans.next) return may_change_by_itself() && wait_for_gossip();  // none can run
+  }
+
+  // Executes one plan, or else waits if that may help.
+  Next run_round() {
+    Sessions sessions(environment_.transport, topology());
+    if (!last_.diagnosis.findings.empty()) sessions.start_watching_for_other_tools();
+    make_plans();
+    if (!last_.plans.next) return is_worth_waiting() ? wait_for_gossip() : Next::conclude;
     const Finding& finding = last_.diagnosis.findings[*last_.plans.next];
     const Repair& repair = last_.plans.repairs[*last_.plans.next];
     const SlotSet slots = make_slot_set(finding.slots);
@@ -190,7 +197,7 @@ class Executor {
     sessions.require_masters_unchanged();
     execute(finding, repair, sessions);
     backoff_ = Backoff(kFirstPause);
-    return true;
+    return Next::diagnose_again;
   }
 
   // Whether all slots are healthy. Nodes may have failed, if the repair's precondition allows it.
@@ -200,11 +207,14 @@ class Executor {
     return diagnosis.findings.empty() && is_state_ok && last_.plans.unmet.empty();
   }
 
-  bool may_change_by_itself() const {
+  bool is_worth_waiting() const {
     const bool in_grace_period = result_.commands > 0 && backoff_.elapsed() < kGracePeriod;
+    if (!are_slots_healthy()) return in_grace_period || is_problem_temporary();
     // An unreachable replica may yet reply or be flagged as failed, so that its state is known.
-    if (are_slots_healthy()) return in_grace_period && !last_.diagnosis.list_unknown().empty();
-    if (in_grace_period) return true;
+    return in_grace_period && !last_.diagnosis.list_unknown().empty();
+  }
+
+  bool is_problem_temporary() const {
     const RepairPlans& plans = last_.plans;
     if (!plans.unmet.empty()) return std::ranges::all_of(plans.unmet, &UnmetCondition::temporary);
     // If there is no finding, the only problem is a node that still reports cluster_state:fail.
@@ -215,7 +225,8 @@ class Executor {
     const bool accepted = environment_.observer.confirm(last_);
     environment_.check_interrupt();
     if (!accepted) throw RepairStop{RepairOutcome::declined};
-    if (confirmed_.empty()) environment_.wait(kWatchTime);  // lets another tool reveal itself
+    if (!has_confirmed_) environment_.wait(kWatchTime);  // lets another tool reveal itself
+    has_confirmed_ = true;
     for (std::size_t i = 0; i < last_.plans.repairs.size(); ++i) {
       confirmed_.add(last_.plans.repairs[i], make_slot_set(last_.diagnosis.findings[i].slots));
     }
@@ -227,15 +238,16 @@ class Executor {
     SIM_ASSERT(repair.verification && repair.verification->fault_free.passed());
     SIM_ASSERT(confirmed_.contains(repair, make_slot_set(finding.slots)));
     const oper::Plan& plan = repair.chosen.plan;
-    PlanRunner runner(environment_, topology(), sessions, plan);
     environment_.observer.on_plan_start(last_);
     std::vector<Slot> slots = finding.slots;
-    if (repair.is_per_slot()) {
-      record_baseline(finding, plan);
-    } else {  // the plan makes hidden keys visible, and their slots are not yet known
+    if (repair.kind ==
+        RepairKind::locate_keys) {  // the server has not said in which slots they are
       slots = locate_hidden_keys(environment_, topology(), sessions, plan);
+    } else {
+      record_baseline(finding, plan);
     }
-    const SlotSet done = run_for_slots(runner, plan, slots);
+    const SlotSet done =
+        run_plan(environment_, topology(), sessions, plan, slots, /*started=*/may_be_open_);
     completed_.add(repair, done);
     environment_.observer.on_plan_end(done.count());
   }
@@ -250,28 +262,10 @@ class Executor {
       if (!member.facts.run_id.empty()) run_ids_.emplace(member.line.id, member.facts.run_id);
     }
     for (const oper::Step& step : plan) {
-      if (step.move && finding.status.holders.contains(step.to.value))  // the source has keys
+      if (step.move &&
+          finding.status.holders.contains(step.move->from.value))  // the source has keys
         receivers_.insert(topology().at(step.move->to.value).line.id);
     }
-  }
-
-  // Runs the plan for each slot, and returns the completed slots. The plan was verified with the
-  // diagnosed epochs, so once it changes an epoch, the remaining slots need a new diagnosis.
-  SlotSet run_for_slots(PlanRunner& runner, const oper::Plan& plan,
-                        const std::vector<Slot>& slots) {
-    SlotSet done;
-    for (std::size_t i = 0; i < slots.size() && !runner.has_new_epoch(); ++i) {
-      may_be_open_.set(slots[i]);
-      try {
-        runner.run(substitute_slot(plan, slots[i]),
-                   fmt::format("slot {} ({} of {})", slots[i], i + 1, slots.size()));
-      } catch (RepairStop& stop) {
-        if (!stop.reason.empty()) stop.reason = fmt::format("slot {}: {}", slots[i], stop.reason);
-        throw;
-      }
-      done.set(slots[i]);
-    }
-    return done;
   }
 
   void conclude() {
@@ -286,14 +280,16 @@ class Executor {
       verify_replicas(environment_, start_, topology(), receivers_);  // throws if they lack keys
   }
 
-  // A failed node that the precondition tolerates does not prevent `verified` after a repair. If no
-  // command was needed, however, that node is the only problem, and the outcome is `refused`.
   RepairOutcome classify_final_state() const {
     const Diagnosis& diagnosis = last_.diagnosis;
-    const bool failed = diagnosis.status() == Status::failed;
-    if (failed && !diagnosis.findings.empty())
-      return last_.plans.unmet.empty() ? RepairOutcome::unrepaired : RepairOutcome::refused;
-    if (failed && result_.commands == 0) return RepairOutcome::refused;
+    if (diagnosis.status() == Status::failed) {
+      const bool is_repair_allowed = last_.plans.unmet.empty();
+      if (!diagnosis.findings.empty())
+        return is_repair_allowed ? RepairOutcome::unrepaired : RepairOutcome::refused;
+      // The problem is a node, such as a dead replica, and no plan repairs a node. If there was
+      // nothing else to do, that is the result. Otherwise the result is about the repaired slots.
+      if (result_.commands == 0) return RepairOutcome::refused;
+    }
     const bool complete = diagnosis.list_unknown().empty() && result_.keys_after;
     return are_slots_healthy() && complete ? RepairOutcome::verified : RepairOutcome::unverified;
   }
@@ -305,6 +301,7 @@ class Executor {
   Backoff backoff_{kFirstPause};  // is reset after each completed plan
   VerificationCache cache_;
   PlanSet confirmed_, completed_;
+  bool has_confirmed_ = false;
   std::map<std::string, std::string> run_ids_;  // node id -> run_id, for each node in a plan
   Topology start_;                              // of the first diagnosis
   Names receivers_;                             // the ids of the nodes that were sent keys

@@ -15,7 +15,7 @@ namespace slotlab::repair {
 
 // A backup of a key that the repair may destroy: the copy of a duplicate key that is about to be
 // deleted, or a key that MIGRATE has sent to a wrong server or to a master that fails to replicate.
-struct LosingCopy {
+struct KeyBackup {
   std::string node;
   std::uint32_t database = 0;
   std::string key;
@@ -32,7 +32,7 @@ class RepairObserver {
   // plan that was not among those confirmed.
   virtual bool confirm(const Assessment& assessment) = 0;
   // Must not return before the copy is durable.
-  virtual void save(const LosingCopy& copy) = 0;
+  virtual void save(const KeyBackup& copy) = 0;
   // Called when the repair at the index RepairPlans::next starts.
   virtual void on_plan_start(const Assessment&) {}
   virtual void on_plan_end(std::size_t /*completed_slots*/) {}
@@ -54,7 +54,7 @@ enum class RepairOutcome : std::uint8_t {
   verified,    // no finding remains, all nodes agree, and the keys are accounted for
   unverified,  // no finding needs a plan, but the final state is not known to be good
   unrepaired,  // a finding remains, and has no plan
-  refused,     // a condition of conditions.h is unmet, even if no slot needs a repair
+  refused,     // a Condition on the cluster is unmet, even if no slot needs a repair
   declined,    // RepairObserver::confirm() returned false
   drift,       // the cluster differs from the diagnosis, or another tool is changing it
   failed,      // an error reply or a missing reply

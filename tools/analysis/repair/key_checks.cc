@@ -1,3 +1,5 @@
+// A RepairStop that names no outcome has the outcome `failed`: a check could not be completed.
+// With `retry`, the repair then diagnoses again.
 #include "tools/analysis/repair/key_checks.h"
 
 #include <fmt/format.h>
@@ -22,20 +24,20 @@ std::uint64_t count_keys_in(const NodeKeys& keys, const SlotSet& slots) {
 
 // Counts the keys on `node` for each slot in `slots`, over the databases that `master` uses.
 SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Member& master,
-                           const SlotCounts& slots) {
+                           const std::vector<protocol::Slot>& slots) {
   SlotCounts counts;
   for (const auto& [database, total] : *master.facts.databases) {
     std::vector<protocol::Args> commands;
     if (master.facts.uses_other_databases())
       commands.push_back({"SELECT", std::to_string(database)});
     std::size_t next = commands.size();  // the index of the next count in `replies`
-    for (const auto& [slot, count] : slots)
+    for (const protocol::Slot slot : slots)
       commands.push_back({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
     const std::vector<protocol::Reply> replies = sessions.call_all(node, commands);
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (replies[i].is_error()) throw make_reply_stop(node, commands[i], replies[i]);
     }
-    for (const auto& [slot, count] : slots)
+    for (const protocol::Slot slot : slots)
       counts[slot] += std::clamp<std::int64_t>(replies[next++].number, 0, kMaxKeyCount);
   }
   return counts;
@@ -43,7 +45,7 @@ SlotCounts count_slot_keys(Sessions& sessions, const std::string& node, const Me
 
 // Returns the number of calls with which a client may have deleted a key.
 std::uint64_t count_possible_deletions(const Statistics& statistics) {
-  static const std::vector<std::string_view> known = split_whitespace(
+  static const std::vector<std::string_view> harmless = split_whitespace(
       // Servers, monitoring and the repair itself send these.
       "acl asking auth bgsave client cluster command config dbsize debug dump exec exists get "
       "hello info keys latency memory mget migrate multi pfcount ping psync pttl replconf "
@@ -54,7 +56,7 @@ std::uint64_t count_possible_deletions(const Statistics& statistics) {
       "zincrby zrange");
   std::uint64_t calls = 0;
   for (const auto& [name, count] : statistics.calls) {
-    if (std::ranges::count(known, name.substr(0, name.find('|'))) == 0) calls += count;
+    if (std::ranges::count(harmless, name.substr(0, name.find('|'))) == 0) calls += count;
   }
   return calls;
 }
@@ -75,25 +77,26 @@ void verify_replica_keys(const RepairEnvironment& environment, const Topology& t
   SIM_ASSERT(master.facts.databases.has_value(), master.name);
   Sessions sessions(environment.transport, topology);
   for (const Member* replica : topology.list_running_replicas(master)) {
-    SlotCounts pending;  // the slots still to verify, with the number of keys that each lacks
-    for (const protocol::Slot slot : list_slots(slots)) pending[slot] = 0;
+    std::vector<protocol::Slot> pending = list_slots(slots);
+    SlotCounts missing;
     for (int attempt = 0; attempt < kAttempts && !pending.empty(); ++attempt) {
       if (attempt > 0) environment.wait(sim::milliseconds(50));
       SlotCounts before = count_slot_keys(sessions, master.name, master, pending);
       await_replicas(environment, topology, sessions, master);
       SlotCounts copies = count_slot_keys(sessions, replica->name, master, pending);
       SlotCounts after = count_slot_keys(sessions, master.name, master, pending);
-      for (auto& [slot, missing] : pending)
-        missing = std::min(before[slot], after[slot]) - copies[slot];
-      std::erase_if(pending, [](const auto& each) { return each.second <= 0; });
+      for (const protocol::Slot slot : pending)
+        missing[slot] = std::min(before[slot], after[slot]) - copies[slot];
+      std::erase_if(pending, [&](protocol::Slot slot) { return missing[slot] <= 0; });
     }
     if (pending.empty()) continue;
-    const auto [slot, missing] = *pending.begin();
-    throw RepairStop{RepairOutcome::unrepaired,
-                     fmt::format("replica {} of {} lacks {} of slot {}. Give it a full sync before "
-                                 "any failover",
-                                 replica->name, master.name,
-                                 format_count(static_cast<std::uint64_t>(missing), "key"), slot)};
+    const protocol::Slot slot = pending.front();
+    throw RepairStop{
+        RepairOutcome::unrepaired,
+        fmt::format("replica {} of {} lacks {} of slot {}. Give it a full sync before "
+                    "any failover",
+                    replica->name, master.name,
+                    format_count(static_cast<std::uint64_t>(missing[slot]), "key"), slot)};
   }
 }
 
@@ -117,47 +120,59 @@ std::uint64_t count_growth(std::uint64_t before, std::uint64_t after) {
   return after > before ? after - before : 0;
 }
 
+// Returns the number of keys that only INFO keyspace shows. Some servers hide the keys of a slot
+// that they neither own nor import. Such keys still exist, and are a finding of the diagnosis.
+std::uint64_t count_hidden(const Member& master) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(master.facts.uncounted, 0));
+}
+
+bool may_have_keys_in(const Member& master, const SlotSet& slots) {
+  const bool do_counts_add_up = master.facts.uncounted == 0;
+  return (master.slots & slots).any() || count_keys_in(master.facts.keys, slots) > 0 ||
+         !do_counts_add_up;
+}
+
 // The possible reasons why the repaired slots have fewer keys than before.
 struct KeyDecrease {
-  std::uint64_t keys = 0;               // expired, evicted, or hidden in a foreign slot
+  std::uint64_t keys = 0;               // expired, evicted or hidden
   std::uint64_t client_calls = 0;       // see count_possible_deletions()
   std::string node_without_statistics;  // a node whose statistics are missing or were reset
+
+  // Adds what has happened on a master since the first diagnosis, which `earlier` is from.
+  void add(const Member& earlier, const Statistics& after, bool is_receiver) {
+    const Statistics& before = earlier.facts.statistics;
+    if (before.calls.empty() || was_reset(before, after)) {
+      node_without_statistics = earlier.name;
+      return;
+    }
+    const std::uint64_t evicted = count_growth(before.evicted, after.evicted);
+    if (evicted > 0 && is_receiver) {  // the repair itself may have caused the eviction
+      throw RepairStop{RepairOutcome::keys_lost,
+                       fmt::format("{} has evicted {} at maxmemory while it received keys",
+                                   earlier.name, format_count(evicted, "key"))};
+    }
+    keys += evicted + count_growth(before.expired, after.expired);
+    client_calls += count_possible_deletions(after) - count_possible_deletions(before);
+  }
 };
 
-// Compares the masters' statistics with those in `start`. Throws if a master was flushed, or has
-// evicted keys while it received some.
+// Compares the statistics of the present and former masters with those in `start`.
 KeyDecrease account_for_decrease(const RepairEnvironment& environment, const Topology& start,
                                  const Topology& now, const Names& receivers) {
   const SlotSet& slots = environment.result.slots;
-  const auto is_involved = [&](const Member& member) {
-    return (member.slots & slots).any() || member.facts.uncounted != 0 ||
-           count_keys_in(member.facts.keys, slots) > 0 || receivers.contains(member.line.id);
-  };
   Sessions sessions(environment.transport, now);
   KeyDecrease decrease;
   for (const auto& [name, member] : now.members) {
     const Member* earlier = start.find_by_id(member.line.id);
     if (!member.replied || earlier == nullptr) continue;
-    if (member.line.replica && earlier->line.replica) continue;  // count_keys() omits replicas
-    // INFO keyspace includes hidden keys, but COUNTKEYSINSLOT does not.
-    decrease.keys += static_cast<std::uint64_t>(std::max<std::int64_t>(member.facts.uncounted, 0));
-    // Keys can expire while they are counted, so the statistics of the diagnosis are too old.
+    if (member.line.replica && earlier->line.replica) continue;
+    // Keys can expire while they are counted, so the statistics in `now` are too old.
     const Statistics after = sessions.read_info(name, {"stats", "commandstats"}).statistics;
-    const Statistics& before = earlier->facts.statistics;
     require_no_flush(*earlier, after);
-    if (!is_involved(member) && !is_involved(*earlier)) continue;
-    if (before.calls.empty() || was_reset(before, after)) {
-      decrease.node_without_statistics = name;
-      continue;
-    }
-    decrease.client_calls += count_possible_deletions(after) - count_possible_deletions(before);
-    const std::uint64_t evicted = count_growth(before.evicted, after.evicted);
-    if (evicted > 0 && receivers.contains(member.line.id)) {
-      throw RepairStop{RepairOutcome::keys_lost,
-                       fmt::format("{} has evicted {} at maxmemory while it received keys",
-                                   earlier->name, format_count(evicted, "key"))};
-    }
-    decrease.keys += evicted + count_growth(before.expired, after.expired);
+    const bool is_receiver = receivers.contains(member.line.id);
+    if (is_receiver || may_have_keys_in(member, slots) || may_have_keys_in(*earlier, slots))
+      decrease.add(*earlier, after, is_receiver);
+    decrease.keys += count_hidden(member);  // any of them may be in a repaired slot
   }
   return decrease;
 }
@@ -186,7 +201,7 @@ std::uint64_t await_replicas(const RepairEnvironment& environment, const Topolog
     dropped += statistics.rejected + statistics.evicted;
   }
   // If the network drops all packets, both ends report the link as up until repl-timeout.
-  for (Backoff backoff(sim::milliseconds(20)); source.active_replicas < replicas.size();) {
+  for (Backoff backoff(sim::milliseconds(20)); source.acknowledging_replicas < replicas.size();) {
     if (!backoff.wait(environment))
       throw RepairStop{.reason = "a replica of " + master.name + " sends no acknowledgements"};
     source = sessions.read_info(master.name, {"replication"});
@@ -212,7 +227,7 @@ void verify_replicas(const RepairEnvironment& environment, const Topology& start
     }
   }
 } catch (const RepairStop& stop) {
-  if (stop.outcome != RepairOutcome::failed) throw;  // `failed`: the check itself could not finish
+  if (stop.outcome != RepairOutcome::failed) throw;
   throw RepairStop{
       RepairOutcome::unverified,
       "the slots are repaired, but their keys may be missing after a failover: " + stop.reason};

@@ -1,9 +1,7 @@
-// Executes a repair plan on a live cluster. The operator `op` is the model's interpreter of plans,
-// and chooses each command. drive() surrounds each one with these steps:
-//   1. before_command() waits between polls, and checks that the cluster is still as planned.
-//   2. send() calls execute(), which also writes each mutating command to the journal.
-//   3. inspect_reply() backs up duplicate keys, and detects a migration without progress.
-// A batch is one GETKEYSINSLOT and its MIGRATE. Any problem throws RepairStop.
+// Executes a repair plan on a live cluster; start at PlanRunner::run_steps(). The operator `op` is
+// the model's interpreter of plans, and chooses each command. A step is one command, a poll that
+// repeats `until` a condition holds, or a `move` of all keys. A move proceeds in batches, each a
+// GETKEYSINSLOT and its MIGRATE, and ends with an empty batch. Any problem throws RepairStop.
 #include "tools/analysis/repair/plan_runner.h"
 
 #include <fmt/format.h>
@@ -13,6 +11,7 @@
 #include <span>
 #include <utility>
 
+#include "models/operator/operator.h"
 #include "sim/base/assert.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
@@ -39,12 +38,27 @@ constexpr sim::Duration kCommandGrace = sim::seconds(2);
 
 const oper::Step& current_step(const oper::Operator& op) { return op.plan()[op.state().finished]; }
 
+bool starts_batch(const oper::Operator& op) {
+  return op.state().cursor.next_purpose(current_step(op)) == Purpose::list_keys;
+}
+
+using Polls = std::map<std::string, Backoff>;  // the pauses of each started poll, by step label
+
+// Pauses before each attempt of a poll but the first.
+void pace_poll(const RepairEnvironment& environment, const oper::Step& step, Polls& polls) {
+  const auto [poll, is_first_attempt] = polls.try_emplace(step.label.value, sim::Duration{});
+  if (is_first_attempt || poll->second.wait(environment)) return;
+  throw RepairStop{.reason = fmt::format("timed out waiting until {} {}", step.to.value,
+                                         describe_condition(step, *step.until))};
+}
+
 // Explains why the operator ended at `reply`. A failed check means drift: the cluster has changed.
 RepairStop explain_refusal(const oper::Operator& op, const std::string& node, const Args& args,
                            const Reply& reply) {
   const oper::Step& step = current_step(op);
-  const bool is_failed_check = !reply.is_error() && is_check(step) && args.front() == "CLUSTER";
-  if (!is_failed_check) return make_reply_stop(node, args, reply);
+  // A check of each database also sends INFO and SELECT, whose replies it does not test.
+  const bool is_tested_reply = is_check(step) && args.front() == "CLUSTER";
+  if (reply.is_error() || !is_tested_reply) return make_reply_stop(node, args, reply);
   const oper::StepResult result{
       oper::StepResult::Status::ok,
       op.config().binding.replace_ids_with_names(oper::flatten_reply(reply))};
@@ -67,22 +81,297 @@ void require_database(Sessions& sessions, const std::string& target, std::uint32
                                    database, reply.is_error() ? reply.text : "unexpected reply")};
 }
 
-// Adds the value and TTL to `copy`. Uses a separate connection, as an oversized reply closes it.
-std::optional<LosingCopy> read_copy(Transport& transport, const Topology& topology,
-                                    LosingCopy copy) try {
-  std::vector<Args> commands = {{"ASKING"}, {"PTTL", copy.key}, {"ASKING"}, {"DUMP", copy.key}};
-  if (copy.database != 0)
-    commands.insert(commands.begin(), Args{"SELECT", std::to_string(copy.database)});
-  std::vector<Reply> replies = Sessions(transport, topology).call_all(copy.node, commands);
-  if (replies.back().type != Reply::Type::bulk) return std::nullopt;
-  // The last three replies are to PTTL, ASKING and DUMP.
-  const Reply& pttl = replies[replies.size() - 3];
-  copy.ttl_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(pttl.number, 0));
-  copy.payload = std::move(replies.back().text);
-  return copy;
-} catch (const RepairStop&) {
-  return std::nullopt;  // the key then moves without a backup
+std::uint64_t parse_ttl_ms(const Reply& pttl) {  // 0 for a key without expiry
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(pttl.number, 0));
 }
+
+// Backs up a key that exists on two nodes. To delete one copy, the operator sends PTTL (read_ttl),
+// DUMP (read_value) and DEL, so the backup is saved at the reply to DUMP.
+class DuplicateSaver {
+ public:
+  void observe(const RepairEnvironment& environment, const oper::Operator& op, const Reply& reply) {
+    const oper::Request request = op.next_request();
+    if (request.purpose == Purpose::read_ttl) ttl_ms_ = parse_ttl_ms(reply);
+    if (request.purpose != Purpose::read_value) return;
+    dumped_key_ = request.args[1].text;
+    if (reply.type != Reply::Type::bulk) return;  // no value to save
+    environment.observer.save(
+        {request.node, op.state().cursor.database(), *dumped_key_, ttl_ms_, reply.text});
+    ++environment.result.duplicates;
+  }
+  bool may_delete(const std::string& key) const { return dumped_key_ == key; }
+
+ private:
+  std::uint64_t ttl_ms_ = 0;
+  std::optional<std::string> dumped_key_;
+};
+
+// Follows the replies to GETKEYSINSLOT. A move is stuck if they keep listing the same keys.
+class MoveProgress {
+ public:
+  void add_batch(const std::string& source, const Reply& keys) {
+    key_count_ += keys.items.size();
+    repeats_ = has_moved_batch() && keys == last_batch_ ? repeats_ + 1 : 0;
+    last_batch_ = keys;
+    if (repeats_ < kMaxRepeatedKeyLists) return;
+    throw RepairStop{.reason = source + " still lists keys that MIGRATE has moved or not found",
+                     .retry = true};
+  }
+  // True from the first batch of a move until the empty batch that ends it.
+  bool has_moved_batch() const { return !last_batch_.items.empty(); }
+  std::uint64_t key_count() const { return key_count_; }
+
+ private:
+  Reply last_batch_;
+  unsigned repeats_ = 0;
+  std::uint64_t key_count_ = 0;
+};
+
+// Verifies that moved keys reach the target and its replicas. Each source first moves a single key,
+// whose backup goes to the duplicates file if the key may have failed to arrive or to replicate.
+class TransferCheck {
+ public:
+  TransferCheck(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions)
+      : environment_(environment), topology_(topology), sessions_(sessions) {}
+
+  bool is_route_tested(const std::string& source) const { return tested_sources_.contains(source); }
+
+  // Moves `key` with `send_migrate`. MIGRATE connects to the address that the target announces,
+  // where another server may listen and take the key, so the target must count a RESTORE.
+  Reply test_route(const KeyBackup& key, const Member& target,
+                   const std::function<Reply()>& send_migrate) try {
+    backup_ = read_backup(key);
+    const std::optional<std::uint64_t> restores = sessions_.count_restores(target.name);
+    Reply reply = send_migrate();
+    const bool has_left = reply == Reply::ok();
+    if (!has_left) backup_.reset();
+    // Without statistics the route cannot be tested, and is accepted.
+    const bool has_arrived = !restores || sessions_.count_restores(target.name) != restores;
+    if (has_left && !has_arrived) {
+      throw RepairStop{
+          .reason = fmt::format("the target announces the address {}, but {} reaches another "
+                                "server there. That server "
+                                "now has one key of the slot{}. Correct cluster-announce-ip or "
+                                "cluster-announce-port, "
+                                "and restore the key",
+                                target.peer_address.text(), key.node,
+                                backup_ ? ", and so has the journal's duplicates file" : "")};
+    }
+    if (has_arrived) tested_sources_.insert(key.node);
+    return reply;
+  } catch (const RepairStop&) {
+    if (backup_) environment_.observer.save(*backup_);
+    throw;
+  }
+
+  // Waits until the target's replicas have caught up. If keys have moved since the last call, the
+  // replicas must not have dropped anything meanwhile.
+  void require_replication(const Member& target, bool has_moved_keys) try {
+    const std::uint64_t drops = await_replicas(environment_, topology_, sessions_, target);
+    if (has_moved_keys && drops > earlier_drops_) {
+      throw RepairStop{.reason =
+                           "a replica of " + target.name +
+                           " has rejected a command or evicted a key, so it may lack moved keys. "
+                           "Read its log, and give it a full sync before any failover"};
+    }
+    earlier_drops_ = drops;
+    backup_.reset();
+  } catch (RepairStop& stop) {
+    if (!backup_) throw;
+    environment_.observer.save(*backup_);
+    if (!stop.reason.empty()) stop.reason += ". The last key moved is also in the duplicates file";
+    throw;
+  }
+
+ private:
+  // Adds the value and TTL to `copy`. Uses a separate connection, as an oversized reply closes it.
+  std::optional<KeyBackup> read_backup(KeyBackup copy) const try {
+    std::vector<Args> commands = {{"ASKING"}, {"PTTL", copy.key}, {"ASKING"}, {"DUMP", copy.key}};
+    if (copy.database != 0)
+      commands.insert(commands.begin(), Args{"SELECT", std::to_string(copy.database)});
+    auto replies = Sessions(environment_.transport, topology_).call_all(copy.node, commands);
+    if (replies.back().type != Reply::Type::bulk) return std::nullopt;
+    copy.ttl_ms = parse_ttl_ms(replies[replies.size() - 3]);  // the reply to PTTL
+    copy.payload = std::move(replies.back().text);
+    return copy;
+  } catch (const RepairStop&) {
+    return std::nullopt;  // the key then moves without a backup
+  }
+
+  const RepairEnvironment& environment_;
+  const Topology& topology_;
+  Sessions& sessions_;
+  Names tested_sources_;
+  std::optional<KeyBackup> backup_;  // of the key that has tested a route, until it is replicated
+  std::uint64_t earlier_drops_ = 0;  // the replicas' total of rejected commands and evicted keys
+};
+
+class PlanRunner {
+ public:
+  PlanRunner(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions,
+             const oper::Plan& plan)
+      : environment_(environment), topology_(topology), sessions_(sessions), plan_(plan) {
+    config_.binding = bind_plan(topology, plan);  // the ID and address of each node name
+    config_.migrate_options = environment.transport.migrate_auth();
+  }
+
+  void run_for_slot(protocol::Slot slot, const std::string& title) try {
+    title_ = title;
+    environment_.context.on_progress(title);
+    save_configs();
+    run_steps(substitute_slot(plan_, slot));
+  } catch (RepairStop& stop) {
+    if (!stop.reason.empty()) stop.reason = fmt::format("slot {}: {}", slot, stop.reason);
+    throw;
+  }
+
+  // Whether a CLUSTER NODES step has reported a config epoch that differs from the diagnosis.
+  bool has_new_epoch() const {
+    for (const auto& [id, epoch] : epochs_) {
+      const Member* member = topology_.find_by_id(id);
+      if (member == nullptr || member->line.epoch != epoch) return true;
+    }
+    return false;
+  }
+
+ private:
+  void run_steps(oper::Plan steps) {
+    oper::Operator op(std::move(steps), config_);
+    Polls polls;
+    std::string node;  // `node`, `args` and `reply` describe the last command
+    Args args;
+    Reply reply;
+    const auto before_command = [&] {
+      environment_.check_interrupt();
+      if (current_step(op).until) pace_poll(environment_, current_step(op), polls);
+      check_for_other_tools(op);
+      if (starts_batch(op)) prepare_batch(op);
+      return true;  // continue
+    };
+    cluster::run_actor(op, before_command, [&](sim::ActorId, const protocol::Command& command) {
+      node = op.next_request().node;
+      args = command.args;
+      reply = dispatch(op, args);
+      return std::optional(reply);
+    });
+    if (!op.is_done()) throw explain_refusal(op, node, args, reply);
+  }
+
+  void check_for_other_tools(const oper::Operator& op) {
+    // These queries must not fall into a transaction, or between ASKING and its command.
+    const bool may_query = starts_batch(op) || op.state().finished == 0;
+    if (++commands_since_check_ < kCommandsPerActivityCheck || !may_query) return;
+    commands_since_check_ = 0;
+    sessions_.require_no_other_tool();
+  }
+
+  // Saves nodes.conf, which SETSLOT does not sync. Otherwise, after a power loss, a node would hide
+  // or delete migrated keys, or claim a slot that it had released; on Redis 7.0.15 the new owner
+  // then deletes the keys. A failed SAVECONFIG adds no risk, so it only causes a warning.
+  void save_configs() {
+    for (const oper::Step& step : plan_) {
+      const std::string& node = step.to.value;
+      if (!saved_nodes_.insert(node).second) continue;
+      const Reply reply =
+          sessions_.call_all(node, {{"CLUSTER", "SAVECONFIG"}}, kCommandGrace).front();
+      if (reply.is_error())
+        environment_.context.on_warning("CLUSTER SAVECONFIG on " + node + " failed: " + reply.text);
+    }
+  }
+
+  // Makes sure that the next keys can move safely.
+  void prepare_batch(const oper::Operator& op) {
+    save_configs();
+    const Member& target = topology_.at(current_step(op).move->to.value);
+    if (!topology_.list_replicas(target).empty()) {
+      transfer_.require_replication(target, /*has_moved_keys=*/progress_.has_moved_batch());
+      repeat_view_checks(op);  // each time, since after a failover the target would lose the keys
+    } else if (progress_.has_moved_batch() && ++batches_ % kBatchesPerViewCheck == 0) {
+      repeat_view_checks(op);
+    }
+  }
+
+  // Repeats the CLUSTER NODES checks that directly precede the current step.
+  void repeat_view_checks(const oper::Operator& op) {
+    oper::Plan checks;
+    const auto finished_steps = std::span(op.plan()).first(op.state().finished);
+    for (const oper::Step& step : std::views::reverse(finished_steps)) {
+      if (!is_check(step)) break;
+      if (is_cluster_command(step, "NODES")) checks.push_back(step);
+    }
+    run_steps(std::move(checks));  // they have no batches, so the recursion ends here
+    environment_.context.on_progress(
+        fmt::format("{}: {} moved", title_, format_count(progress_.key_count(), "key")));
+  }
+
+  // Executes op.next_request(). `args` is that command with IDs and addresses for the node names.
+  Reply dispatch(const oper::Operator& op, const Args& args) {
+    const oper::Request request = op.next_request();
+    if (request.purpose == Purpose::migrate) return migrate(op, args);
+    Reply reply = send_with_journal(op, args);
+    if (request.purpose == Purpose::list_keys) {
+      // Until one key has reached the target, let the operator move only one at a time.
+      if (!transfer_.is_route_tested(request.node) && reply.items.size() > 1) reply.items.resize(1);
+      progress_.add_batch(request.node, reply);
+    }
+    duplicates_.observe(environment_, op, reply);
+    const oper::Step& step = current_step(op);
+    if (is_cluster_command(step, "NODES")) oper::record_reported_epoch(reply.text, epochs_);
+    if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
+      saved_nodes_.erase(request.node);  // save_configs() must save the newly opened slot
+    return reply;
+  }
+
+  Reply migrate(const oper::Operator& op, const Args& args) {
+    const std::string& source = current_step(op).move->from.value;
+    const Member& target = topology_.at(current_step(op).move->to.value);
+    const oper::StepCursor& batch = op.state().cursor;
+    require_database(sessions_, target.name, batch.database());
+    const auto send = [&] { return send_with_journal(op, args); };
+    Reply reply =
+        transfer_.is_route_tested(source)
+            ? send()
+            : transfer_.test_route({source, batch.database(), batch.keys.back()}, target, send);
+    environment_.wait(environment_.options.batch_pause);
+    return reply;
+  }
+
+  // The journal gets each command that can change a node, and its reply.
+  Reply send_with_journal(const oper::Operator& op, const Args& args) {
+    SIM_ASSERT(args.front() != "DEL" || duplicates_.may_delete(args[1]));
+    const oper::Step& step = current_step(op);
+    const oper::Request request = op.next_request();
+    const bool migrates = request.purpose == Purpose::migrate;
+    const bool changes = migrates || request.purpose == Purpose::delete_copy ||
+                         (request.purpose == Purpose::command && !is_check(step));
+    if (changes) {
+      environment_.observer.on_command(request);
+      ++environment_.result.commands;
+    }
+    const std::uint64_t timeouts = migrates ? kMigrateTimeoutsPerReply : 1;
+    const sim::Duration grace =
+        step.move ? sim::milliseconds(step.move->timeout_ms * timeouts) : kCommandGrace;
+    Reply reply = std::move(sessions_.call_all(request.node, {args}, grace).front());
+    if (changes) {
+      environment_.observer.on_reply(
+          printable(protocol::to_text(reply).substr(0, kMaxJournalledReplyBytes)));
+    }
+    return reply;
+  }
+
+  const RepairEnvironment& environment_;
+  const Topology& topology_;
+  Sessions& sessions_;
+  const oper::Plan& plan_;
+  oper::OperatorConfig config_;
+  TransferCheck transfer_{environment_, topology_, sessions_};
+  DuplicateSaver duplicates_;
+  MoveProgress progress_;
+  oper::ReportedEpochs epochs_;  // for has_new_epoch()
+  Names saved_nodes_;            // need no SAVECONFIG until they open another slot
+  std::string title_;            // of the progress line
+  std::uint64_t commands_since_check_ = 0, batches_ = 0;  // to space out the periodic checks
+};
 
 }  // namespace
 
@@ -104,230 +393,19 @@ bool Backoff::wait(const RepairEnvironment& environment) {
   return true;
 }
 
-PlanRunner::PlanRunner(const RepairEnvironment& environment, const Topology& topology,
-                       Sessions& sessions, const oper::Plan& plan)
-    : environment_(environment), topology_(topology), sessions_(sessions) {
-  if (list_plan_nodes(plan).size() > kMaxBoundNodes) {
+SlotSet run_plan(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions,
+                 const oper::Plan& plan, const std::vector<protocol::Slot>& slots,
+                 SlotSet& started) {
+  if (list_plan_nodes(plan).size() > kMaxBoundNodes)
     throw RepairStop{.reason = fmt::format("the plan involves more than {} nodes", kMaxBoundNodes)};
+  PlanRunner runner(environment, topology, sessions, plan);
+  SlotSet completed;
+  for (std::size_t i = 0; i < slots.size() && !runner.has_new_epoch(); ++i) {
+    started.set(slots[i]);
+    runner.run_for_slot(slots[i], fmt::format("slot {} ({} of {})", slots[i], i + 1, slots.size()));
+    completed.set(slots[i]);
   }
-  config_.binding = bind_plan(topology, plan);  // the ID and address of each node name
-  config_.migrate_options = environment.transport.migrate_auth();
-}
-
-void PlanRunner::run(oper::Plan plan, const std::string& title) {
-  for (const std::string& name : list_plan_nodes(plan)) {
-    const auto& bound = config_.binding.nodes.identities;
-    SIM_ASSERT(std::ranges::count(bound, name, &protocol::Identity::name) == 1, name);
-  }
-  title_ = title;
-  environment_.context.on_progress(title);
-  save_configs(plan);
-  drive(std::move(plan));
-}
-
-bool PlanRunner::has_new_epoch() const {
-  for (const auto& [id, epoch] : epochs_) {
-    const Member* member = topology_.find_by_id(id);
-    if (member == nullptr || member->line.epoch != epoch) return true;
-  }
-  return false;
-}
-
-void PlanRunner::drive(oper::Plan plan) {
-  oper::Operator op(std::move(plan), config_);
-  Backoff polls(/*first=*/{});
-  std::string node;  // `node`, `args` and `reply` describe the last command
-  Args args;
-  Reply reply;
-  const auto before_step = [&] {
-    before_command(op, polls);
-    return true;  // continue
-  };
-  cluster::run_actor(op, before_step, [&](sim::ActorId to, const protocol::Command& command) {
-    node = config_.binding.nodes.identities[sim::index(to)].name;
-    args = command.args;
-    reply = send(op, args);
-    return std::optional(reply);
-  });
-  if (!op.is_done()) throw explain_refusal(op, node, args, reply);
-}
-
-void PlanRunner::before_command(const oper::Operator& op, Backoff& polls) {
-  environment_.check_interrupt();
-  const oper::Step& step = current_step(op);
-  if (step.until && is_polling_ && !polls.wait(environment_)) {
-    throw RepairStop{.reason = fmt::format("timed out waiting until {} {}", step.to.value,
-                                           describe_condition(step, *step.until))};
-  }
-  is_polling_ = step.until.has_value();
-  // The runner's own queries must not fall into a transaction, or between ASKING and its command.
-  const bool starts_batch = op.state().cursor.next_purpose(step) == Purpose::list_keys;
-  const bool may_query = starts_batch || op.state().finished == 0;
-  if (++commands_since_check_ >= kCommandsPerActivityCheck && may_query) {
-    commands_since_check_ = 0;
-    sessions_.require_no_other_tool();
-  }
-  if (starts_batch) before_batch(op);
-}
-
-// Saves nodes.conf, which SETSLOT does not sync. Otherwise, after a power loss, a node would hide
-// or delete migrated keys, or claim a slot that it had released; on Redis 7.0.15 the new owner then
-// deletes the keys. A failed SAVECONFIG adds no risk, so it only causes a warning.
-void PlanRunner::save_configs(const oper::Plan& plan) {
-  for (const oper::Step& step : plan) {
-    const std::string& node = step.to.value;
-    if (!saved_nodes_.insert(node).second) continue;
-    const Reply reply =
-        sessions_.call_all(node, {{"CLUSTER", "SAVECONFIG"}}, kCommandGrace).front();
-    if (reply.is_error())
-      environment_.context.on_warning("CLUSTER SAVECONFIG on " + node + " failed: " + reply.text);
-  }
-}
-
-// Makes sure that the next keys can move safely. This includes repeating the plan's CLUSTER NODES
-// checks, every kBatchesPerViewCheck batches. If the target has replicas, they run before each
-// batch, because a master that has been failed over loses the keys that it still accepts.
-void PlanRunner::before_batch(const oper::Operator& op) {
-  const oper::MigrateKeys& move = *current_step(op).move;
-  save_configs(op.plan());
-  const Member& target = topology_.at(move.to.value);
-  const bool replicated = !topology_.list_replicas(target).empty();
-  if (replicated) require_replication(target);
-  const bool is_first_batch = last_key_list_.items.empty();
-  if (!replicated && is_first_batch) return;  // the checks have just run
-  ++batches_;
-  const bool is_check_due = replicated || batches_ % kBatchesPerViewCheck == 0;
-  if (!is_check_due) return;
-  oper::Plan checks;  // those directly before this step; they move no keys, so the recursion ends
-  const auto finished_steps = std::span(op.plan()).first(op.state().finished);
-  for (const oper::Step& step : std::views::reverse(finished_steps)) {
-    if (!is_check(step)) break;
-    if (is_cluster_command(step, "NODES")) checks.push_back(step);
-  }
-  drive(std::move(checks));
-  environment_.context.on_progress(
-      fmt::format("{}: {} moved", title_, format_count(listed_keys_, "key")));
-}
-
-// Before each batch and the change of owner, waits until the target's replicas have the moved keys.
-// If the repair stops here, the backup from migrate_first_key() goes to the duplicates file.
-void PlanRunner::require_replication(const Member& target) try {
-  const std::uint64_t losses_before = replica_losses_;
-  replica_losses_ = await_replicas(environment_, topology_, sessions_, target);
-  const bool has_moved_keys = !last_key_list_.items.empty();
-  if (has_moved_keys && replica_losses_ > losses_before) {
-    throw RepairStop{.reason =
-                         "a replica of " + target.name +
-                         " has rejected a command or evicted a key, so it may lack moved keys. "
-                         "Read its log, and give it a full sync before any failover"};
-  }
-  first_key_backup_.reset();
-} catch (RepairStop& stop) {
-  if (const std::optional<LosingCopy> copy = std::exchange(first_key_backup_, std::nullopt)) {
-    environment_.observer.save(*copy);
-    if (!stop.reason.empty()) stop.reason += ". The last key moved is also in the duplicates file";
-  }
-  throw;
-}
-
-Reply PlanRunner::send(const oper::Operator& op, const Args& args) {
-  const oper::Step& step = current_step(op);
-  const oper::Request request = op.next_request();
-  const bool migrates = request.purpose == Purpose::migrate;
-  const bool is_route_tested = tested_sources_.contains(request.node);
-  if (migrates) require_database(sessions_, step.move->to.value, op.state().cursor.database());
-  Reply reply = migrates && !is_route_tested ? migrate_first_key(op, request, args)
-                                             : execute(op, request, args);
-  if (request.purpose == Purpose::list_keys && !is_route_tested && reply.items.size() > 1)
-    reply.items.resize(1);  // a single key tests the route; see migrate_first_key()
-  inspect_reply(op, request, reply);
-  if (migrates) environment_.wait(environment_.options.batch_pause);
-  return reply;
-}
-
-// Tests the route from the source to the target with one key. MIGRATE connects to the address that
-// the target announces, where another server may listen and take the key. So this reads a backup of
-// the key first, and afterwards verifies that the target has counted a RESTORE.
-Reply PlanRunner::migrate_first_key(const oper::Operator& op, const oper::Request& request,
-                                    const Args& args) {
-  const Member& target = topology_.at(current_step(op).move->to.value);
-  const auto key =
-      std::ranges::find(request.args, oper::CommandArg::Kind::key, &oper::CommandArg::kind);
-  const std::optional<LosingCopy> copy = read_copy(
-      environment_.transport, topology_, {request.node, op.state().cursor.database(), key->text});
-  const std::optional<std::uint64_t> before = sessions_.count_restores(target.name);
-  Reply reply;
-  try {
-    reply = execute(op, request, args);
-  } catch (const RepairStop&) {
-    if (copy) environment_.observer.save(*copy);  // the key may have left
-    throw;
-  }
-  // Without statistics the route cannot be tested, and is accepted.
-  if (!before || sessions_.count_restores(target.name) != before) {
-    tested_sources_.insert(request.node);
-    if (reply == Reply::ok()) first_key_backup_ = copy;
-    return reply;
-  }
-  if (reply != Reply::ok()) return reply;  // no key has moved, so the next one tests the route
-  if (copy) environment_.observer.save(*copy);
-  throw RepairStop{
-      .reason = fmt::format(
-          "the target announces the address {}, but {} reaches another server there. That server "
-          "now has one key of the slot{}. Correct cluster-announce-ip or cluster-announce-port, "
-          "and restore the key",
-          target.peer_address.text(), request.node,
-          copy ? ", and so has the journal's duplicates file" : "")};
-}
-
-Reply PlanRunner::execute(const oper::Operator& op, const oper::Request& request,
-                          const Args& args) {
-  const oper::Step& step = current_step(op);
-  const bool migrates = request.purpose == Purpose::migrate;
-  const bool changes = migrates || request.purpose == Purpose::delete_copy ||
-                       (request.purpose == Purpose::command && !is_check(step));
-  SIM_ASSERT(args.front() != "DEL" || dumped_key_ == args[1]);  // never delete without a backup
-  if (changes) {
-    environment_.observer.on_command(request);
-    ++environment_.result.commands;
-  }
-  const std::uint64_t timeouts = migrates ? kMigrateTimeoutsPerReply : 1;
-  const sim::Duration grace =
-      step.move ? sim::milliseconds(step.move->timeout_ms * timeouts) : kCommandGrace;
-  Reply reply = std::move(sessions_.call_all(request.node, {args}, grace).front());
-  if (changes) {
-    environment_.observer.on_reply(
-        printable(protocol::to_text(reply).substr(0, kMaxJournalledReplyBytes)));
-  }
-  if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
-    saved_nodes_.erase(request.node);  // save_configs() must save the newly opened slot
-  return reply;
-}
-
-// Runs before the operator receives the reply. To delete a duplicate key, the operator sends PTTL
-// (read_ttl), DUMP (read_value) and DEL, so the backup is saved at the reply to DUMP.
-void PlanRunner::inspect_reply(const oper::Operator& op, const oper::Request& request,
-                               const Reply& reply) {
-  if (request.purpose == Purpose::read_ttl) {
-    ttl_ms_ = static_cast<std::uint64_t>(std::max<std::int64_t>(reply.number, 0));
-  } else if (request.purpose == Purpose::read_value) {
-    dumped_key_ = request.args[1].text;
-    if (reply.type != Reply::Type::bulk) return;  // no value to save
-    environment_.observer.save(
-        {request.node, op.state().cursor.database(), request.args[1].text, ttl_ms_, reply.text});
-    ++environment_.result.duplicates;
-  } else if (request.purpose == Purpose::list_keys) {
-    listed_keys_ += reply.items.size();
-    const bool repeated = !reply.items.empty() && reply == last_key_list_;
-    repeated_key_lists_ = repeated ? repeated_key_lists_ + 1 : 0;
-    last_key_list_ = reply;
-    if (repeated_key_lists_ < kMaxRepeatedKeyLists) return;
-    throw RepairStop{
-        .reason = request.node + " still lists keys that MIGRATE has moved or not found",
-        .retry = true};
-  } else if (is_cluster_command(current_step(op), "NODES")) {
-    oper::record_reported_epoch(reply.text, epochs_);
-  }
+  return completed;
 }
 
 }  // namespace slotlab::repair

@@ -44,7 +44,7 @@ bool is_queried_master(const Member& member) {
 const char* find_change(const protocol::NodeLine& before, const protocol::NodeLine& now) {
   if (now.id != before.id) return "node id";
   if (now.replica != before.replica) return "role";
-  if (make_slot_set(now) != make_slot_set(before)) return "set of slots";
+  if (make_slot_set(now.slots) != make_slot_set(before.slots)) return "set of slots";
   if (now.migrating != before.migrating || now.importing != before.importing)
     return "set of open slots";
   return now.epoch != before.epoch ? "config epoch" : nullptr;  // null: nothing has changed

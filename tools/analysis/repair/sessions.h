@@ -38,7 +38,8 @@ class Sessions {
   // Throws RepairStop unless the node's own line of CLUSTER NODES is as diagnosed.
   void require_unchanged(const Member& member);
   void require_masters_unchanged();
-  // Throws RepairStop if, since the first call, a master has executed more MIGRATE or SETSLOT
+  void start_watching_for_other_tools() { require_no_other_tool(); }  // reads the counters
+  // Throws RepairStop if, since the watch started, a master has executed more MIGRATE or SETSLOT
   // commands than this object sent. Servers before 7.0 have no counter for SETSLOT. Also throws if
   // a master has been flushed since the diagnosis.
   void require_no_other_tool();

@@ -42,7 +42,8 @@ std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagno
   if (!evidence.live && std::ranges::any_of(diagnosis.topology.members, lists_unserved_slots))
     reasons.emplace_back("some slots are not served, which by default takes the cluster down");
   for (const Finding& finding : diagnosis.findings) {
-    if (finding.status.is_reachable()) continue;  // clients can reach all keys of its slots
+    if (finding.status.can_clients_reach_all_keys())
+      continue;  // clients can reach all keys of its slots
     for (const protocol::SlotRange& range : slots) {
       if (std::ranges::binary_search(finding.slots, range.first))
         reasons.push_back(fmt::format("slot {}: {}", range.first, finding.problem));

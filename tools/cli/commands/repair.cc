@@ -49,7 +49,7 @@ class RepairConsole final : public repair::RepairObserver {
       : arguments_(arguments), journal_(journal) {}
 
   AnalysisContext make_context() {
-    return {.on_progress = [this](const std::string& text) { progress_->show_text(text); },
+    return {.on_progress = [this](const std::string& text) { progress_.show_text(text); },
             .on_warning =
                 [this](const std::string& text) {
                   print("Warning: " + text + ".\n");
@@ -60,7 +60,7 @@ class RepairConsole final : public repair::RepairObserver {
 
   // With --json, this prints to standard error, so that standard output has only the result.
   void print(const std::string& text) {
-    progress_.emplace();  // Destroys the old ProgressLine, which erases its text.
+    progress_.clear();
     if (arguments_.json) return write_err(strip_colours(text));
     write_out(text);
   }
@@ -78,7 +78,7 @@ class RepairConsole final : public repair::RepairObserver {
     return reply == "yes" || reply == "y";
   }
 
-  void save(const repair::LosingCopy& key_backup) override { journal_.save(key_backup); }
+  void save(const repair::KeyBackup& key_backup) override { journal_.save(key_backup); }
 
   void on_plan_start(const repair::Assessment& assessment) override {
     const repair::Finding& finding = assessment.diagnosis.findings[*assessment.plans.next];
@@ -100,7 +100,7 @@ class RepairConsole final : public repair::RepairObserver {
  private:
   const RepairArguments& arguments_;
   RepairJournal& journal_;
-  std::optional<ProgressLine> progress_{std::in_place};
+  ProgressLine progress_;
 };
 
 repair::RepairOptions make_repair_options(const RepairArguments& arguments) {

@@ -30,14 +30,15 @@ struct ActionText {
   std::vector<std::string> checks;     // one clause for each check that precedes it
   std::string note;
 
+  void add_note(const std::string& sentence) { note += (note.empty() ? "" : " ") + sentence; }
   std::string format() const {
     return fmt::format("On {}: {}", node, oper::format_args({command.begin(), command.end()}));
   }
 };
 
-// Whether the commands show <slot>: the plan looks for hidden keys, or applies to several slots.
+// Whether the commands show <slot> instead of a number. A plan that locates keys tries every slot.
 bool repeats_for_slots(const PlanReport& report) {
-  return !report.repair.is_per_slot() || report.finding.slots.size() > 1;
+  return report.finding.slots.size() > 1 || report.repair.kind == repair::RepairKind::locate_keys;
 }
 
 std::string describe_check(const oper::Step& step) {
@@ -56,7 +57,7 @@ std::string describe_move(const oper::Step& step, const std::vector<std::string>
       "Repeat{} until {} returns no <keys>. If a key exists on both nodes, save and delete the "
       "copy on {}.",
       step.each_database ? " in each database" : "", join_with_spaces(keys_from),
-      keeps_source ? step.move->to.value : step.to.value);
+      keeps_source ? step.move->to.value : step.move->from.value);
 }
 
 // Fills in the node, the command and the note from a step that changes something.
@@ -73,15 +74,16 @@ void complete_action(const PlanReport& report, const oper::Step& step, ActionTex
     if (step.each_database) args[3] = "<db>";  // MIGRATE host port key db
     action.command = resolve(args);
     action.keys_from = resolve(oper::make_getkeys_args(*step.move));
-    action.note = describe_move(step, action.keys_from);
+    action.add_note(describe_move(step, action.keys_from));
   } else {
     action.command = resolve(step.send->args);
   }
-  // Plans have only two conditions (candidates.cc): that the slot is open, and that it has keys.
   if (!step.only_if) return;
-  if (!action.note.empty()) action.note += ' ';
-  action.note += step.only_if->condition.tests_view() ? "Skip if it has closed the slot."
-                                                      : "Only if the count is not 0.";
+  // A step can depend on one of two earlier replies: CLUSTER NODES must show that the slot is still
+  // open, or COUNTKEYSINSLOT that it has keys.
+  const bool needs_open_slot = step.only_if->condition.tests_view();
+  action.add_note(needs_open_slot ? "Skip if it has closed the slot."
+                                  : "Only if the count is not 0.");
 }
 
 // Returns one action per step that changes something. A step that only checks belongs to the next
@@ -93,7 +95,7 @@ std::vector<ActionText> list_actions(const PlanReport& report, const oper::Plan&
     if (repair::is_check(step)) {
       next.checks.push_back(describe_check(step));
       if (step.until)
-        next.note = "First wait until it " + repair::describe_condition(step, *step.until) + ".";
+        next.add_note("First wait until it " + repair::describe_condition(step, *step.until) + ".");
     } else {
       complete_action(report, step, next);
       actions.push_back(std::exchange(next, {}));
@@ -165,11 +167,11 @@ std::vector<std::string> list_risks(const PlanReport& report) {
   std::vector<std::string> risks;
   if (std::string risk = describe_crash_risk(*repair.verification->with_crash); !risk.empty())
     risks.push_back(std::move(risk));
+  // A client's DEL has missed any copy that it could not reach, and the plan moves that to the
+  // owner.
   const repair::SlotStatus& status = report.finding.status;
-  // A key is orphaned if its node (a holder) does not claim the slot. If no ASK leads clients to
-  // that node, their DEL has missed this copy, which the plan now moves to the owner.
-  const bool has_orphans = !std::ranges::includes(status.claimants, status.holders);
-  if (repair.kind == repair::RepairKind::close_slot && !status.is_reachable() && has_orphans)
+  const bool has_orphans = status.has_keys_outside_owner() && !status.can_clients_reach_all_keys();
+  if (repair.kind == repair::RepairKind::close_slot && has_orphans)
     risks.emplace_back("keys that clients have deleted reappear if an orphaned copy exists");
   const bool limits_delays = repair.verification->fault_free.scenario.max_delays ||
                              repair.verification->with_crash->scenario.max_delays;

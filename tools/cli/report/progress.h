@@ -24,10 +24,9 @@ class ProgressLine {
   // Prints a line that stays, even if standard error is not a terminal.
   // REQUIRES: property.severity is set.
   void print_violation(const sim::PropertyResult& property);
-
- private:
   void clear();
 
+ private:
   bool active_;
   bool shown_ = false;
 };

@@ -135,7 +135,7 @@ void RepairJournal::record_command(const oper::Request& request) {
          {{"node", request.node}, {"command", args}, {"keys", request.args.size() - args.size()}});
 }
 
-void RepairJournal::save(const repair::LosingCopy& copy) {
+void RepairJournal::save(const repair::KeyBackup& copy) {
   try {
     if (!duplicates_) duplicates_.emplace(path_ + kDuplicatesSuffix);
     duplicates_->append(fmt::format(

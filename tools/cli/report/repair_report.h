@@ -19,7 +19,7 @@ class RepairJournal {
 
   void record(const char* event, const Json& fields);
   void record_command(const oper::Request& request);
-  void save(const repair::LosingCopy& copy);
+  void save(const repair::KeyBackup& copy);
   void finish(const repair::RepairResult& result);
 
   // Both are empty if the file was not written.

@@ -30,7 +30,7 @@ std::uint64_t Statistics::count_flushes() const {
 std::string NodeFacts::describe_write_errors() const {
   if (cannot_persist) return "cannot write to its disk (MISCONF)";
   if (memory.refuses_writes()) return "is above maxmemory";
-  if (good_replicas && required_replicas > good_replicas) {
+  if (good_replicas && *good_replicas < required_replicas.value_or(0)) {
     return fmt::format("has too few replicas for min-replicas-to-write ({} of {})", *good_replicas,
                        *required_replicas);
   }

@@ -88,8 +88,8 @@ struct NodeFacts {
   bool master_link_down = false;
   bool stalled = false;  // its link is up, but it applies nothing of what its master has written
   ReplicationState replication = {};
-  std::optional<ReplicationState> master_replication = {};  // its master's, if read again with it
-  std::size_t active_replicas = 0;  // online, and with an acknowledgement in the last 2 s
+  std::optional<ReplicationState> master_replication = {};  // reread just before `replication`
+  std::size_t acknowledging_replicas = 0;  // online, and with an acknowledgement in the last 2 s
   // The number of replicas that count for min-replicas-to-write, and the value of that setting.
   // Both are unset if the setting is off; `required_replicas` is also unset if CONFIG is denied.
   std::optional<std::uint64_t> good_replicas = {}, required_replicas = {};

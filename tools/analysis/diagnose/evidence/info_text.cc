@@ -95,7 +95,7 @@ void read_replication(std::string_view name, std::string_view value, NodeFacts& 
   // A master lists each replica as "slave0", "ip=10.0.0.2,port=6379,state=online,offset=14,lag=0"
   if (name.starts_with("slave") && value.find("state=online") != value.npos) {
     const auto lag_seconds = find_labelled_number(value, ",lag=");
-    if (lag_seconds && *lag_seconds <= 2) ++facts.active_replicas;
+    if (lag_seconds && *lag_seconds <= 2) ++facts.acknowledging_replicas;
   }
   if (name == "min_slaves_good_slaves") facts.good_replicas = number;
   if (name == "slave_repl_offset" || (name == "master_repl_offset" && !facts.reports_replica))

@@ -7,7 +7,6 @@
 #include "models/protocol/dialect.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
-#include "sim/base/text.h"
 #include "tools/analysis/diagnose/evidence/info_text.h"
 #include "tools/analysis/diagnose/evidence/node_queries.h"
 
@@ -21,30 +20,15 @@ using protocol::Slot;
 
 constexpr auto kAllSlots = std::views::iota(Slot{0}, Slot{protocol::kSlots});
 constexpr std::int64_t kSmallDatabaseKeys = 100;  // up to this size, try count_scanned_slots()
+const Args kScanCommand = {"SCAN", "0", "COUNT", std::to_string(10 * kSmallDatabaseKeys)};
 
-// Key counts by database, from the reply to INFO keyspace: "db0:keys=5,expires=0".
-std::map<std::uint32_t, std::int64_t> parse_keyspace(const Reply& reply) {
-  require_type(reply, Reply::Type::bulk, "INFO keyspace");
-  NodeFacts facts;
-  const bool is_valid = reply.text.starts_with("# Keyspace") && read_info_text(reply.text, facts);
-  if (!is_valid || !facts.databases) throw ConnectionError("INFO keyspace: unexpected reply");
-  return *facts.databases;
-}
+using CountsBySlot = std::map<Slot, std::int64_t>;  // without empty slots
 
 struct KeyCounts {
-  std::map<Slot, std::int64_t> by_slot;  // without empty slots
-  std::int64_t uncounted = 0;            // INFO keyspace minus the sum of by_slot
+  CountsBySlot by_slot;
+  std::int64_t uncounted = 0;  // INFO keyspace minus the sum of by_slot
   bool operator==(const KeyCounts&) const = default;
 };
-
-// Returns the results, or nothing if the server refuses the transaction.
-std::vector<Reply> run_transaction(Session& session, const std::vector<Args>& commands) {
-  if (session.call({"MULTI"}).is_error()) return {};
-  session.call_all(commands);
-  Reply results = session.call({"EXEC"});
-  if (results.items.size() != commands.size()) return {};
-  return std::move(results.items);
-}
 
 // Returns COUNTKEYSINSLOT for each of the slots, followed by INFO keyspace.
 std::vector<Args> make_count_commands(const auto& slots) {
@@ -55,61 +39,102 @@ std::vector<Args> make_count_commands(const auto& slots) {
   return commands;
 }
 
-// Parses the replies to make_count_commands(slots). Further replies may follow those.
-KeyCounts parse_counts(const auto& slots, const std::vector<Reply>& replies,
-                       std::uint32_t database) {
+// Returns the key count of each database, from a reply such as "db0:keys=5,expires=0".
+std::map<std::uint32_t, std::int64_t> parse_keyspace(const Reply& reply) {
+  require_type(reply, Reply::Type::bulk, "INFO keyspace");
+  NodeFacts facts;
+  const bool is_valid = reply.text.starts_with("# Keyspace") && read_info_text(reply.text, facts);
+  if (!is_valid || !facts.databases) throw ConnectionError("INFO keyspace: unexpected reply");
+  return *facts.databases;
+}
+
+// In this function and the next, `replies` starts with those to make_count_commands(slots).
+CountsBySlot parse_slot_counts(const auto& slots, const std::vector<Reply>& replies) {
   const std::string command = "CLUSTER COUNTKEYSINSLOT";
-  KeyCounts counts;
-  counts.uncounted = parse_keyspace(replies[slots.size()])[database];
+  CountsBySlot counts;
   for (std::size_t next = 0; const Slot slot : slots) {
     require_type(replies[next], Reply::Type::integer, command);
     const std::int64_t count = replies[next++].number;
     if (count < 0 || count > kMaxKeyCount) throw ConnectionError(command + ": count out of range");
-    if (count > 0) counts.by_slot[slot] = count;
-    counts.uncounted -= count;
+    if (count > 0) counts[slot] = count;
   }
   return counts;
 }
 
-// In a small database, one SCAN shows which slots to count. Returns nullopt unless these slots
-// account for all visible keys at one instant. Servers that hide keys have only database 0.
+KeyCounts parse_counts(const auto& slots, const std::vector<Reply>& replies,
+                       std::uint32_t database) {
+  const std::int64_t total = parse_keyspace(replies[slots.size()])[database];
+  KeyCounts counts{.by_slot = parse_slot_counts(slots, replies), .uncounted = total};
+  for (const auto& [slot, count] : counts.by_slot) counts.uncounted -= count;
+  return counts;
+}
+
+// Returns the results, or nullopt if the server refuses the transaction.
+std::optional<std::vector<Reply>> run_transaction(Session& session,
+                                                  const std::vector<Args>& commands) {
+  if (session.call({"MULTI"}).is_error()) return std::nullopt;
+  session.call_all(commands);
+  Reply results = session.call({"EXEC"});
+  if (results.items.size() != commands.size()) return std::nullopt;
+  return std::move(results.items);
+}
+
+// Counts `slots`, which `scan` has shown, and repeats the SCAN in the same transaction. Returns the
+// counts only if that proves that no other slot has visible keys, so that the rest are hidden.
+std::optional<KeyCounts> confirm_hidden_keys(Session& session, const std::set<Slot>& slots,
+                                             const Reply& scan) {
+  std::vector<Args> commands = make_count_commands(slots);
+  commands.push_back(kScanCommand);
+  const auto results = run_transaction(session, commands);
+  if (!results) return std::nullopt;
+  const bool is_scan_complete = scan.items[0].text == "0";  // the cursor
+  const bool is_scan_unchanged = results->back() == scan;
+  // SCAN skips an expired key that INFO still counts, and such a key would look hidden.
+  const std::string& keyspace = results->at(slots.size()).text;
+  const bool has_expiring_keys = keyspace.find(",expires=0,") == keyspace.npos;
+  if (!is_scan_complete || !is_scan_unchanged || has_expiring_keys) return std::nullopt;
+  return parse_counts(slots, *results, /*database=*/0);  // servers that hide keys have no other
+}
+
+// The shortcut for a small database: one SCAN shows which slots to count. Returns nullopt if other
+// slots may have visible keys too.
 std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t database,
                                              bool hides_keys) {
-  const Args scan_command = {"SCAN", "0", "COUNT", std::to_string(10 * kSmallDatabaseKeys)};
-  const Reply scan = session.call(scan_command);
+  const Reply scan = session.call(kScanCommand);
   if (scan.items.size() != 2) return std::nullopt;  // the cursor and the keys
   std::set<Slot> slots;
   for (const Reply& key : scan.items[1].items) slots.insert(protocol::key_slot(key.text));
-  std::vector<Args> commands = make_count_commands(slots);
-  std::vector<Reply> results = run_transaction(session, commands);
-  if (results.empty()) return std::nullopt;
-  if (auto counts = parse_counts(slots, results, database); counts.uncounted == 0) return counts;
-  if (!hides_keys) return std::nullopt;
-  // The other keys are hidden, or in slots that the SCAN did not show. They are hidden if a SCAN
-  // within the transaction is complete and has the same result. But SCAN skips expired keys.
-  commands.push_back(scan_command);
-  results = run_transaction(session, commands);
-  const bool is_scan_complete = scan.items[0].text == "0";
-  if (results.empty() || results.back() != scan || !is_scan_complete) return std::nullopt;
-  const std::string& keyspace = results[slots.size()].text;
-  if (keyspace.find(",expires=0,") == keyspace.npos) return std::nullopt;
-  return parse_counts(slots, results, /*database=*/0);
+  const auto results = run_transaction(session, make_count_commands(slots));
+  if (!results) return std::nullopt;
+  const KeyCounts counts = parse_counts(slots, *results, database);
+  if (counts.uncounted == 0) return counts;
+  return hides_keys ? confirm_hidden_keys(session, slots, scan) : std::nullopt;
 }
 
-// Tries without a transaction first, because one with 16,384 commands blocks the server's clients.
 KeyCounts count_all_slots(Session& session, std::uint32_t database, bool hides_keys) {
   static const std::vector<Args> commands = make_count_commands(kAllSlots);
-  const auto count = [&] { return parse_counts(kAllSlots, session.call_all(commands), database); };
-  KeyCounts counts = count();
-  // Concurrent writes can mask hidden keys in one pass, so confirm the counts with a second.
-  if (counts.uncounted == 0 && (!hides_keys || count() == counts)) return counts;
-  const std::vector<Reply> results = run_transaction(session, commands);
-  if (!results.empty()) return parse_counts(kAllSlots, results, database);
-  // The server refuses transactions, so only a second, equal pass can confirm the counts.
-  if (count() == counts) return counts;
+  const auto run_pass = [&] {
+    return parse_counts(kAllSlots, session.call_all(commands), database);
+  };
+  // First try without a transaction, because one with 16,384 commands blocks the server's clients.
+  const KeyCounts first_pass = run_pass();
+  if (first_pass.uncounted == 0) {
+    if (!hides_keys) return first_pass;
+    const KeyCounts second_pass = run_pass();  // concurrent deletions may have masked hidden keys
+    if (second_pass == first_pass) return first_pass;
+  }
+  if (const auto results = run_transaction(session, commands))
+    return parse_counts(kAllSlots, *results, database);
+  // The server refuses transactions, so only an equal pass can confirm the counts.
+  const KeyCounts last_pass = run_pass();
+  if (last_pass == first_pass) return first_pass;
   if (hides_keys) throw QueryRefused("key counts are changing, and the server refuses MULTI/EXEC");
-  counts.uncounted = 0;  // every slot was counted, and writes explain the difference
-  return counts;
+  return {.by_slot = first_pass.by_slot, .uncounted = 0};  // writes explain the difference
+}
+
+void add_counts(const CountsBySlot& counts, NodeKeys& keys) {
+  for (const auto& [slot, count] : counts)
+    keys.slots[slot].count += static_cast<std::uint64_t>(count);
 }
 
 }  // namespace
@@ -118,26 +143,21 @@ void query_key_counts(Session& session, NodeFacts& facts) {
   const auto dialect = protocol::find_dialect(find_nearest_dialect(facts.version));
   const bool hides_keys = !dialect || dialect->has(protocol::Rule::unowned_keys_hidden);
   const Reply keyspace = session.call({"INFO", "keyspace"});
-  // If INFO is refused, parse_keyspace() throws below. First store what can be read: database 0.
-  if (keyspace.is_error()) {
-    std::vector<Reply> replies = session.call_all(make_count_commands(kAllSlots));
-    replies.back() = Reply::bulk("# Keyspace");  // an empty section replaces the error
-    for (const auto& [slot, count] : parse_counts(kAllSlots, replies, /*database=*/0).by_slot)
-      facts.keys.slots[slot].count = static_cast<std::uint64_t>(count);
+  if (keyspace.is_error()) {  // without the list of databases, only database 0 can be counted
+    const std::vector<Reply> replies = session.call_all(make_count_commands(kAllSlots));
+    add_counts(parse_slot_counts(kAllSlots, replies), facts.keys);
+    throw QueryRefused("INFO keyspace: " + keyspace.text);
   }
   facts.databases = parse_keyspace(keyspace);
   NodeKeys keys{.complete = true};
   std::int64_t uncounted = 0;
   for (const auto& [database, total] : *facts.databases) {
-    const Args select = {"SELECT", std::to_string(database)};
-    if (database != 0)
-      require_type(session.call(select), Reply::Type::status, join_with_spaces(select));
+    if (database != 0) query(session, {"SELECT", std::to_string(database)}, Reply::Type::status);
     std::optional<KeyCounts> counts;
     if (total <= kSmallDatabaseKeys) counts = count_scanned_slots(session, database, hides_keys);
     if (!counts) counts = count_all_slots(session, database, hides_keys);
     uncounted += counts->uncounted;
-    for (const auto& [slot, count] : counts->by_slot)
-      keys.slots[slot].count += static_cast<std::uint64_t>(count);
+    add_counts(counts->by_slot, keys);
   }
   facts.keys = std::move(keys);
   facts.uncounted = uncounted;

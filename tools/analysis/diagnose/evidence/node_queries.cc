@@ -23,12 +23,6 @@ void append_scalars(const Reply& reply, std::vector<std::string>& values) {
   for (const Reply& item : reply.items) append_scalars(item, values);
 }
 
-Reply query(Session& session, const Args& args, Reply::Type type) {
-  Reply reply = session.call(args);
-  require_type(reply, type, join_with_spaces(args));
-  return reply;
-}
-
 // Returns an empty string if CONFIG is denied or renamed, or if there is no such parameter.
 std::string query_parameter(Session& session, const std::string& name) {
   const Reply reply = session.call({"CONFIG", "GET", name});
@@ -109,6 +103,12 @@ void require_type(const Reply& reply, Reply::Type type, const std::string& comma
   if (reply.type == type) return;
   if (reply.is_error()) throw QueryRefused(command + ": " + reply.text);
   throw ConnectionError(command + ": unexpected reply");
+}
+
+Reply query(Session& session, const Args& args, Reply::Type type) {
+  Reply reply = session.call(args);
+  require_type(reply, type, join_with_spaces(args));
+  return reply;
 }
 
 View query_view(Session& session, const Address& address) {

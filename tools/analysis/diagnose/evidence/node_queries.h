@@ -1,5 +1,6 @@
 // Read-only queries to one node.
-// ERRORS: all throw cluster::ConnectionError for a missing, malformed or error reply.
+// ERRORS: they throw cluster::ConnectionError for a missing or malformed reply and, unless their
+// comment says otherwise, QueryRefused for an error reply.
 #pragma once
 
 #include "tools/analysis/diagnose/evidence/evidence.h"
@@ -15,6 +16,8 @@ class QueryRefused : public cluster::ConnectionError {
 
 void require_type(const protocol::Reply& reply, protocol::Reply::Type type,
                   const std::string& command);
+// Sends one command, whose reply must have this type.
+protocol::Reply query(Session& session, const protocol::Args& args, protocol::Reply::Type type);
 
 // Sends CLUSTER NODES. The result has a `myself` line.
 // ERRORS: also throws InputError for a malformed line.

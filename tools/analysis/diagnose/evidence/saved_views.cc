@@ -82,7 +82,7 @@ class SavedFileParser {
     } else if (is_command_line(words)) {
       finish_view();
       require_output();
-      command_line_ = line_number_;
+      command_line_number_ = line_number_;
     } else if (words.front() == "vars" && !view_.table.nodes.empty()) {
       read_epochs(words);
       finish_view();
@@ -119,7 +119,7 @@ class SavedFileParser {
     if (view_.table.nodes.size() == kMaxClusterNodes)
       reject_input(file_, line_number_, "this output has too many nodes");
     view_.table.nodes.push_back(std::move(node));
-    command_line_.reset();
+    command_line_number_.reset();
   }
 
   void finish_view() {
@@ -136,14 +136,15 @@ class SavedFileParser {
   }
 
   void require_output() const {
-    if (command_line_) reject_input(file_, *command_line_, "this command has no output");
+    if (command_line_number_)
+      reject_input(file_, *command_line_number_, "this command has no output");
   }
 
   const std::string& file_;
   std::vector<View>& views_;
   View view_;  // the one that is being read
   std::size_t line_number_ = 0;
-  std::optional<std::size_t> command_line_;  // the line of a command that has no output yet
+  std::optional<std::size_t> command_line_number_;  // the line of a command that has no output yet
 };
 
 }  // namespace

@@ -37,7 +37,7 @@ SlotSet collect_claims(const Member& member) {
   if (member.replied) return member.slots;
   SlotSet claims;
   for (const auto& [viewer, line] : member.seen_by) {
-    if (line.connected && !member.flagged_by.contains(viewer)) claims |= make_slot_set(line);
+    if (line.connected && !member.flagged_by.contains(viewer)) claims |= make_slot_set(line.slots);
   }
   return claims;
 }

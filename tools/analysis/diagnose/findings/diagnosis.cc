@@ -14,10 +14,8 @@ namespace {
 // copies, so they are removed from its facts; otherwise they would be reported as orphaned.
 void add_atomic_migration(const MigrationJob& job, Diagnosis& out) {
   Topology& topology = out.topology;
-  protocol::NodeLine migrated;  // only to convert the ranges: make_slot_set() takes a line
-  migrated.slots = job.slots;
   Finding finding{.kind = FindingKind::atomic_migration,
-                  .slots = list_slots(make_slot_set(migrated))};
+                  .slots = list_slots(make_slot_set(job.slots))};
   const auto add_node = [&](const std::string& id) -> std::string {
     const Member* member = topology.find_by_id(id);
     if (member == nullptr) return "an unknown node";
@@ -58,7 +56,7 @@ bool is_presumably_reachable(const Topology& topology, SlotStatus status) {
     const Member& member = topology.at(target);
     if (!member.replied && !member.is_down()) status.importing.emplace(target, source);
   }
-  return status.is_reachable();
+  return status.can_clients_reach_all_keys();
 }
 
 void add_slot_state(const SlotStatus& status, const SlotGroup& group, Diagnosis& out) {

@@ -142,6 +142,14 @@ std::string describe_differing_views(const SlotStatus& status, const std::string
 
 }  // namespace
 
+bool SlotStatus::is_owner_in_some_view(const std::string& node) const {
+  return std::ranges::any_of(views, [&](const auto& each) { return each.second == node; });
+}
+
+bool SlotStatus::is_migrating_to(const std::string& node) const {
+  return std::ranges::any_of(migrating, [&](const auto& each) { return each.second == node; });
+}
+
 Names SlotStatus::list_nodes() const {
   Names nodes = claimants;
   nodes.insert(holders.begin(), holders.end());
@@ -153,13 +161,12 @@ Names SlotStatus::list_nodes() const {
 }
 
 bool SlotStatus::is_healthy() const {
-  if (claimants.size() != 1 || is_open()) return false;
+  if (claimants.size() != 1 || is_open() || has_keys_outside_owner()) return false;
   const std::string& owner = *claimants.begin();
-  return std::ranges::all_of(views, [&](const auto& each) { return each.second == owner; }) &&
-         std::ranges::all_of(holders, [&](const std::string& node) { return node == owner; });
+  return std::ranges::all_of(views, [&](const auto& each) { return each.second == owner; });
 }
 
-bool SlotStatus::is_reachable() const {
+bool SlotStatus::can_clients_reach_all_keys() const {
   if (claimants.size() != 1) return false;
   SlotStatus rest = *this;
   remove_open_migration(rest, *claimants.begin());

@@ -25,19 +25,17 @@ struct SlotStatus {
   auto operator<=>(const SlotStatus&) const = default;
 
   bool is_open() const { return !migrating.empty() || !importing.empty(); }
+  bool has_keys_outside_owner() const { return !std::ranges::includes(claimants, holders); }
+  bool is_owner_in_some_view(const std::string& node) const;
+  bool is_migrating_to(const std::string& node) const;
   Names list_nodes() const;  // claimants, holders, nodes that have the slot open, and their peers
   bool is_healthy() const;   // not open, one owner that all masters list, and no keys elsewhere
-  // Whether clients can reach every key: healthy, except perhaps for a migration open at both ends.
-  bool is_reachable() const;
+  // True if the slot is healthy, except perhaps for a migration open at both ends.
+  bool can_clients_reach_all_keys() const;
   // Whether the source of a migration already lists the target as the owner, while the target is
   // still importing the slot. This happens if SETSLOT NODE is sent to the source first.
   bool released_early() const;
 };
-
-// Whether some entry of SlotStatus::views, `migrating` or `importing` has the value `node`.
-inline bool refers_to(const std::map<std::string, std::string>& entries, const std::string& node) {
-  return std::ranges::any_of(entries, [&](const auto& entry) { return entry.second == node; });
-}
 
 struct SlotGroup {
   std::vector<protocol::Slot> slots;          // ascending

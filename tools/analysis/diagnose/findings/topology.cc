@@ -109,7 +109,8 @@ class ViewMerger {
     std::size_t id_digits = 8;
     while (member.name.empty() || out_.members.contains(member.name))
       member.name = "node-" + member.line.id.substr(0, id_digits++);
-    const std::string& name = out_.names[member.line.id] = member.name;
+    const std::string name = member.name;
+    out_.names[member.line.id] = name;
     out_.members.emplace(name, std::move(member));
   }
 
@@ -121,7 +122,7 @@ class ViewMerger {
         out_.handshakes.insert(get_address(line).text());
         continue;
       }
-      if (!line.fail && !line.slots.empty()) served |= make_slot_set(line);
+      if (!line.fail && !line.slots.empty()) served |= make_slot_set(line.slots);
       Member& member = out_.members.at(out_.names.at(line.id));
       if (!line.myself) member.seen_by[viewer] = line;
       if (line.fail) member.flags.insert("fail");
@@ -147,19 +148,19 @@ class ViewMerger {
   // the remaining slots that any view lists for them. A master that was replaced gets none.
   void assign_slots() {
     SlotSet taken;
-    std::vector<Member*> unread;
+    std::vector<Member*> without_reply;
     for (auto& [name, member] : out_.members) {
       if (member.line.replica) continue;
-      if (member.replied) member.slots = make_slot_set(member.line);
-      if (!member.replied) unread.push_back(&member);
+      if (member.replied) member.slots = make_slot_set(member.line.slots);
+      if (!member.replied) without_reply.push_back(&member);
       taken |= member.slots;
     }
-    std::ranges::stable_sort(unread, std::greater(),
+    std::ranges::stable_sort(without_reply, std::greater(),
                              [](const Member* member) { return member->line.epoch; });
-    for (Member* member : unread) {
+    for (Member* member : without_reply) {
       member->successors = list_successors(*member);
       if (!member->successors.empty()) continue;
-      for (const auto& [viewer, line] : member->seen_by) member->slots |= make_slot_set(line);
+      for (const auto& [viewer, line] : member->seen_by) member->slots |= make_slot_set(line.slots);
       member->slots &= ~taken;
       taken |= member->slots;
     }
@@ -208,10 +209,18 @@ bool Topology::is_running_master(const std::string& name) const {
 
 Topology merge_views(const Evidence& evidence) { return ViewMerger(evidence).run(); }
 
+Names list_masters_without_aof(const Topology& topology) {
+  Names masters;
+  for (const auto& [name, member] : topology.members) {
+    if (!member.line.replica && member.facts.append_only == false) masters.insert(name);
+  }
+  return masters;
+}
+
 std::string find_stale_view(const Topology& topology) {
   for (const auto& [name, member] : topology.members) {
     for (const auto& [viewer, line] : member.seen_by) {
-      if (make_slot_set(line) != member.slots) return viewer;
+      if (make_slot_set(line.slots) != member.slots) return viewer;
     }
   }
   return "";
@@ -232,10 +241,10 @@ scenario::ImportResult import_topology(const Topology& topology, const std::stri
   return scenario::import_tables(std::move(tables), options);
 }
 
-SlotSet make_slot_set(const NodeLine& line) {
+SlotSet make_slot_set(const std::vector<protocol::SlotRange>& ranges) {
   constexpr std::size_t kMinShiftedRange = 256;  // shorter ones are faster bit by bit
   SlotSet slots;
-  for (const protocol::SlotRange& range : line.slots) {
+  for (const protocol::SlotRange& range : ranges) {
     const std::size_t length = range.last + 1u - range.first;
     if (length >= kMinShiftedRange) {
       slots |= ~SlotSet() >> (protocol::kSlots - length) << range.first;  // `length` ones, shifted

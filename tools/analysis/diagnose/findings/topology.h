@@ -60,6 +60,7 @@ struct Topology {
 // ERRORS: throws InputError if the views list more than kMaxClusterNodes nodes.
 Topology merge_views(const Evidence& evidence);
 
+Names list_masters_without_aof(const Topology& topology);  // omits those whose INFO was not read
 // Returns a node, possibly a replica, whose slot map differs from the owners' claims, or "".
 std::string find_stale_view(const Topology& topology);
 
@@ -71,7 +72,7 @@ scenario::ImportResult import_topology(const Topology& topology, const std::stri
                                        std::vector<protocol::SlotRange> slots,
                                        bool letter_names = false);
 
-SlotSet make_slot_set(const protocol::NodeLine& line);
+SlotSet make_slot_set(const std::vector<protocol::SlotRange>& ranges);
 SlotSet make_slot_set(const std::vector<protocol::Slot>& slots);
 std::vector<protocol::Slot> list_slots(const SlotSet& slots);
 // Returns "38" or "100-103, 200": at most `max_ranges` ranges, then the number of remaining slots.

@@ -1,3 +1,6 @@
+// A plan starts from a SlotStatus. For a slot that is half migrated from A to B, it has:
+//   claimants {A}, the masters that list themselves as the owner; holders {A, B}, those with keys;
+//   views {A: A, B: A}, the owner that each master lists; migrating {A: B}; importing {B: A}.
 #include "tools/analysis/diagnose/plan/candidates.h"
 
 #include <algorithm>
@@ -32,15 +35,15 @@ class PlanBuilder {
   PlanBuilder(const SlotContext& context, const MigrateOptions& options, std::string owner)
       : context_(context),
         options_(options),
-        owner_(std::move(owner)),
+        final_owner_(std::move(owner)),
         involved_(context.list_involved()),
         expected_(context.status) {
-    involved_.insert(owner_);
+    involved_.insert(final_owner_);
   }
 
   // Each public function builds one plan. With `bump`, the plan starts with CLUSTER BUMPEPOCH.
   Candidate assign(bool bump) {
-    // A node that others still list as the owner may have taken the slot back.
+    // A node that others still list as the owner could take the slot back, so check it too.
     for (const auto& [viewer, listed] : expected_.views) {
       if (context_.topology.is_running_master(listed)) involved_.insert(listed);
     }
@@ -48,41 +51,48 @@ class PlanBuilder {
     take_slot();
     // A node that still imports the slot can ignore gossip, so the views need not converge.
     const bool is_still_importing = !expected_.importing.empty();
-    return finish("assign the slot to " + owner_, is_still_importing ? Goal::owned : Goal::agreed);
+    return finish("assign the slot to " + final_owner_,
+                  is_still_importing ? Goal::owned : Goal::agreed);
   }
 
   Candidate update_views(bool bump) {
     if (bump) bump_epoch();
     for (const auto& [viewer, listed] : context_.status.views) {
-      if (listed != owner_) set_owner(viewer);
+      if (listed != final_owner_) set_owner(viewer);
     }
-    return finish("correct the masters that do not list " + owner_ + " as the owner", Goal::agreed);
+    return finish("correct the masters that do not list " + final_owner_ + " as the owner",
+                  Goal::agreed);
   }
 
   Candidate keep_at_owner() {
-    close(owner_);
-    const bool has_orphans = expected_.holders.size() > expected_.holders.count(owner_);
-    collect_orphans(owner_);
+    close(final_owner_);
+    const bool may_move_keys = has_orphans();
+    collect_orphans(final_owner_);
     const char* summary =
-        has_orphans ? "move the orphaned keys to the owner, " : "close the slot and leave it on ";
-    return finish(summary + owner_, Goal::closed);
+        may_move_keys ? "move the orphaned keys to the owner, " : "close the slot and leave it on ";
+    return finish(summary + final_owner_, Goal::closed);
   }
 
   Candidate migrate_from(const std::string& source) {
-    open_for_import(owner_, source);
+    open_for_import(final_owner_, source);
     collect_orphans(source);
     if (expected_.importing.contains(source)) close(source);
-    if (find_or_empty(expected_.migrating, source) != owner_) {
-      set_slot(source, "MIGRATING", owner_);
-      expected_.migrating[source] = owner_;
+    if (find_or_empty(expected_.migrating, source) != final_owner_) {
+      set_slot(source, "MIGRATING", final_owner_);
+      expected_.migrating[source] = final_owner_;
     }
     move_keys(source, OnDuplicate::keep_source);  // clients read the source's copy of a duplicate
     take_slot();
     close_former_owner(source);
-    return finish("finish the migration to " + owner_, Goal::closed);
+    return finish("finish the migration to " + final_owner_, Goal::closed);
   }
 
  private:
+  bool has_orphans() const {
+    return std::ranges::any_of(expected_.holders,
+                               [&](const auto& node) { return node != final_owner_; });
+  }
+
   oper::Condition make_slot_condition(Test test, const std::string& node) const {
     return make_node_condition(test, node, context_.slot);
   }
@@ -91,14 +101,15 @@ class PlanBuilder {
     const std::string listed = find_or_empty(expected_.views, node);
     oper::Condition condition = make_slot_condition(Test::owner, listed);
     // Gossip can correct a wrong view at any time, so also accept the true owner.
-    if (listed != owner_ && expected_.claimants.contains(owner_)) condition.nodes.push_back(owner_);
+    if (listed != final_owner_ && expected_.claimants.contains(final_owner_))
+      condition.nodes.push_back(final_owner_);
     return condition;
   }
 
   void check_view(const std::string& node) {
     oper::Step step = make_identity_check(context_.topology.at(node));
-    // The step's last test is for the diagnosed epoch, which no longer holds after a bump.
-    if (node == owner_ && epoch_changed_) step.expect.pop_back();
+    if (node == final_owner_ && epoch_changed_)  // the diagnosed epoch no longer applies
+      std::erase_if(step.expect, [](const auto& each) { return each.test == Test::epoch; });
     step.expect.insert(
         step.expect.end(),
         {make_owner_condition(node),
@@ -120,21 +131,25 @@ class PlanBuilder {
   // Whether clients can create keys on the node, so that its key count is not predictable.
   bool accepts_new_keys(const std::string& node) const {
     if (expected_.claimants.contains(node)) return !expected_.migrating.contains(node);
-    return expected_.importing.contains(node) && refers_to(expected_.migrating, node);
+    return expected_.importing.contains(node) && expected_.is_migrating_to(node);
   }
 
   void check_node(const std::string& node) {
     check_view(node);
-    if (accepts_new_keys(node)) expected_.holders.insert(node);
     if (!expected_.holders.contains(node)) append_step(plan_, make_empty_check(node));
   }
 
-  // The recipient is checked last, which keeps the time until its command short.
+  // Appends checks of all involved nodes, and then the action. Its recipient is checked last, which
+  // keeps the time until its command short.
   void append_after_checks(oper::Step step) {
-    for (const std::string& node : involved_) {
-      if (node != step.to.value) check_node(node);
+    const std::string recipient = step.to.value;
+    for (const std::string& node : involved_) {  // clients may have written since the last action
+      if (accepts_new_keys(node)) expected_.holders.insert(node);
     }
-    check_node(step.to.value);
+    for (const std::string& node : involved_) {
+      if (node != recipient) check_node(node);
+    }
+    check_node(recipient);
     append_step(plan_, std::move(step));
   }
 
@@ -157,24 +172,24 @@ class PlanBuilder {
   }
 
   void move_keys(const std::string& from, OnDuplicate duplicates) {
-    SIM_ASSERT(from != owner_, from);
-    oper::Step step = oper::make_migrate_step(context_.slot, from, owner_);
+    SIM_ASSERT(from != final_owner_, from);
+    oper::Step step = oper::make_migrate_step(context_.slot, from, final_owner_);
     step.move->batch = options_.batch;
     step.move->timeout_ms = options_.timeout_ms;
     step.move->duplicates = duplicates;
     step.each_database = context_.evidence.supports_databases();
     append_after_checks(std::move(step));
     expected_.holders.erase(from);
-    expected_.holders.insert(owner_);
+    expected_.holders.insert(final_owner_);
   }
 
-  // Moves the keys of all nodes other than the current and the new owner to the new owner, and
+  // Moves the keys of all nodes other than the current and the final owner to the latter, and
   // closes the slot on them. If a key exists twice, their copy is dropped, because clients do not
   // read it. This must precede a change of owner: on Valkey, a node that is still importing takes
   // the slot when its source releases it.
   void collect_orphans(const std::string& current_owner) {
     for (const std::string& node : Names(involved_)) {  // a copy, because the loop erases
-      if (node == owner_ || node == current_owner) continue;
+      if (node == final_owner_ || node == current_owner) continue;
       if (expected_.holders.contains(node)) {
         // MIGRATE runs on a node that does not own the slot only if the slot is importing.
         if (!expected_.importing.contains(node)) open_for_import(node, current_owner);
@@ -186,21 +201,21 @@ class PlanBuilder {
   }
 
   void bump_epoch() {
-    append_after_checks(oper::make_command_step(owner_, {"CLUSTER", "BUMPEPOCH"}));
+    append_after_checks(oper::make_command_step(final_owner_, {"CLUSTER", "BUMPEPOCH"}));
     epoch_changed_ = true;
   }
 
   void set_owner(const std::string& node) {  // SETSLOT NODE ends MIGRATING only if no keys remain
-    set_slot(node, "NODE", owner_);
-    expected_.views[node] = owner_;
+    set_slot(node, "NODE", final_owner_);
+    expected_.views[node] = final_owner_;
     if (!expected_.holders.contains(node)) expected_.migrating.erase(node);
   }
 
   void take_slot() {
-    set_owner(owner_);
-    if (expected_.importing.erase(owner_) > 0) epoch_changed_ = true;  // SETSLOT may bump it
-    expected_.claimants = {owner_};
-    check_view(owner_);
+    set_owner(final_owner_);
+    if (expected_.importing.erase(final_owner_) > 0) epoch_changed_ = true;  // SETSLOT may bump it
+    expected_.claimants = {final_owner_};
+    check_view(final_owner_);
   }
 
   // Waits until gossip shows `source` the new owner, and then closes the slot there. The plan sends
@@ -209,10 +224,10 @@ class PlanBuilder {
   void close_former_owner(const std::string& source) {
     oper::Step poll = oper::make_command_step(source, {"CLUSTER", "NODES"});
     poll.expect = {make_node_condition(Test::myself, source),
-                   {.test = Test::owner, .number = context_.slot, .nodes = {source, owner_}}};
-    poll.until = make_slot_condition(Test::owner, owner_);
+                   {.test = Test::owner, .number = context_.slot, .nodes = {source, final_owner_}}};
+    poll.until = make_slot_condition(Test::owner, final_owner_);
     const std::string poll_label = append_step(plan_, std::move(poll));
-    const oper::OnlyIf still_open{{poll_label}, make_slot_condition(Test::migrating, owner_)};
+    const oper::OnlyIf still_open{{poll_label}, make_slot_condition(Test::migrating, final_owner_)};
     for (oper::Step step :
          {make_identity_check(context_.topology.at(source)), make_empty_check(source),
           expect_reply(oper::make_setslot_step(source, context_.slot, "STABLE"))}) {
@@ -223,39 +238,37 @@ class PlanBuilder {
   }
 
   Candidate finish(std::string summary, Goal goal) {
-    expected_.holders.erase(owner_);  // any remaining holder has orphaned keys
-    const bool partial = expected_.is_open() || !expected_.holders.empty();
-    return {std::move(summary), owner_, std::move(plan_), goal, partial};
+    const bool partial = expected_.is_open() || has_orphans();
+    return {std::move(summary), final_owner_, std::move(plan_), goal, partial};
   }
 
   const SlotContext& context_;
   const MigrateOptions& options_;
-  const std::string owner_;  // after the plan
-  Names involved_;           // the nodes that are checked before each action
-  SlotStatus expected_;      // after the steps so far; `holders` are the nodes that may have keys
+  const std::string final_owner_;
+  Names involved_;       // the nodes that are checked before each action
+  SlotStatus expected_;  // after the steps so far; `holders` are the nodes that may have keys
   bool epoch_changed_ = false;  // the owner may have bumped its epoch
   oper::Plan plan_;
 };
 
-// Chooses the owner of an unowned slot, or returns "". A node with keys is best, and among those
-// the likely former owner, because clients have used its copy of a duplicate key.
+// Of the nodes with keys, returns the one that most likely owned the slot. Clients have used its
+// copy of a duplicate key. `rank` lists the signs of a former owner, the strongest first.
+std::string guess_former_owner(const SlotStatus& status) {
+  Names import_sources;
+  for (const auto& [node, source] : status.importing) import_sources.insert(source);
+  const auto rank = [&](const std::string& node) {
+    return std::tuple(status.migrating.contains(node), status.is_owner_in_some_view(node),
+                      import_sources.contains(node));
+  };
+  return std::ranges::max(status.holders, {}, rank);
+}
+
+// Chooses the owner of an unowned slot, or returns "". In order of preference: a node with keys, an
+// importing node, a node that is still listed as the owner, and any master with slots.
 std::string choose_owner(const SlotContext& context) {
   const SlotStatus& status = context.status;
-  for (const std::string& node : status.holders) {
-    if (status.migrating.contains(node)) return node;
-  }
-  std::vector<std::string> holders;  // first those from which a node imports the slot
+  if (!status.holders.empty()) return guess_former_owner(status);
   for (const auto& [node, source] : status.importing) {
-    if (status.holders.contains(source)) holders.push_back(source);
-  }
-  holders.insert(holders.end(), status.holders.begin(), status.holders.end());
-  for (const std::string& node : holders) {
-    if (refers_to(status.views, node)) return node;  // some master still lists it as the owner
-  }
-  for (const std::string& node : holders) {
-    if (context.topology.is_running_master(node)) return node;
-  }
-  for (const auto& [node, source] : status.importing) {  // no node has keys
     if (context.topology.is_running_master(node)) return node;
   }
   for (const auto& [viewer, listed] : status.views) {
@@ -286,16 +299,19 @@ std::vector<Candidate> generate_closures(const SlotContext& context,
                                          const MigrateOptions& options) {
   const SlotStatus& status = context.status;
   const std::string& source = *status.claimants.begin();
-  const auto migrate_to = [&](const std::string& target) {
-    return PlanBuilder(context, options, target).migrate_from(source);
+  const auto migrate_to = [&](const std::string& node) {
+    return PlanBuilder(context, options, node).migrate_from(source);
   };
-  const std::string peer = find_or_empty(status.migrating, source);
-  const bool has_peer_started = status.importing.contains(peer) || status.holders.contains(peer);
-  if (peer != source && has_peer_started) return {migrate_to(peer)};
+  const std::string target = find_or_empty(status.migrating, source);
+  const bool has_target_started =
+      status.importing.contains(target) || status.holders.contains(target);
+  // Servers accept SETSLOT MIGRATING with the node's own id, but that is no migration to finish.
+  if (has_target_started && target != source) return {migrate_to(target)};
   const auto keep = [&] { return PlanBuilder(context, options, source).keep_at_owner(); };
   for (const std::string& node : context.list_involved()) {  // find a node with orphaned keys
     if (node == source || !status.holders.contains(node)) continue;
-    if (!peer.empty()) return {migrate_to(node)};  // the target has failed over to this node
+    // If the source names a target that has no keys, this node has presumably replaced it.
+    if (!target.empty()) return {migrate_to(node)};
     return {keep(), migrate_to(node)};
   }
   return {keep()};
@@ -342,7 +358,8 @@ Candidate make_locate_repair(const Member& node, const std::string& peer, protoc
                  expect_reply(open, "QUEUED"), expect_reply(make_count_step(name, slot), "QUEUED"),
                  expect_reply(oper::make_setslot_step(name, slot, "STABLE"), "QUEUED")});
   const std::string exec_label = append_step(plan, oper::make_command_step(name, {"EXEC"}));
-  const oper::Condition has_counted_keys{.test = Test::is_not, .text = "OK 0 OK"};  // EXEC's reply
+  const oper::Condition has_counted_keys{.test = Test::is_not,
+                                         .text = "OK 0 OK"};  // EXEC's results
   open.only_if = {{exec_label}, has_counted_keys};
   append_step(plan, std::move(open));
   return {.summary = "find the slots of the hidden keys, and make the keys visible",

@@ -29,8 +29,6 @@ struct Repair {
   std::vector<UnsafeAction> unsafe_actions = {};
 
   bool has_plan() const { return !chosen.plan.empty(); }
-  // Whether the plan is executed once for each slot of the finding.
-  bool is_per_slot() const { return kind != RepairKind::locate_keys; }
 };
 
 struct RepairPlans {
@@ -55,7 +53,7 @@ struct PlanOptions {
   VerificationCache* cache = nullptr;  // optional
 };
 
-// Also sets Finding::self_healing.
+// Also sets Finding::self_healing, and can add to Diagnosis::unknown.
 // REQUIRES: `diagnosis` was made from `evidence`.
 RepairPlans plan_repairs(const Evidence& evidence, Diagnosis& diagnosis, const PlanOptions& options,
                          const AnalysisContext& context = {});

@@ -1,3 +1,7 @@
+// Each check adds the Condition that is not met, which is named for the good state. In a slot's
+// status, `claimants` are the masters that list themselves as its owner, and `holders` those with
+// its keys. `views` maps each master to the owner that it lists, and `migrating` and `importing`
+// map it to its peer. A failed master's `successors` are the nodes that may have replaced it.
 #include "tools/analysis/diagnose/plan/precondition.h"
 
 #include <algorithm>
@@ -12,7 +16,7 @@ namespace {
 // Whether the repair may send MIGRATE: the slot is migrating, or a non-owner may have its keys.
 bool may_move_keys(const SlotStatus& status) {
   if (!status.migrating.empty() || status.holders.size() > 1) return true;
-  return !status.claimants.empty() && !std::ranges::includes(status.claimants, status.holders);
+  return !status.claimants.empty() && status.has_keys_outside_owner();
 }
 
 class PreconditionCheck {
@@ -58,20 +62,21 @@ class PreconditionCheck {
   // A repair may proceed despite two kinds of unreachable nodes: a master that has been replaced,
   // and a replica of a running master that no finding involves.
   bool is_tolerated(const UnmetCondition& unmet) const {
-    if (unmet.condition != Condition::not_flagged && unmet.condition != Condition::replies)
-      return false;
+    const bool is_flagged = unmet.condition == Condition::not_flagged;
+    const bool has_failed_query = unmet.condition == Condition::replies;
+    if (!is_flagged && !has_failed_query) return false;
     const Member& member = topology_.at(unmet.node);
-    if (!member.line.replica) return !member.successors.empty();  // its promoted replicas
-    const bool unreachable = !member.replied || unmet.condition == Condition::replies;
-    return unreachable && !member.master.empty() && !involved_.contains(member.master) &&
-           topology_.at(member.master).is_running_master();
+    if (!member.line.replica) return !member.successors.empty();
+    if (is_flagged && member.replied) return false;  // it is running, so its flag will clear
+    return topology_.is_running_master(member.master) && !involved_.contains(member.master);
   }
 
   bool importer_takes_released_slot() const {
     return protocol::find_dialect(evidence_.dialect)->has(protocol::Rule::auto_finalise_import);
   }
 
-  // A target or replica with an older version can reject migrated keys (docs/findings.md, 2).
+  // All nodes must run the version that is modelled. An older target or replica can reject migrated
+  // keys (docs/findings.md, 2), and keys in a database that the dialect lacks show a wrong dialect.
   void check_version() {
     if (evidence_.versions.size() > 1) {
       unmet_.push_back(
@@ -108,28 +113,33 @@ class PreconditionCheck {
     }
   }
 
-  // Whether the slots were moving to `failed`, and no successor is known to have their keys. If the
-  // server does not report shards, a successor is a guess, which its keys or claim must confirm.
+  // Whether `successor` has evidently taken over from the failed target of a migration.
+  bool has_replaced_target(const std::string& successor, const SlotStatus& status) const {
+    if (status.migrating.contains(successor)) return false;  // it is the migration's source
+    // With CLUSTER SHARDS, a successor is certain. Otherwise its keys or claim must confirm it.
+    if (topology_.at(successor).facts.shard) return true;
+    return status.holders.contains(successor) || status.claimants.contains(successor);
+  }
+
+  // Whether the slots were moving to `failed`, and no successor is known to have their keys.
   bool may_have_only_copies(const Member& failed, const SlotStatus& status) const {
+    for (const std::string& successor : failed.successors) {
+      if (has_replaced_target(successor, status)) return false;
+    }
     const bool was_released_to_it =
-        status.claimants.empty() && refers_to(status.views, failed.name);
-    const bool was_target = refers_to(status.migrating, failed.name) || was_released_to_it;
-    const auto has_inherited = [&](const std::string& successor) {
-      if (status.migrating.contains(successor)) return false;  // it is the source, not the target
-      const bool reports_shard = topology_.at(successor).facts.shard.has_value();
-      return reports_shard || status.holders.contains(successor) ||
-             status.claimants.contains(successor);
-    };
-    return was_target && std::ranges::none_of(failed.successors, has_inherited);
+        status.claimants.empty() && status.is_owner_in_some_view(failed.name);
+    return status.is_migrating_to(failed.name) || was_released_to_it;
   }
 
   // If a failed migration target restarts after the source has released the slot, the target takes
   // the slot with a new epoch. That undoes its failover. Observed on Valkey 9.1.0.
   bool may_undo_failover(const Member& failed, const Finding& finding) const {
-    const auto may_take_slot = [&](const std::string& successor) {
+    // `failed` cannot be asked. It was presumably a target if its successor now looks like one.
+    const auto looks_like_target = [&](const std::string& successor) {
       return finding.nodes.contains(successor) && !finding.status.claimants.contains(successor);
     };
-    return importer_takes_released_slot() && std::ranges::any_of(failed.successors, may_take_slot);
+    return importer_takes_released_slot() &&
+           std::ranges::any_of(failed.successors, looks_like_target);
   }
 
   // After CLUSTER FORGET, the slots of a master look like slots that were never assigned.

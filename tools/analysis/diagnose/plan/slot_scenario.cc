@@ -1,3 +1,6 @@
+// A scenario gives the slot at most one owner, and lists how each node's view deviates from that.
+// In the SlotStatus, `claimants` are the masters that list themselves as the owner, `holders` those
+// with keys, and `views` maps each master to the owner that it lists.
 #include "tools/analysis/diagnose/plan/slot_scenario.h"
 
 #include <algorithm>
@@ -22,10 +25,14 @@ class SlotScenarioBuilder {
  public:
   SlotScenarioBuilder(const SlotContext& context, bool with_replicas)
       : context_(context), topology_(context.topology), status_(context.status) {
-    select_masters();
+    nodes_ = context.list_involved();
+    select_listed_owners();
+    select_one_master_per_view();
+    select_voters();
     if (with_replicas) select_replicas();
     require(!nodes_.empty(), "no master is running");
     require(nodes_.size() <= kMaxModelNodes, "too many nodes are involved");
+    // Of several claimants, any can be the owner: the others keep their claims in their own views.
     for (const std::string& name : status_.claimants) {
       if (nodes_.contains(name)) owner_ = name;
     }
@@ -57,13 +64,15 @@ class SlotScenarioBuilder {
   }
 
  private:
-  void select_masters() {
-    nodes_ = context_.list_involved();
+  void select_listed_owners() {
     for (const auto& [viewer, owner] : status_.views) {
       if (topology_.is_running_master(owner)) nodes_.insert(owner);
     }
-    // For each owner that some master lists, the scenario needs a master with that view.
-    Names represented;
+  }
+
+  // If some masters list A as the owner and others B, the scenario needs a master of each group.
+  void select_one_master_per_view() {
+    Names represented;  // the owners that a selected master lists
     for (const auto& [viewer, owner] : status_.views) {
       if (nodes_.contains(viewer)) represented.insert(owner);
     }
@@ -72,6 +81,9 @@ class SlotScenarioBuilder {
       represented.insert(owner);
       nodes_.insert(viewer);
     }
+  }
+
+  void select_voters() {
     const auto is_voter = [&](const std::string& name) { return topology_.at(name).slots.any(); };
     for (const std::string& name : context_.list_voters()) {  // always adds the highest epoch
       nodes_.insert(name);
@@ -129,16 +141,20 @@ class SlotScenarioBuilder {
     return {.value = {context_.slot, context_.slot}, .at = {}};
   }
 
+  bool is_selected_master(const std::string& name) const {
+    return nodes_.contains(name) && !topology_.at(name).line.replica;
+  }
+
   // A slot whose owner is down or a replica is not served, just like an unassigned one.
   std::string map_owner(const std::string& name) const {
-    return nodes_.contains(name) && !topology_.at(name).line.replica ? name : "";
+    return is_selected_master(name) ? name : "";
   }
 
   // An open slot whose peer is omitted stays open, with another master as the peer.
   std::string map_peer(const std::string& viewer, const std::string& peer) const {
     if (peer.empty() || nodes_.contains(peer)) return peer;
     const auto is_other_master = [&](const std::string& name) {
-      return !map_owner(name).empty() && name != viewer && name != topology_.at(viewer).master;
+      return is_selected_master(name) && name != viewer && name != topology_.at(viewer).master;
     };
     if (is_other_master(owner_)) return owner_;
     const auto other = std::ranges::find_if(nodes_, is_other_master);
@@ -151,26 +167,42 @@ class SlotScenarioBuilder {
     if (open == open_slots.end()) return;
     const Member* listed = topology_.find_by_id(open->id);
     require(listed != nullptr, "an open slot refers to an unknown node");
-    const std::string peer = map_peer(member.name, listed->name);
-    entries.push_back({slot_range(), peer});
+    entries.push_back({slot_range(), map_peer(member.name, listed->name)});
   }
 
-  // Adds how the member's view differs from the truth: stale epochs, its owner, an open slot.
+  // Returns the lines that the viewer's CLUSTER NODES has for the other selected masters, by name.
+  std::map<std::string, protocol::NodeLine> list_seen_masters(const Member& viewer) const {
+    std::map<std::string, protocol::NodeLine> lines;
+    for (const std::string& name : nodes_) {
+      const auto& lines_by_viewer = topology_.at(name).seen_by;
+      if (!is_selected_master(name) || !lines_by_viewer.contains(viewer.name)) continue;
+      const protocol::NodeLine& line = lines_by_viewer.at(viewer.name);
+      if (!line.replica) lines[name] = line;
+    }
+    return lines;
+  }
+
+  // Returns the selected master that `viewer` lists as the slot's owner, or "".
+  std::string find_seen_owner(const Member& viewer) const {
+    if (status_.claimants.contains(viewer.name)) return viewer.name;
+    if (!viewer.replied) return owner_;  // an unread view is taken as correct
+    for (const auto& [name, line] : list_seen_masters(viewer)) {
+      if (make_slot_set(line.slots)[context_.slot]) return name;
+    }
+    return "";
+  }
+
+  // Adds how the member's view deviates, if it does: stale epochs, another owner, an open slot.
   void add_view(const Member& member, scenario::Scenario& out) const {
     scenario::ViewSpec view;
     view.node.value = member.name;
-    const scenario::ViewSpec converged = view;              // a view lists only its deviations
-    std::string seen_owner = member.replied ? "" : owner_;  // an unread view is taken as correct
-    for (const std::string& name : nodes_) {
-      const Member& peer = topology_.at(name);
-      const auto seen = peer.seen_by.find(member.name);
-      if (seen == peer.seen_by.end() || peer.line.replica || seen->second.replica) continue;
-      if (seen->second.epoch != peer.line.epoch) view.epochs.emplace_back(name, seen->second.epoch);
-      if (make_slot_set(seen->second)[context_.slot]) seen_owner = name;
+    const scenario::ViewSpec converged = view;
+    for (const auto& [name, line] : list_seen_masters(member)) {
+      if (line.epoch != topology_.at(name).line.epoch) view.epochs.emplace_back(name, line.epoch);
     }
-    if (status_.claimants.contains(member.name)) seen_owner = member.name;
-    if (seen_owner != owner_ || seen_owner.empty())  // only a view can name an unowned slot
-      view.owners.push_back({slot_range(), seen_owner});
+    // The model has only the slots that the scenario mentions, so always mention an unowned one.
+    const std::string seen_owner = find_seen_owner(member);
+    if (seen_owner != owner_ || owner_.empty()) view.owners.push_back({slot_range(), seen_owner});
     // Omit an open slot that only a replica has: no plan can close it, and it matters only after
     // a promotion.
     const std::string& master = member.line.replica ? member.master : member.name;
@@ -224,14 +256,6 @@ Names SlotContext::list_involved() const {
 scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& plan,
                                   bool with_replicas) {
   return SlotScenarioBuilder(context, with_replicas).build(plan);
-}
-
-Names list_masters_without_aof(const Topology& topology) {
-  Names masters;
-  for (const auto& [name, member] : topology.members) {
-    if (!member.line.replica && member.facts.append_only == false) masters.insert(name);
-  }
-  return masters;
 }
 
 }  // namespace slotlab::repair

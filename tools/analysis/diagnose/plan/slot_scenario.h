@@ -34,6 +34,4 @@ struct SlotContext {
 scenario::Scenario reduce_to_slot(const SlotContext& context, const oper::Plan& plan,
                                   bool with_replicas);
 
-Names list_masters_without_aof(const Topology& topology);  // omits those whose INFO was not read
-
 }  // namespace slotlab::repair

@@ -31,7 +31,7 @@ std::string append_step(oper::Plan& plan, oper::Step step) {
 }
 
 bool is_cluster_command(const oper::Step& step, std::string_view subcommand) {
-  return step.send && step.send->args.size() > 1 && step.send->args[1].text == subcommand;
+  return step.send && step.send->args[0].text == "CLUSTER" && step.send->args[1].text == subcommand;
 }
 
 bool is_queued(const oper::Step& step) {

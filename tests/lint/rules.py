@@ -54,7 +54,7 @@ BANS = [
     Ban(r"<thread>|<future>|\bstd::(?:jthread|thread|async)\b|\bthread_local\b", "a thread",
         "use the workers of sim/parallel", ("sim/parallel/", "sim/search/", "sim/os/")),
     Ban(r"\b(?:secure_)?getenv\b", "getenv", "add an option",
-        ("tools/cli/report/colour", "tools/cli/commands/password", "tools/cli/mpi_context",
+        ("tools/cli/report/colour", "tools/cli/commands/cluster_source", "tools/cli/mpi_context",
          "sim/os/child_process")),
     Ban(r"\bsetlocale\b|\bstd::locale\b", "a locale", "use sim/base/text"),
     Ban(r"\bu?intptr_t\b", "an address as a number", "use an index",

@@ -1,6 +1,8 @@
 // The flag is global because a signal handler takes no context argument.
 #include "tools/cli/interrupt.h"
 
+#include <poll.h>
+#include <unistd.h>
 #include <csignal>
 
 namespace slotlab::cli {
@@ -32,5 +34,19 @@ Interrupt::~Interrupt() {
 }
 
 const std::atomic<bool>& Interrupt::flag() { return was_interrupted; }
+
+std::string read_line_unless_interrupted() {
+  constexpr std::size_t kMaxLength = 100;
+  constexpr int kPollMs = 200;  // Polls instead of blocking, to notice Ctrl-C.
+  std::string line;
+  while (!Interrupt::flag() && line.size() < kMaxLength) {
+    pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+    if (poll(&input, 1, kPollMs) <= 0) continue;
+    char byte = 0;
+    if (read(STDIN_FILENO, &byte, 1) != 1 || byte == '\n') return line;
+    if (byte != '\r') line += byte;
+  }
+  return "";
+}
 
 }  // namespace slotlab::cli

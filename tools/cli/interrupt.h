@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <string>
 
 namespace slotlab::cli {
 
@@ -18,5 +19,8 @@ class Interrupt {
 
   static const std::atomic<bool>& flag();
 };
+
+// Reads standard input up to a newline or its end. Returns "" after Ctrl-C or for a long line.
+std::string read_line_unless_interrupted();
 
 }  // namespace slotlab::cli

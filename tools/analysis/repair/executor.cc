@@ -209,16 +209,12 @@ class Executor {
 
   bool is_worth_waiting() const {
     const bool in_grace_period = result_.commands > 0 && backoff_.elapsed() < kGracePeriod;
-    if (!are_slots_healthy()) return in_grace_period || is_problem_temporary();
-    // An unreachable replica may yet reply or be flagged as failed, so that its state is known.
-    return in_grace_period && !last_.diagnosis.list_unknown().empty();
-  }
-
-  bool is_problem_temporary() const {
-    const RepairPlans& plans = last_.plans;
-    if (!plans.unmet.empty()) return std::ranges::all_of(plans.unmet, &UnmetCondition::temporary);
-    // If there is no finding, the only problem is a node that still reports cluster_state:fail.
-    return plans.repairs.empty() || std::ranges::any_of(plans.repairs, &Repair::waits);
+    if (are_slots_healthy()) {  // only the state of an unreachable replica may yet become known
+      return in_grace_period && !last_.diagnosis.list_unknown().empty();
+    }
+    const bool is_only_cluster_state_bad =
+        last_.diagnosis.findings.empty() && last_.plans.unmet.empty();
+    return in_grace_period || is_only_cluster_state_bad || last_.plans.is_obstacle_temporary();
   }
 
   void confirm() {

@@ -284,7 +284,7 @@ class PlanRunner {
     save_configs();
     const Member& target = topology_.at(current_step(op).move->to.value);
     if (!topology_.list_replicas(target).empty()) {
-      transfer_.require_replication(target, /*has_moved_keys=*/progress_.has_moved_batch());
+      transfer_.require_replication(target, progress_.has_moved_batch());
       repeat_view_checks(op);  // each time, since after a failover the target would lose the keys
     } else if (progress_.has_moved_batch() && ++batches_ % kBatchesPerViewCheck == 0) {
       repeat_view_checks(op);

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "models/protocol/key_slot.h"
+#include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
 #include "sim/system/world.h"
@@ -42,8 +43,7 @@ std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagno
   if (!evidence.live && std::ranges::any_of(diagnosis.topology.members, lists_unserved_slots))
     reasons.emplace_back("some slots are not served, which by default takes the cluster down");
   for (const Finding& finding : diagnosis.findings) {
-    if (finding.status.can_clients_reach_all_keys())
-      continue;  // clients can reach all keys of its slots
+    if (finding.status.can_clients_reach_all_keys()) continue;
     for (const protocol::SlotRange& range : slots) {
       if (std::ranges::binary_search(finding.slots, range.first))
         reasons.push_back(fmt::format("slot {}: {}", range.first, finding.problem));
@@ -76,13 +76,10 @@ QueryReply read_query_reply(const protocol::Directory& directory, const sim::Wor
   if (event.replies.empty()) return {"no reply"};
   const auto* message = dynamic_cast<const protocol::ReplyMessage*>(event.replies[0].message.get());
   if (message == nullptr || !message->reply.is_error()) return {};
-  const auto target = protocol::parse_redirection(message->reply.text);
-  for (const protocol::Identity& node : directory.identities) {
-    if (!target || target->address != fmt::format("{}:{}", node.ip, node.port)) continue;
-    const char* const code = target->is_ask ? "ASK" : "MOVED";
-    return {fmt::format("{} {} {}", code, target->slot, node.name), node.name};
-  }
-  return {message->reply.text};
+  const auto redirection = protocol::parse_redirection(message->reply.text);
+  if (!redirection) return {message->reply.text};
+  return {protocol::replace_addresses(message->reply.text, directory.identities),
+          protocol::replace_addresses(redirection->address, directory.identities)};
 }
 
 // Returns the replies ordered by query, then by node. Every node stores up to `stored_keys` keys

@@ -387,8 +387,7 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_property(command, "--property", options.property,
                "Property whose trace to print, explain and save (default: a violated property)");
   add_junit(command, options.junit);
-  command.add_option("--sarif", options.sarif, "Write the failures to FILE as SARIF")
-      ->type_name("FILE");
+  add_file_option(command, "--sarif", options.sarif, "Write the failures to FILE as SARIF");
   add_search_kind(command, options.search);
   explain_flag->excludes(quiet)->excludes("--search");
   command.add_flag("--all-nodes", options.all_nodes,

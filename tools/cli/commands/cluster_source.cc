@@ -1,8 +1,10 @@
 #include "tools/cli/commands/cluster_source.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <iostream>
 
@@ -13,7 +15,6 @@
 #include "sim/base/text.h"
 #include "tools/analysis/diagnose/evidence/saved_views.h"
 #include "tools/cli/commands/options.h"
-#include "tools/cli/commands/password.h"
 
 namespace slotlab::cli {
 namespace {
@@ -74,12 +75,6 @@ void add_tls_options(CLI::App& command, ClusterSource& source) {
 
 }  // namespace
 
-void add_source_options(CLI::App& command, ClusterSource& source, const std::string& files_option,
-                        const std::string& help) {
-  command.add_option(files_option, source.files, help)->type_name("FILE");
-  add_connection_options(command, source);
-}
-
 void add_connection_options(CLI::App& command, ClusterSource& source) {
   command
       .add_option("--from", source.from, "Query this node and all nodes that it lists (repeatable)")
@@ -124,7 +119,10 @@ std::unique_ptr<repair::Transport> make_transport(const ClusterSource& source) {
     options.address_map[parse_address_option("--map", sides[0]).text()] =
         parse_address_option("--map", sides[1]);
   }
-  options.password = read_password(source.prompt_password);
+  // The password is never an argument, because other users can see those.
+  const char* password =
+      source.prompt_password ? getpass("Password: ") : std::getenv("REDISCLI_AUTH");
+  if (password != nullptr) options.password = password;
   if (source.user && options.password.empty()) {
     throw InputError("--user: no password; set REDISCLI_AUTH, or use --askpass");
   }

@@ -24,9 +24,6 @@ struct ClusterSource {
 
 // Declares --from, the connection options and --dialect.
 void add_connection_options(CLI::App& command, ClusterSource& source);
-// Declares the same options, and one for input files, named `files_option` and described by `help`.
-void add_source_options(CLI::App& command, ClusterSource& source, const std::string& files_option,
-                        const std::string& help);
 // ERRORS: throws InputError for an unknown dialect, or if both or neither kind of input is given.
 void validate_source(const ClusterSource& source);
 // Prepares the connections, with the password from the environment or the terminal.

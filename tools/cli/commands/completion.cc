@@ -6,31 +6,6 @@
 namespace slotlab::cli {
 namespace {
 
-// Collects the output lines of the candidates that start with the typed prefix.
-class Candidates {
- public:
-  explicit Candidates(const std::string& prefix) : prefix_(prefix) {}
-
-  void add(const std::string& candidate, const std::string& description = "") {
-    if (candidate.starts_with(prefix_)) text_ += candidate + "\t" + description + "\n";
-  }
-  void add_choices(const CLI::Option& option) {
-    for (const std::string& choice : list_option_choices(option)) add(choice);
-  }
-  void add_options(const CLI::App& app) {
-    for (const CLI::Option* option : app.get_options()) {
-      for (const std::string& name : option->get_lnames()) {  // long names
-        add("--" + name, option->get_description());
-      }
-    }
-  }
-  const std::string& text() const { return text_; }
-
- private:
-  const std::string& prefix_;
-  std::string text_;
-};
-
 const CLI::Option* find_option_with_value(const CLI::App& command, const std::string& arg) {
   if (!arg.starts_with("-")) return nullptr;
   const CLI::Option* const option = command.get_option_no_throw(arg);
@@ -43,28 +18,34 @@ const CLI::Option* find_option_with_value(const CLI::App& command, const std::st
 std::string format_completions(const CLI::App& program, const std::vector<std::string>& args) {
   if (args.empty()) return "";
   const std::string& prefix = args.back();
-  Candidates candidates(prefix);
-  if (args.size() == 1) {
-    for (const CLI::App* command : program.get_subcommands({})) {  // no filter
-      candidates.add(command->get_name(), command->get_description());
-    }
-    if (prefix.starts_with("-")) candidates.add_options(program);
-    return candidates.text();
-  }
-  const auto commands = program.get_subcommands(
-      [&](const CLI::App* command) { return command->get_name() == args.front(); });
-  if (commands.empty()) return "";
-  const CLI::App* const command = commands.front();
-  if (const CLI::Option* pending = find_option_with_value(*command, args[args.size() - 2])) {
-    candidates.add_choices(*pending);
-  } else if (prefix.starts_with("-")) {
-    candidates.add_options(*command);
-  } else {
-    for (const CLI::Option* option : command->get_options()) {
-      if (option->get_positional()) candidates.add_choices(*option);
+  std::string text;
+  const auto add = [&](const std::string& candidate, const std::string& description) {
+    if (candidate.starts_with(prefix)) text += candidate + "\t" + description + "\n";
+  };
+  const bool is_first_word = args.size() == 1;
+  const CLI::App* command = is_first_word ? &program : nullptr;
+  for (const CLI::App* each : program.get_subcommands(/*filter=*/{})) {
+    if (is_first_word) {
+      add(each->get_name(), each->get_description());
+    } else if (each->get_name() == args.front()) {
+      command = each;
     }
   }
-  return candidates.text();
+  if (command == nullptr) return "";
+  const std::string previous = is_first_word ? "" : args[args.size() - 2];
+  if (const CLI::Option* pending = find_option_with_value(*command, previous)) {
+    for (const std::string& choice : list_option_choices(*pending)) add(choice, "");
+    return text;
+  }
+  for (const CLI::Option* option : command->get_options()) {
+    if (prefix.starts_with("-")) {
+      for (const auto& long_name : option->get_lnames())
+        add("--" + long_name, option->get_description());
+    } else if (option->get_positional()) {
+      for (const std::string& choice : list_option_choices(*option)) add(choice, "");
+    }
+  }
+  return text;
 }
 
 }  // namespace slotlab::cli

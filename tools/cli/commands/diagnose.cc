@@ -51,12 +51,13 @@ ExitStatus diagnose_cluster(const DiagnoseOptions& options) try {
 }
 
 void declare(CLI::App& command, DiagnoseOptions& options) {
-  add_source_options(command, options.source, "INPUT",
-                     "Output of CLUSTER NODES, or nodes.conf; - for standard input");
+  add_file_option(command, "INPUT", options.source.files,
+                  "Output of CLUSTER NODES, or nodes.conf; - for standard input");
+  add_connection_options(command, options.source);
   command.add_flag("--explain", options.explain,
                    "Show the checks of each step, and counterexamples");
-  command.add_option("--scenario", options.scenario, "Write the cluster state as a scenario file")
-      ->type_name("FILE");
+  add_file_option(command, "--scenario", options.scenario,
+                  "Write the cluster state as a scenario file");
   add_json(command, options.json);
 }
 

@@ -137,12 +137,12 @@ void add_property(CLI::App& command, const std::string& flag, std::optional<std:
 }
 
 void add_trace(CLI::App& command, std::optional<std::string>& trace) {
-  command.add_option("--trace", trace, "Save the trace to FILE, for replay with slotlab show")
-      ->type_name("FILE");
+  add_file_option(command, "--trace", trace,
+                  "Save the trace to FILE, for replay with slotlab show");
 }
 
 void add_junit(CLI::App& command, std::optional<std::string>& junit) {
-  command.add_option("--junit", junit, "Write the results to FILE as JUnit XML")->type_name("FILE");
+  add_file_option(command, "--junit", junit, "Write the results to FILE as JUnit XML");
 }
 
 CLI::Option* add_fail_on(CLI::App& command, std::optional<std::string>& severity) {

@@ -50,6 +50,10 @@ CLI::Option* add_count(CLI::App& command, const char* flag, Count& count, CountR
   return option->type_name("N")->transform(count_validator(range.min, range.max));
 }
 
+CLI::Option* add_file_option(CLI::App& command, const char* flag, auto& path, const char* help) {
+  return command.add_option(flag, path, help)->type_name("FILE");
+}
+
 // Checks that no output file is also an input file or another output file.
 // ERRORS: throws InputError otherwise.
 void require_distinct_files(const CLI::App& command);

@@ -1,6 +1,4 @@
 // `slotlab repair`: shows the plans for a running cluster, asks for confirmation and executes them.
-#include <poll.h>
-#include <unistd.h>
 
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
@@ -9,7 +7,6 @@
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/interrupt.h"
-#include "tools/cli/report/colour.h"
 #include "tools/cli/report/diagnosis_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/plan_report.h"
@@ -26,21 +23,6 @@ struct RepairArguments {
   std::uint16_t batch = repair::MigrateOptions().batch;
   double batch_interval = 0, migrate_timeout = 5, max_wait = 30;  // seconds
 };
-
-// Reads a line up to a newline or the end of input. Returns "" after Ctrl-C or if it is too long.
-std::string read_confirmation() {
-  constexpr std::size_t kMaxLength = 100;
-  constexpr int kPollMs = 200;  // Polls instead of blocking, to notice Ctrl-C.
-  std::string line;
-  while (!Interrupt::flag() && line.size() < kMaxLength) {
-    pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
-    if (poll(&input, 1, kPollMs) <= 0) continue;
-    char byte = 0;
-    if (read(STDIN_FILENO, &byte, 1) != 1 || byte == '\n') return line;
-    if (byte != '\r') line += byte;
-  }
-  return "";
-}
 
 // Shows the progress of a repair to the user, and records it in the journal.
 class RepairConsole final : public repair::RepairObserver {
@@ -61,7 +43,7 @@ class RepairConsole final : public repair::RepairObserver {
   // With --json, this prints to standard error, so that standard output has only the result.
   void print(const std::string& text) {
     progress_.clear();
-    if (arguments_.json) return write_err(strip_colours(text));
+    if (arguments_.json) return write_err(text);
     write_out(text);
   }
 
@@ -73,7 +55,7 @@ class RepairConsole final : public repair::RepairObserver {
     print_assessment(assessment);
     if (arguments_.yes) return true;
     write_err("Execute the plan? Type yes to continue: ");
-    const std::string reply = to_lower(read_confirmation());
+    const std::string reply = to_lower(read_line_unless_interrupted());
     write_err("\n");
     return reply == "yes" || reply == "y";
   }
@@ -143,10 +125,8 @@ void declare(CLI::App& command, RepairArguments& arguments) {
   add_connection_options(command, arguments.source);
   command.get_option("--from")->required()->description("Repair the cluster of this node");
   command.add_flag("--yes", arguments.yes, "Execute the plans without asking");
-  command
-      .add_option("--journal", arguments.journal,
-                  "Journal file (default: slotlab-repair-TIME.jsonl)")
-      ->type_name("FILE");
+  add_file_option(command, "--journal", arguments.journal,
+                  "Journal file (default: slotlab-repair-TIME.jsonl)");
   add_count(command, "--batch", arguments.batch, {.min = 1, .max = 1000},
             "Keys per MIGRATE (default: 100)");
   add_duration(command, "--batch-interval", arguments.batch_interval,

@@ -74,8 +74,9 @@ ExitStatus run_route(const RouteOptions& options) try {
 
 void declare(CLI::App& command, RouteOptions& options) {
   command.add_option("KEY", options.keys, "Key names")->required();
-  add_source_options(command, options.source, "--nodes",
-                     "Files with CLUSTER NODES output (- for standard input), or one scenario");
+  add_file_option(command, "--nodes", options.source.files,
+                  "Files with CLUSTER NODES output (- for standard input), or one scenario");
+  add_connection_options(command, options.source);
   auto* multi_key =
       command.add_flag("--multi-key", options.multi_key, "Route all keys as one multi-key command");
   command.add_option("--by", options.group_by, "Group the keys by slot or by node")

@@ -61,12 +61,12 @@ class BinaryCheck final : public ServerCheck {
           fmt::format("'{}' violated on {}", result.confirmation.property, binary_.description());
     }
     report.statistics = format_count(trace.events.size(), "event");
-    Report& for_json = report.result.emplace(make_target_report(
+    Report& summary = report.result.emplace(make_target_report(
         target, "slotlab-replay/1", result.as_expected ? Status::passed : Status::failed));
-    for_json.assumptions = {{"one-run", "only the recorded run"}};
+    summary.assumptions = {{"one-run", "only the recorded run"}};
     if (result.confirmation.is_counterexample) {
-      for_json.findings.push_back({.property = result.confirmation.property,
-                                   .details = {{"expected", result.as_expected}}});
+      summary.findings.push_back({.property = result.confirmation.property,
+                                  .details = {{"expected", result.as_expected}}});
     }
     add_server_report(report, make_server_report(binary_, replay_.named_binaries, target,
                                                  {result.confirmation}, /*model_only=*/{}));

@@ -2,8 +2,6 @@
 #include "tools/cli/commands/server_option.h"
 
 #include <fmt/format.h>
-#include <poll.h>
-#include <unistd.h>
 
 #include "models/scenario/server_options.h"
 #include "sim/base/printable.h"
@@ -15,18 +13,6 @@
 #include "tools/cli/report/table.h"
 
 namespace slotlab::cli {
-namespace {
-
-// Waits for Enter, the end of input or Ctrl-C. Polls, because the signal may go to another thread.
-void wait_for_newline() {
-  constexpr int kPollMs = 100;
-  for (char byte = 0; byte != '\n' && !Interrupt::flag();) {
-    pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
-    if (::poll(&input, 1, kPollMs) > 0 && ::read(STDIN_FILENO, &byte, 1) <= 0) return;
-  }
-}
-
-}  // namespace
 
 CLI::Option* add_stop_at(CLI::App& command, std::optional<std::size_t>& event) {
   return add_count(command, "--stop-at", event, {.min = 1, .max = UINT32_MAX},
@@ -45,7 +31,7 @@ void wait_for_debugger(std::size_t event, const std::string& label,
                   "In another terminal, attach to a node, set breakpoints and 'continue':\n{}"
                   "Press Enter to resume the run.\n",
                   event, printable(label), format_table(rows, /*indent=*/2)));
-  wait_for_newline();
+  read_line_unless_interrupted();
 }
 
 CLI::Option* add_server(CLI::App& command, std::vector<std::string>& values,

@@ -261,8 +261,7 @@ void declare(CLI::App& command, ShowOptions& options) {
       command.add_option("--format", options.format, "Output format (default: text)")
           ->type_name("FORMAT")
           ->check(CLI::IsMember({"text", "html", "mermaid", "scenario"}));
-  command.add_option("-o,--out", options.out, "Write to FILE instead of standard output")
-      ->type_name("FILE");
+  add_file_option(command, "-o,--out", options.out, "Write to FILE instead of standard output");
   CLI::Option* const open =
       command.add_flag("--open", options.open, "Open the HTML page in a browser");
   CLI::Option* const seed = add_count(command, "--seed", options.seed, {.min = 0},

@@ -83,8 +83,7 @@ void add_scenario_options(CLI::App& command, Variation& variation,
       .add_flag("--atomic", variation.atomic,
                 "Use atomic migration: step 1 starts it, and step 2 waits for its end")
       ->group(group);
-  command.add_option("-o,--out", out, "Also save the scenario to FILE, as a starting point")
-      ->type_name("FILE")
+  add_file_option(command, "-o,--out", out, "Also save the scenario to FILE, as a starting point")
       ->group(group);
 }
 

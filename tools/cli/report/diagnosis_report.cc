@@ -94,8 +94,6 @@ std::string format_key_counts(const repair::Topology& topology, const Finding& f
   return parts.empty() ? "none found" : fmt::format("{}", fmt::join(parts, ", "));
 }
 
-// Claimants are the masters that claim the slot, and holders those that store its keys. Keys on a
-// holder that is not a claimant are orphaned.
 std::string describe_data_at_risk(const Finding& finding) {
   constexpr const char* kOrphans =
       "clients cannot read the orphaned keys, and a restart can delete them";
@@ -110,7 +108,7 @@ std::string describe_data_at_risk(const Finding& finding) {
   }
   if (status.claimants.empty())
     return "the slot's keys, if it is assigned to a node that does not have them";
-  return std::ranges::includes(status.claimants, status.holders) ? "" : kOrphans;
+  return status.has_keys_outside_owner() ? kOrphans : "";
 }
 
 std::string format_finding(const PlanReport& report) {
@@ -131,10 +129,9 @@ std::string format_finding(const PlanReport& report) {
 std::vector<std::string> list_refusals(const Assessment& assessment) {
   if (assessment.diagnosis.findings.empty()) return {};
   std::vector<std::string> refusals;
-  const std::vector<UnmetCondition>& unmet = assessment.plans.unmet;
-  for (std::size_t i = 0; i < unmet.size(); ++i) {
-    const bool is_repeated = i > 0 && unmet[i].condition == unmet[i - 1].condition;
-    if (!is_repeated) refusals.push_back(describe_unmet_condition(unmet[i]));
+  std::set<repair::Condition> seen;
+  for (const UnmetCondition& unmet : assessment.plans.unmet) {
+    if (seen.insert(unmet.condition).second) refusals.push_back(describe_unmet_condition(unmet));
   }
   return refusals;
 }
@@ -152,10 +149,8 @@ std::string suggest_next_step(const Assessment& assessment) {
     return "Check the access from this host: use --map for port-forwards, and see "
            "docs/reference/diagnose.md for the ACL rules.";
   }
-  const bool may_clear =  // The obstacle to a plan is likely to go away by itself.
-      plans.unmet.empty() ? std::ranges::any_of(plans.repairs, &repair::Repair::waits)
-                          : std::ranges::all_of(plans.unmet, &UnmetCondition::temporary);
-  return may_clear ? "Wait for one node timeout, then run slotlab diagnose again." : "";
+  if (!plans.is_obstacle_temporary()) return "";
+  return "Wait for one node timeout, then run slotlab diagnose again.";
 }
 
 // Lists what the evidence (live or saved) cannot show. Failed queries are reported separately.

@@ -212,11 +212,10 @@ Json cluster_to_json(learn::Driver& driver, std::optional<protocol::Slot> slot) 
     message["connection"] = learn::connection_name(link.stream);
     message["args"] = receiver.identify_message(*pending.message);
     message["text"] = receiver.describe_message(*pending.message);
-    message["sent"] = !pending.heartbeat;  // a heartbeat is listed before it is sent
   }
   for (const sim::Property& property : driver.model().properties) {
     if (property.modality != sim::Modality::always || property.holds(driver.world())) continue;
-    const std::string text = property.explain ? property.explain(driver.world()) : "";
+    const std::string text = property.explain(driver.world());
     json["violations"].push_back({{"property", property.name}, {"text", text}});
   }
   return json;

@@ -335,15 +335,13 @@ std::string PageApi::handle(const std::string& request) {
 Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRun& run) {
   Json json;
   json["lines"] = learn::list_trace_lines(run.trace);
-  json["verdict"] = run.verdict ? verdict_name(*run.verdict) : "";
   json["origin"] = run.origin;
-  for (const char* key : {"violation", "cause", "outcome", "severity"}) json[key] = "";
+  for (const char* key : {"violation", "cause", "severity"}) json[key] = "";
   const std::optional<RunSummary> summary = show::summarize_selected_run(target, run);
   if (!summary) return json;
   json["violation"] =
       run.violation.empty() ? fmt::format("'{}' is violated", run.trace.property) : run.violation;
   json["cause"] = summary->cause;
-  json["outcome"] = summary->outcome;
   if (summary->is_violation) json["severity"] = severity_name(summary->severity);
   return json;
 }

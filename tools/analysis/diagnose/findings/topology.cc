@@ -242,14 +242,8 @@ scenario::ImportResult import_topology(const Topology& topology, const std::stri
 }
 
 SlotSet make_slot_set(const std::vector<protocol::SlotRange>& ranges) {
-  constexpr std::size_t kMinShiftedRange = 256;  // shorter ones are faster bit by bit
   SlotSet slots;
   for (const protocol::SlotRange& range : ranges) {
-    const std::size_t length = range.last + 1u - range.first;
-    if (length >= kMinShiftedRange) {
-      slots |= ~SlotSet() >> (protocol::kSlots - length) << range.first;  // `length` ones, shifted
-      continue;
-    }
     for (std::size_t slot = range.first; slot <= range.last; ++slot) slots[slot] = true;
   }
   return slots;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "models/properties/names.h"
 #include "sim/base/assert.h"
 #include "tools/analysis/diagnose/plan/steps.h"
 
@@ -12,6 +13,9 @@ namespace slotlab::repair {
 namespace {
 
 using oper::OnDuplicate;
+
+const std::vector<std::string> kClosedSlot = {properties::kViewsAgree, properties::kNoOpenSlots,
+                                              properties::kNoOrphanedKeys};
 
 std::string find_or_empty(const std::map<std::string, std::string>& map, const std::string& key) {
   const auto entry = map.find(key);
@@ -52,7 +56,7 @@ class PlanBuilder {
     // A node that still imports the slot can ignore gossip, so the views need not converge.
     const bool is_still_importing = !expected_.importing.empty();
     return finish("assign the slot to " + final_owner_,
-                  is_still_importing ? Goal::owned : Goal::agreed);
+                  {is_still_importing ? properties::kSlotHasOwner : properties::kViewsAgree});
   }
 
   Candidate update_views(bool bump) {
@@ -61,7 +65,7 @@ class PlanBuilder {
       if (listed != final_owner_) set_owner(viewer);
     }
     return finish("correct the masters that do not list " + final_owner_ + " as the owner",
-                  Goal::agreed);
+                  {properties::kViewsAgree});
   }
 
   Candidate keep_at_owner() {
@@ -70,7 +74,7 @@ class PlanBuilder {
     collect_orphans(final_owner_);
     const char* summary =
         may_move_keys ? "move the orphaned keys to the owner, " : "close the slot and leave it on ";
-    return finish(summary + final_owner_, Goal::closed);
+    return finish(summary + final_owner_, kClosedSlot);
   }
 
   Candidate migrate_from(const std::string& source) {
@@ -84,7 +88,7 @@ class PlanBuilder {
     move_keys(source, OnDuplicate::keep_source);  // clients read the source's copy of a duplicate
     take_slot();
     close_former_owner(source);
-    return finish("finish the migration to " + final_owner_, Goal::closed);
+    return finish("finish the migration to " + final_owner_, kClosedSlot);
   }
 
  private:
@@ -237,9 +241,9 @@ class PlanBuilder {
     expected_.migrating.erase(source);
   }
 
-  Candidate finish(std::string summary, Goal goal) {
+  Candidate finish(std::string summary, const std::vector<std::string>& postconditions) {
     const bool partial = expected_.is_open() || has_orphans();
-    return {std::move(summary), final_owner_, std::move(plan_), goal, partial};
+    return {std::move(summary), final_owner_, std::move(plan_), postconditions, partial};
   }
 
   const SlotContext& context_;

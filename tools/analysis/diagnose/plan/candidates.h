@@ -24,20 +24,12 @@ struct MigrateOptions {
   std::uint32_t timeout_ms = 5000;
 };
 
-// The state of the slot that a plan must reach.
-enum class Goal : std::uint8_t {
-  none,    // no postcondition is checked
-  owned,   // the slot has an owner
-  agreed,  // all nodes list the same owner
-  closed,  // agreed, not open on any node, and without orphaned keys
-};
-
 struct Candidate {
   std::string summary = {};  // "finish the migration to 10.0.0.2:7001"
   std::string owner = {};    // of the slot after the plan
   oper::Plan plan = {};
-  Goal goal = Goal::none;
-  bool partial = false;  // a further plan will be needed
+  std::vector<std::string> postconditions = {};  // the properties that the plan must establish
+  bool partial = false;                          // a further plan will be needed
 };
 
 // Returns assign_slot, update_views or close_slot.

@@ -105,7 +105,7 @@ class FindingPlanner {
   // Stale views that gossip will correct need no plan.
   void check_self_healing() {
     const SlotStatus& status = context_.status;
-    const bool has_orphaned_keys = !std::ranges::includes(status.claimants, status.holders);
+    const bool has_orphaned_keys = status.has_keys_outside_owner();
     if (repair_.kind != RepairKind::update_views || status.is_open() || has_orphaned_keys) return;
     VerificationResult result = verify_self_healing(context_);
     states_ += result.states;
@@ -257,6 +257,11 @@ void add_plans(const Evidence& evidence, Diagnosis& diagnosis, const PlanOptions
 }
 
 }  // namespace
+
+bool RepairPlans::is_obstacle_temporary() const {
+  if (unmet.empty()) return std::ranges::any_of(repairs, &Repair::waits);
+  return std::ranges::all_of(unmet, &UnmetCondition::temporary);
+}
 
 RepairPlans plan_repairs(const Evidence& evidence, Diagnosis& diagnosis, const PlanOptions& options,
                          const AnalysisContext& context) {

@@ -36,6 +36,8 @@ struct RepairPlans {
   std::vector<Repair> repairs;                    // indexed like Diagnosis::findings
   std::vector<scenario::Assumption> assumptions;  // of the model checks
   std::optional<std::size_t> next;                // the index of the repair to execute first
+
+  bool is_obstacle_temporary() const;  // whether what prevents a plan usually goes away by itself
 };
 
 // One diagnosis of the cluster, with its plans.

@@ -55,14 +55,6 @@ void add_postconditions(Scenario& setup, const std::vector<std::string>& postcon
   }
 }
 
-std::vector<std::string> list_postconditions(Goal goal) {
-  if (goal == Goal::owned) return {properties::kSlotHasOwner};
-  if (goal == Goal::agreed) return {properties::kViewsAgree};
-  if (goal == Goal::closed)
-    return {properties::kViewsAgree, properties::kNoOpenSlots, properties::kNoOrphanedKeys};
-  return {};
-}
-
 SearchOptions make_search_options(const SlotContext& context, std::optional<std::uint32_t> delays) {
   SearchOptions options;
   options.max_states = kMaxExhaustiveStates;
@@ -73,8 +65,8 @@ SearchOptions make_search_options(const SlotContext& context, std::optional<std:
 }
 
 // Searches out.scenario with the given delay bound, or exhaustively, and fills in `out`.
-void search(const SlotContext& context, std::optional<std::uint32_t> delays,
-            VerificationResult& out) try {
+void search_once(const SlotContext& context, std::optional<std::uint32_t> delays,
+                 VerificationResult& out) try {
   if (!out.error.empty() || context.budget.exhausted()) return;
   out.scenario.max_delays = delays;
   CheckTarget target = make_target(out.scenario);
@@ -105,10 +97,10 @@ void search(const SlotContext& context, std::optional<std::uint32_t> delays,
 VerificationResult search_within_budget(const SlotContext& context, VerificationResult out) {
   const bool has_replicas = out.scenario.has_replicas();
   const bool has_faults = !out.scenario.faults.empty();
-  if (!has_replicas && !has_faults) search(context, /*delays=*/std::nullopt, out);
+  if (!has_replicas && !has_faults) search_once(context, /*delays=*/std::nullopt, out);
   if (out.verdict == Verdict::inconclusive && !(has_replicas && has_faults))
-    search(context, /*delays=*/1, out);
-  if (out.verdict == Verdict::inconclusive) search(context, /*delays=*/0, out);
+    search_once(context, /*delays=*/1, out);
+  if (out.verdict == Verdict::inconclusive) search_once(context, /*delays=*/0, out);
   return out;
 }
 
@@ -142,7 +134,7 @@ bool is_certain(const SlotContext& context, const Scenario& setup, const std::st
       make_exhaustive_options(target, make_search_options(context, std::nullopt), /*context=*/{});
   options.stop_when_decided = true;
   const ExhaustiveSearch request{.options = options, .requires_coverage = false};
-  return slotlab::search(target, request).search.properties.front().verdict == Verdict::holds;
+  return search(target, request).search.properties.front().verdict == Verdict::holds;
 }
 
 // Runs the fix command of redis-cli 7.0 while clients read one key of each node.
@@ -165,7 +157,7 @@ VerificationResult check_cluster_fix(const SlotContext& context, const std::stri
   op.name.value = "operator";
   op.fair = true;                               // it does not idle forever between two commands
   op.tool.emplace().slot.value = context.slot;  // the default tool is fix
-  search(context, /*delays=*/0, check);
+  search_once(context, /*delays=*/0, check);
   return check;
 }
 
@@ -191,7 +183,7 @@ VerificationResult verify_self_healing(const SlotContext& context) {
 PlanVerification verify_repair(const SlotContext& context, const Candidate& candidate) {
   VerificationResult check = prepare(context, "a repair", candidate.plan, /*with_replicas=*/true);
   add_invariants(check.scenario, context.status);
-  add_postconditions(check.scenario, list_postconditions(candidate.goal));
+  add_postconditions(check.scenario, candidate.postconditions);
   add_check(check.scenario, Modality::sometimes, properties::kProcedureDone);  // it can complete
   VerificationResult with_crash = check;
   // A crash would turn failure detection on by default. Keep it off unless there are replicas.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "models/properties/names.h"
 #include "models/properties/violation_text.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/assert.h"
@@ -14,7 +13,7 @@ namespace {
 
 // Whether `change` lists the damaged key, or if that is unknown, any key of the damaged slot.
 bool lists_key(const Change& change, const Damage& damage) {
-  return std::ranges::any_of(change.keys, [&](const std::string& key) {
+  return std::ranges::any_of(change.lost_keys, [&](const std::string& key) {
     return damage.key.empty() ? protocol::key_slot(key) == damage.slot : key == damage.key;
   });
 }
@@ -22,8 +21,8 @@ bool lists_key(const Change& change, const Damage& damage) {
 std::string name_slot(const Candidate& c) {
   // In the model, damage.slot represents a range of slots that behave alike. Name them all.
   const auto& slots = c.violation->slots;
-  const bool is_range = c.is_model() && slots && slots->first == c.damage.slot;
-  return is_range ? properties::format_slots(*c.violation) : c.format("slot {}", c.damage.slot);
+  const bool is_range = c.is_model() && slots && slots->first == c.slot();
+  return is_range ? properties::format_slots(*c.violation) : c.format("slot {}", c.slot());
 }
 
 std::string expand_placeholder(const Candidate& c, const std::string& name) {
@@ -31,9 +30,10 @@ std::string expand_placeholder(const Candidate& c, const std::string& name) {
   if (name == "peer") return mention(c.peer);
   if (name == "replica") return "replica " + mention_without_role(c.node);
   if (name == "slot") return name_slot(c);
-  if (name == "key") return "the key " + printable(c.is_about_key() ? c.damage.key : c.keys.at(0));
+  if (name == "key")
+    return "the key " + printable(c.is_key_damaged() ? c.damage.key : c.lost_keys.at(0));
   SIM_ASSERT(name == "command");
-  const Change* const request = c.find_request(
+  const Change* const request = c.find_prior_request(
       c.node,
       {"SETSLOT NODE", "SETSLOT STABLE", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
   return request ? request->name_command() : "a command";
@@ -41,7 +41,7 @@ std::string expand_placeholder(const Candidate& c, const std::string& name) {
 
 }  // namespace
 
-const History::Node* find_claimant(const History& history, protocol::Slot slot) {
+const History::Node* find_final_claimant(const History& history, protocol::Slot slot) {
   const std::vector<const History::Node*> running = history.list_running();
   const History::Node* claimant = nullptr;
   for (const History::Node* node : running) {
@@ -52,7 +52,7 @@ const History::Node* find_claimant(const History& history, protocol::Slot slot) 
   return claimant;
 }
 
-bool Candidate::has_key() const {
+bool Candidate::loses_key() const {
   // A change of owner cannot lose a write that is made later.
   const bool is_write_later = damage.write && damage.write->time > time + kMaxReplyLatency;
   if (is_write_later && (kind == Kind::release || kind == Kind::promotion)) return false;
@@ -65,12 +65,14 @@ bool Candidate::is_command() const {
 }
 
 bool Candidate::is_importing(const SharedView& view) const {
-  return view && contains_slot(view->myself().importing, damage.slot);
+  return view && contains_slot(view->myself().importing, slot());
 }
 
 bool Candidate::is_migrating(const SharedView& view) const {
-  return view && contains_slot(view->myself().migrating, damage.slot);
+  return view && contains_slot(view->myself().migrating, slot());
 }
+
+const protocol::NodeLine* Candidate::find_listed_owner() const { return after->find_owner(slot()); }
 
 const protocol::NodeLine* Candidate::find_listed_peer() const {
   const auto line = std::ranges::find(after->nodes, peer, [&](const protocol::NodeLine& each) {
@@ -79,115 +81,93 @@ const protocol::NodeLine* Candidate::find_listed_peer() const {
   return peer.empty() || line == after->nodes.end() ? nullptr : &*line;
 }
 
-const Change* Candidate::find_last(const Test& test) const {
+const Change* Candidate::find_prior(const Test& test) const {
   for (std::size_t i = index; i-- > 0;) {
     if (test(history->changes()[i])) return &history->changes()[i];
   }
   return nullptr;
 }
 
-const Change* Candidate::find_last(const std::string& name, Kind wanted) const {
-  return find_last([&](const Change& each) { return each.is(wanted, name); });
+const Change* Candidate::find_prior(const std::string& name, Kind wanted) const {
+  return find_prior([&](const Change& each) { return each.is(wanted, name); });
 }
 
-const Change* Candidate::find_last_for_slot(const std::string& name, Kind wanted) const {
-  return find_last([&](const Change& each) { return each.is(wanted, name) && has_slot(each); });
+const Change* Candidate::find_prior_for_slot(const std::string& name, Kind wanted) const {
+  return find_prior(
+      [&](const Change& each) { return each.is(wanted, name) && each.affects(slot()); });
 }
 
-const Change* Candidate::find_next(const Test& test) const {
+const Change* Candidate::find_later(const Test& test) const {
   for (std::size_t i = index + 1; i < history->changes().size(); ++i) {
     if (test(history->changes()[i])) return &history->changes()[i];
   }
   return nullptr;
 }
 
-const Change* Candidate::find_request(const std::string& name,
-                                      const std::vector<std::string_view>& commands) const {
-  return find_last([&](const Change& each) {
+const Change* Candidate::find_prior_request(const std::string& name,
+                                            const std::vector<std::string_view>& commands) const {
+  return find_prior([&](const Change& each) {
     return each.is(Kind::request, name) && std::ranges::count(commands, each.name_command()) > 0;
   });
 }
 
-const Change* Candidate::find_claim(const std::string& name) const {
-  return find_last(
-      [&](const Change& each) { return each.node == name && each.takes_slot(damage.slot); });
+const Change* Candidate::find_prior_claim(const std::string& name) const {
+  return find_prior(
+      [&](const Change& each) { return each.node == name && each.takes_slot(slot()); });
 }
 
-const Change* Candidate::find_replacement(const std::string& master) const {
-  return find_last([&](const Change& each) { return each.replaces(master); });
+const Change* Candidate::find_prior_failover_of(const std::string& master) const {
+  return find_prior([&](const Change& each) { return each.replaces(master); });
 }
 
-const Change* Candidate::find_last_gain() const {
-  return find_last([&](const Change& each) { return each.kind == Kind::gain && has_slot(each); });
+const Change* Candidate::find_prior_gain() const {
+  return find_prior(
+      [&](const Change& each) { return each.kind == Kind::gain && each.affects(slot()); });
 }
 
-const Change* Candidate::find_new_epoch(const std::string& name,
-                                        std::optional<protocol::Epoch> wanted) const {
-  return find_last([&](const Change& each) {
-    return each.sets_epoch_of(name) && (!wanted || get_epoch(each) == *wanted);
+const Change* Candidate::find_prior_bump(const std::string& name,
+                                         std::optional<protocol::Epoch> wanted) const {
+  return find_prior([&](const Change& each) {
+    return each.sets_epoch_of(name) && (!wanted || each.epoch_after() == *wanted);
   });
 }
 
-bool Candidate::has_ever_claimed(const std::string& name) const {
-  return has_claimed(name) || find_next([&](const Change& each) {
-           return each.node == name && each.takes_slot(damage.slot);
-         });
+bool Candidate::claims_later(const std::string& name) const {
+  return find_later(
+      [&](const Change& each) { return each.node == name && each.takes_slot(slot()); });
 }
 
-bool Candidate::has_claimed(const std::string& name) const {
+bool Candidate::has_claimed_before(const std::string& name) const {
   const History::Node* const other = history->find_node(name);
-  return find_claim(name) != nullptr || (other && is_claimed(other->first_view, damage.slot));
+  return find_prior_claim(name) != nullptr || (other && is_claimed(other->first_view, slot()));
 }
 
-bool Candidate::has_ever_stored(const std::string& name) const {
+bool Candidate::stores_key_at_end(const std::string& name) const {
   const History::Node* const other = history->find_node(name);
-  if (other != nullptr && other->keys.contains(damage.key)) return true;
+  return other != nullptr && other->keys.contains(damage.key);
+}
+
+bool Candidate::ever_stores_key(const std::string& name) const {
+  if (stores_key_at_end(name)) return true;
   return std::ranges::any_of(history->changes(), [&](const Change& each) {  // or deleted it
     return each.kind == Kind::deletion && each.node == name && lists_key(each, damage);
   });
 }
 
-bool Candidate::deletes_key() const {
-  const sim::Instant latest = time + kMaxReplyLatency;
-  return find_next([&](const Change& each) {
+bool Candidate::deletes_key_now() const {
+  const sim::Instant latest = time + kMaxReplyLatency;  // On binaries, a deletion is seen late.
+  return find_later([&](const Change& each) {
     return each.is(Kind::deletion, node) && each.time <= latest && lists_key(each, damage);
   });
 }
 
-bool Candidate::has_acknowledged(const std::string& name) const {
-  if (!damage.write || damage.write->node != name) return false;
+const AcknowledgedWrite* Candidate::find_lost_write_on(const std::string& name) const {
+  if (!damage.write || damage.write->node != name) return nullptr;
   const auto gets_slot_before_write = [&](const Change& each) {
     if (each.node != name || each.time > damage.write->time) return false;
-    return each.takes_slot(damage.slot) || (each.kind == Kind::import && has_slot(each));
+    return each.takes_slot(slot()) || (each.kind == Kind::import && each.affects(slot()));
   };
-  return find_next(gets_slot_before_write) == nullptr;
-}
-
-const Change* Candidate::find_new_claim() const {
-  const Change* const claim = find_claim(peer);
-  return is_after(claim, find_claim(node)) ? claim : nullptr;
-}
-
-bool Candidate::has_write_after_claim() const {
-  const Change* const claim = find_new_claim();
-  return claim && has_acknowledged(node) && damage.write->time >= claim->time;
-}
-
-bool Candidate::has_peer_lost_slot() const {
-  const bool is_replaced = find_next([&](const Change& each) { return each.replaces(peer); });
-  return has_claimed(peer) && (!peer_claims() || (is_peer_down && !is_replaced));
-}
-
-bool Candidate::has_listed_master() const {
-  return find_last([&](const Change& each) {
-    return each.is(Kind::owner_update, node) && each.peer == peer && has_slot(each);
-  });
-}
-
-bool Candidate::misses_import() const {
-  // A missed importing state can lose keys, but it does not explain a slot without an owner.
-  if (!is_about_key() && violates(properties::kSlotHasOwner)) return false;
-  return is_importing(peer_view) && !is_importing(after) && !has_listed_master();
+  return find_later(gets_slot_before_write) ? nullptr : &*damage.write;
 }
 
 std::string Candidate::expand(std::string_view pattern,
@@ -197,10 +177,10 @@ std::string Candidate::expand(std::string_view pattern,
   for (std::size_t open = pattern.find('{'); open != pattern.npos; open = pattern.find('{')) {
     const std::size_t close = pattern.find('}');
     const std::string_view name = pattern.substr(open + 1, close - open - 1);
-    std::string value =
+    std::string text =
         name.empty() ? values.at(next_value++) : expand_placeholder(*this, to_lower(name));
-    if (name != to_lower(name)) value.replace(0, 1, to_upper(value.substr(0, 1)));
-    out.append(pattern.substr(0, open)).append(value);
+    if (name != to_lower(name)) text.replace(0, 1, to_upper(text.substr(0, 1)));
+    out.append(pattern.substr(0, open)).append(text);
     pattern.remove_prefix(close + 1);
   }
   return out.append(pattern);

@@ -24,39 +24,39 @@ struct Damage {
   std::optional<AcknowledgedWrite> write = {};  // a lost one, of `key`
 };
 
-// Where a mechanism is documented: nowhere, in docs/campaign.md, or by number in docs/findings.md.
-inline constexpr int kUnlisted = 0, kCampaign = -1;
-constexpr int finding(int number) { return number; }
+// Where a mechanism is documented.
+struct DocEntry {
+  const char* page = "";            // "docs/findings.md"; empty if it is not documented
+  std::optional<int> finding = {};  // its number on that page
+};
 
 struct Mechanism {
-  constexpr Mechanism(const char* title, int where = kUnlisted) : name(title), entry(where) {}
+  constexpr Mechanism(const char* title, DocEntry where = {}) : name(title), entry(where) {}
   const char* name;  // "A node restarts without a key"; the same in every run
-  int entry;         // kUnlisted, kCampaign or finding(N)
+  DocEntry entry;
 };
 
 struct Match {
   Mechanism mechanism;
   std::string text;  // "B restarts without the key k."
-  Change change;
-  std::size_t index;  // see Candidate::index
+  Change change = {};
+  std::size_t index = 0;  // see Candidate::index
 };
 using OptionalMatch = std::optional<Match>;
 
 // Returns the running node with the greatest config epoch that claims the slot, or null.
-const History::Node* find_claimant(const History& history, protocol::Slot slot);
+const History::Node* find_final_claimant(const History& history, protocol::Slot slot);
 
 // For example, the change "B gives up slot 7 to A" with the damage "the key k of slot 7 is lost".
-// In this release, `node` is B and `peer` is A. `before` and `after` are B's views (its CLUSTER
-// NODES tables), and `peer_view` is A's. A gain is the reverse change: `node` takes a slot.
-// "The slot" and "the key" are those of `damage`. Each find function returns null if there is no
-// such change, and else an element of History::changes().
+// From Change it inherits `node` (B), `peer` (A) and their views, which are CLUSTER NODES tables.
+// Below, "the slot" and "the key" are those of `damage`, and `name` is the name of any node.
 struct Candidate : Change {
   using Test = std::function<bool(const Change&)>;
 
-  const History* history = nullptr;
-  const properties::Violation* violation = nullptr;
-  Damage damage = {};
-  std::size_t index = 0;  // in History::changes(); one past the end for Kind::final_view
+  std::size_t index;  // the number of changes in `history` that precede this one
+  const History* history;
+  const properties::Violation* violation;
+  Damage damage;
 
   // Returns `pattern` with each {} replaced by the next string or number. It also replaces {node},
   // {peer}, {replica} ("replica B1", for `node`), {slot} ("slot 7"), {key} ("the key k") and
@@ -69,64 +69,51 @@ struct Candidate : Change {
   }
   std::string mention_id(const std::string& id) const { return mention(history->find_name(id)); }
 
+  // The run and its violation.
   bool is_model() const { return history->is_complete(); }  // Runs of binaries show fewer changes.
-  bool violates(const char* property) const { return violation->row() == property; }
-  bool is_about_key() const { return !damage.key.empty(); }
+  bool violates(const char* property) const { return violation->row() == property; }  // by name
+  bool is_key_damaged() const { return !damage.key.empty(); }  // If not, only a slot is known.
+  protocol::Slot slot() const { return damage.slot; }
 
-  // Queries about this change.
-  bool has_slot(const Change& change) const { return contains_slot(change.slots, damage.slot); }
-  bool has_slot() const { return has_slot(*this); }
-  // Whether `keys` has the key. If `damage` names no key, any key of the slot counts.
-  bool has_key() const;
-  bool has_lost_key() const { return is_about_key() && has_key(); }
-  bool is_command() const;                          // An operator's request causes the change.
-  bool is_importing(const SharedView& view) const;  // `view` may be null
+  // Whether this change deletes the key, or leaves it to be served by a node that lacks it. If the
+  // violation names no key, any key of the slot counts.
+  bool loses_key() const;
+  bool deletes_key_now() const;  // `node` deletes the key at the time of this change.
+  bool is_command() const;       // An operator's request causes this change.
+
+  // The slot, as the nodes see it right after this change.
+  bool is_importing(const SharedView& view) const;  // false if `view` is null
   bool is_migrating(const SharedView& view) const;
-  bool peer_claims() const { return is_claimed(peer_view, damage.slot); }
-  // The entries of `after` for the owner of the slot and for `peer`. Null if there is none.
-  const protocol::NodeLine* find_listed_owner() const { return after->find_owner(damage.slot); }
-  const protocol::NodeLine* find_listed_peer() const;
+  bool peer_claims_now() const { return is_claimed(peer_view, slot()); }
+  const protocol::NodeLine* find_listed_owner() const;  // in the view of `node`; null if none
+  const protocol::NodeLine* find_listed_peer() const;   // likewise
 
-  // These search backwards from this change, and find_next() forwards. `name` is that of a node.
-  const Change* find_last(const Test& test) const;
-  const Change* find_last(Kind wanted) const {
-    return find_last([&](const Change& each) { return each.kind == wanted; });
+  // Each returns the nearest such change after or before this one, or null.
+  const Change* find_later(const Test& test) const;
+  const Change* find_prior(const Test& test) const;
+  const Change* find_prior(Kind wanted) const {
+    return find_prior([&](const Change& each) { return each.kind == wanted; });
   }
-  const Change* find_last(const std::string& name, Kind wanted) const;
-  const Change* find_last_for_slot(const std::string& name, Kind wanted) const;
-  const Change* find_next(const Test& test) const;
-  // A request with one of these commands, such as "SETSLOT NODE".
-  const Change* find_request(const std::string& name,
-                             const std::vector<std::string_view>& commands) const;
-  // The change by which a node has last come to claim the slot.
-  const Change* find_claim(const std::string& name) const;
-  const Change* find_last_gain() const;                             // of the slot, by any node
-  const Change* find_replacement(const std::string& master) const;  // its replica's promotion
-  // The last change that gave a node a new config epoch; if `wanted` is set, exactly that epoch.
-  const Change* find_new_epoch(const std::string& name,
-                               std::optional<protocol::Epoch> wanted = {}) const;
-  bool has_claimed(const std::string& name) const;       // before this change
-  bool has_ever_claimed(const std::string& name) const;  // in the whole run
+  const Change* find_prior(const std::string& name, Kind wanted) const;
+  const Change* find_prior_for_slot(const std::string& name, Kind wanted) const;
+  const Change* find_prior_claim(const std::string& name) const;  // The node takes the slot.
+  const Change* find_prior_gain() const;  // Any node takes the slot, other than by a failover.
+  const Change* find_prior_failover_of(const std::string& master) const;
+  // The node gets one of these commands, such as "SETSLOT NODE".
+  const Change* find_prior_request(const std::string& name,
+                                   const std::vector<std::string_view>& commands) const;
+  // The node gets a new config epoch; if `wanted` is set, exactly that epoch.
+  const Change* find_prior_bump(const std::string& name,
+                                std::optional<protocol::Epoch> wanted = {}) const;
 
-  // Queries about the key and its lost write. They consider the whole run.
-  bool has_ever_stored(const std::string& name) const;
-  bool keeps_key(const std::string& name) const {
-    return history->find_node(name)->keys.contains(damage.key);
-  }
-  bool deletes_key() const;  // `node` deletes it at the time of this change.
-  // Whether the node acknowledged the lost write before it next imported or claimed the slot.
-  bool has_acknowledged(const std::string& name) const;
-
-  // Queries about a release, in which `node` gives up the slot to `peer`.
-  const Change* find_new_claim() const;  // that of `peer`, if it is more recent than that of `node`
-  bool has_write_after_claim() const;    // `node` has acknowledged the lost write after that claim.
-  bool has_peer_lost_slot() const;  // `peer` has given it up, or is down and is never replaced.
-
-  // Queries about a promotion, in which `node` replaces its master `peer`.
-  bool misses_import() const;  // `peer` was importing the slot, but `node` is not.
-  // Whether `node` had listed the slot under `peer`. That master may never have claimed it, because
-  // on Valkey a replica applies SETSLOT NODE before its master does.
-  bool has_listed_master() const;
+  // What a node does with the slot and the key at other times.
+  bool has_claimed_before(const std::string& name) const;
+  bool claims_later(const std::string& name) const;
+  bool ever_stores_key(const std::string& name) const;
+  bool stores_key_at_end(const std::string& name) const;
+  // Returns the lost write if the node has acknowledged it, or else null. Also null if the node
+  // gets the slot again between this change and the write, as the two are then unrelated.
+  const AcknowledgedWrite* find_lost_write_on(const std::string& name) const;
 
  private:
   static std::string to_text(std::string value) { return value; }

@@ -1,13 +1,16 @@
-// Searches the changes of a run, such as "B gives up slot 7", for the cause of a violation. Each
-// find_for_* function handles one kind of violation. It applies the match_* functions of
-// mechanisms/mechanisms.h to the changes or to the nodes' final views, until one of them matches.
-// The damage is the slot or key that the violation names. A view is a node's CLUSTER NODES table. A
-// history is complete if it comes from the model; that of server binaries lacks some changes.
+// Searches a run for the cause of a violation. The match_* functions (mechanisms/mechanisms.h) each
+// test one change, such as "B gives up slot 7", or the final view (CLUSTER NODES table) of one
+// node. ViewSearch applies them to the views, ChangeSearch to the changes, and MechanismFinder
+// chooses the searches for each kind of violation. The damage is the slot or key that the violation
+// names. From strong evidence to weak, a change can be a known failure, which no harmless run has,
+// a risk, which harmless runs have too, or a mere symptom. The first two are called harmful.
 #include "tools/analysis/cause/cause.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <deque>
 #include <map>
-#include <ranges>
 
 #include "models/properties/names.h"
 #include "models/properties/violation_kinds.h"
@@ -19,83 +22,237 @@
 namespace slotlab::cause {
 namespace {
 
-// Returns the slot of the first key of `change`, or else its first slot, or else 0.
+using Matcher = OptionalMatch (*)(const Candidate&);
+using Node = History::Node;
+
+class ViewSearch {
+ public:
+  ViewSearch(const History& history, const properties::Violation& violation)
+      : history_(history), violation_(violation), running_(history.list_running()) {}
+
+  // Tests what the final view of `node` says about `peer` and `slot`, if `matcher` uses those.
+  OptionalMatch test(Matcher matcher, const Node& node, const std::string& peer = {},
+                     protocol::Slot slot = 0) const {
+    const Node* const other = history_.find_node(peer);
+    const Change view{.kind = Kind::final_view,
+                      .node = node.name,
+                      .peer = peer,
+                      .before = node.view,
+                      .after = node.view,
+                      .peer_view = other == nullptr ? nullptr : other->view,
+                      .sync = node.sync};
+    return matcher(
+        {view, /*index=*/history_.changes().size(), &history_, &violation_, Damage{slot}});
+  }
+
+  OptionalMatch test_if_running(Matcher matcher, const Node* node) const {
+    return std::ranges::count(running_, node) > 0 ? test(matcher, *node) : std::nullopt;
+  }
+
+  // Tests what each running node says about `owner`, which may be null.
+  OptionalMatch test_all(Matcher matcher, const Node* owner, protocol::Slot slot) const {
+    if (owner == nullptr) return {};
+    for (const Node* node : running_) {
+      if (auto match = test(matcher, *node, owner->name, slot)) return match;
+    }
+    return {};
+  }
+
+  // Finds a node that cannot list the slot under its claimant. If no running node claims the
+  // slot, finds a replica that has not replaced the failed owner.
+  OptionalMatch find_wrong_owner(protocol::Slot slot) const {
+    const Node* const claimant = find_final_claimant(history_, slot);
+    const std::string owner = claimant == nullptr ? "" : claimant->name;
+    for (const Node* node : running_) {
+      if (auto match = test(match_blocked_view, *node, owner, slot)) return match;
+      const protocol::NodeLine* const listed = node->view->find_owner(slot);
+      const bool agrees = listed != nullptr && name(*listed) == owner;
+      const bool should_know_owner = claimant != nullptr && node->cluster == claimant->cluster;
+      if (agrees || !should_know_owner) continue;
+      if (auto match = test(match_old_address, *node, owner, slot)) return match;
+    }
+    return claimant == nullptr ? find_missing_failover(slot) : std::nullopt;
+  }
+
+  OptionalMatch find_forgotten_owner(protocol::Slot slot) const {
+    for (const Node* owner : running_) {
+      if (!is_claimed(owner->view, slot)) continue;
+      if (auto match = test_all(match_forgotten_owner, owner, slot)) return match;
+    }
+    return {};
+  }
+
+  OptionalMatch find_any_wrong_entry() const {
+    for (const Node* node : running_) {
+      for (const protocol::NodeLine& line : node->view->nodes) {
+        if (auto match = test(match_old_address, *node, name(line))) return match;
+        if (line.slots.empty()) continue;
+        if (auto match = find_wrong_owner(line.slots.front().first)) return match;
+      }
+    }
+    return {};
+  }
+
+  // Looks only at the node of the violation, if that names one.
+  OptionalMatch find_open_slot(protocol::Slot slot) const {
+    for (const Node* node : running_) {
+      if (!violation_.nodes.empty() && violation_.nodes[0] != node->name) continue;
+      const protocol::NodeLine& myself = node->view->myself();
+      for (const auto* slots : {&myself.importing, &myself.migrating}) {
+        const auto open = std::ranges::find(*slots, slot, &protocol::OpenSlot::slot);
+        if (open == slots->end()) continue;
+        return test(match_open_slot, *node, history_.find_name(open->id), slot);
+      }
+    }
+    return {};
+  }
+
+  OptionalMatch find_wrong_fail_flag() const {
+    for (const Node* node : running_) {
+      for (const protocol::NodeLine& line : node->view->nodes) {
+        if (auto match = test(match_old_address, *node, name(line))) return match;
+        if (auto match = test(match_missing_fail_flag, *node, name(line))) return match;
+      }
+    }
+    return {};
+  }
+
+ private:
+  std::string name(const protocol::NodeLine& line) const { return history_.find_name(line.id); }
+
+  OptionalMatch find_missing_failover(protocol::Slot slot) const {
+    for (const Node* replica : running_) {
+      const auto* const line = replica->view->find_node(replica->view->myself().master_id);
+      if (line == nullptr) continue;
+      const Node* const master = history_.find_node(name(*line));
+      if (std::ranges::count(running_, master) > 0) continue;
+      // Only a complete history, that of the model, is sure to have a failed master's last view.
+      const bool has_claimed = history_.is_complete() && master && is_claimed(master->view, slot);
+      if (has_claimed || contains_slot(line->slots, slot))
+        return test(match_missing_failover, *replica, name(*line), slot);
+    }
+    return {};
+  }
+
+  const History& history_;
+  const properties::Violation& violation_;
+  const std::vector<const Node*> running_;
+};
+
+// Returns a slot that `change` concerns. If it has none, as with a vote, any slot will do.
 protocol::Slot find_affected_slot(const Change& change) {
-  if (!change.keys.empty()) return protocol::key_slot(change.keys.front());
+  if (!change.lost_keys.empty()) return protocol::key_slot(change.lost_keys.front());
   return change.slots.empty() ? protocol::Slot{0} : change.slots.front().first;
 }
 
-// Passed instead of a Damage: each change is matched as if its own slot were the damaged one.
-constexpr std::nullopt_t kSlotOfChange = std::nullopt;
-
-// Whether the change claims, opens or closes only slots that are not damaged.
+// Whether the change does nothing but move, open or close slots that are not damaged.
 bool concerns_other_slots(const Candidate& c) {
-  const std::set kinds = {Kind::gain, Kind::release, Kind::migration, Kind::import_abort,
-                          Kind::migration_abort};
-  return kinds.contains(c.kind) && !c.has_slot();
+  const std::set kinds = {Kind::gain,      Kind::release,      Kind::import,
+                          Kind::migration, Kind::import_abort, Kind::migration_abort};
+  return kinds.contains(c.kind) && !c.affects(c.slot());
 }
 
-// No mechanism explains a crash or hang of `c.node`, or a failed assertion of a script. This lists
-// the last changes of that node, or of any node, instead, with "" as the name of the mechanism.
-OptionalMatch match_last_changes(const Candidate& c) {
-  const bool has_node_failed = !c.violates(properties::kScriptAssertion);
-  std::string list;
-  int remaining = 3;  // changes to list
-  for (const Change& each : std::views::reverse(c.history->changes())) {
-    if (has_node_failed && each.node != c.node) continue;
-    std::string event = describe_change(each);
-    while (event.ends_with('.')) event.pop_back();
-    if (has_node_failed && each.kind == Kind::request)
-      event = c.node + " receives " + join_with_spaces(each.args);
-    if (event.empty()) continue;
-    list = printable(event) + (list.empty() ? "" : "; " + list);
-    if (--remaining == 0) break;
+OptionalMatch match_harmful(const Candidate& c) {
+  if (auto match = match_known_failure(c)) return match;
+  return match_risk(c);
+}
+
+struct ChangeQuery {
+  std::optional<Damage> damage = {};  // If unset, each change is tested for damage to its own slot.
+  Candidate::Test only = {};          // If set, other changes are skipped.
+  std::size_t since = 0;              // the index of the oldest change to test
+};
+
+struct ChangeSearch {
+  OptionalMatch find_first(Matcher matcher, const ChangeQuery& query = {}) const {
+    for (std::size_t i = query.since; i < history.changes().size(); ++i) {
+      if (auto match = test(matcher, i, query)) return match;
+    }
+    return {};
   }
-  if (has_node_failed)
-    return list.empty() ? OptionalMatch() : c.match("", "Just before, {}.", list);
-  if (list.empty())
-    return c.match("", "No role, config epoch or slot owner has changed in this run.");
-  return c.match("", "The last changes in the cluster are: {}.", list);
+
+  OptionalMatch find_last(Matcher matcher, const ChangeQuery& query) const {
+    for (std::size_t i = history.changes().size(); i-- > query.since;) {
+      if (auto match = test(matcher, i, query)) return match;
+    }
+    return {};
+  }
+
+  OptionalMatch find_most_harmful(const ChangeQuery& query) const {
+    if (auto match = find_first(match_known_failure, query)) return match;
+    return find_first(match_risk, query);
+  }
+
+  OptionalMatch find_symptom(const Damage& damage) const {
+    if (!history.is_complete()) return {};  // On binaries, the real cause may just be unrecorded.
+    // A refused command is weaker evidence still; see find_for_stalled_progress().
+    const auto is_no_refusal = [](const Change& change) { return change.kind != Kind::refusal; };
+    return find_last(match_symptom, {.damage = damage, .only = is_no_refusal});
+  }
+
+  OptionalMatch test(Matcher matcher, std::size_t index, const ChangeQuery& query) const {
+    const Change& change = history.changes()[index];
+    if (query.only && !query.only(change)) return {};
+    const Damage damage = query.damage.value_or(Damage{find_affected_slot(change)});
+    const Candidate c{change, index, &history, &violation, damage};
+    return concerns_other_slots(c) ? std::nullopt : matcher(c);
+  }
+
+  const History& history;
+  const properties::Violation& violation;
+};
+
+// Returns the last three changes: "B takes slot 7; A gives up slot 7". If `node` is set, returns
+// only its own, which then include the commands that it receives.
+std::string list_last_changes(const History& history, const Node* node = nullptr) {
+  std::deque<std::string> events;
+  for (const Change& change : history.changes()) {
+    if (node && change.node != node->name) continue;
+    std::string event = describe_change(change);
+    while (event.ends_with('.')) event.pop_back();
+    if (node && change.kind == Kind::request)
+      event = change.node + " receives " + join_with_spaces(change.command);
+    if (!event.empty()) events.push_back(printable(event));
+    if (events.size() > 3) events.pop_front();
+  }
+  return fmt::format("{}", fmt::join(events, "; "));
 }
 
 class MechanismFinder {
  public:
-  using Matcher = OptionalMatch (*)(const Candidate&);
-  using Node = History::Node;
-  using Result = OptionalMatch;
-
   MechanismFinder(const History& history, const properties::Violation& violation)
       : history_(history),
-        changes_(history.changes()),
         violation_(violation),
         damage_(identify_damage()),
-        running_(history.list_running()) {}
+        changes_{history, violation},
+        views_(history, violation) {}
 
-  Result find() const {
-    if (violates(properties::kNoServerCrash) || violates(properties::kNoServerHang)) {
-      return match_view(match_last_changes, *history_.find_node(violation_.nodes.at(0)));
-    }
-    if (violates(properties::kValidRedirections)) return {};  // the broken rule is the cause
-    if (violation_.kind == properties::Violation::Kind::left_open_by_tool) {
-      return match_view(match_open_slot, *history_.find_node(violation_.nodes.at(0)));
-    }
-    const auto merge = std::ranges::find(changes_, Kind::merge, &Change::kind);
-    return merge == changes_.end() ? find_for_property() : find_after_merge(merge->slots);
+  OptionalMatch find() const {
+    // These violations are the fault of one server or tool, whatever the state of the cluster.
+    if (violates(properties::kNoServerCrash) || violates(properties::kNoServerHang))
+      return find_for_failed_server();
+    if (violates(properties::kValidRedirections)) return {};  // The broken rule is the cause.
+    if (violation_.kind == properties::Violation::Kind::left_open_by_tool)
+      return views_.test(match_open_slot, *first_node());
+    // Any other can result from a merge of two clusters.
+    const auto merge = std::ranges::find(history_.changes(), Kind::merge, &Change::kind);
+    if (merge == history_.changes().end()) return find_for_property();
+    if (auto match = find_unrelated_to_merge(*merge)) return match;
+    return changes_.find_first(match_cluster_merge);
   }
 
-  // Returns the sentences to add to `main`, by the index of their change. Of each kind of change,
-  // only the last gets one.
-  std::map<std::size_t, std::string> find_context(const Match& main) const {
-    std::map<std::size_t, std::string> sentences;
+  // Returns the text of `main` and the sentences to add to it, by the index of their change.
+  std::map<std::size_t, std::string> add_context(const Match& main) const {
+    std::map<std::size_t, std::string> sentences = {{main.index, main.text}};
     if (main.change.kind == Kind::redirection) {  // Add only the other half of the loop.
-      if (const Result other = find_other_redirection(main.change))
-        sentences[other->index] = other->text;
+      if (auto other = find_other_redirection(main.change)) sentences[other->index] = other->text;
       return sentences;
     }
-    std::set<Kind> described;
-    for (std::size_t i = changes_.size(); damage_ && i-- > 0;) {
-      const Candidate c{changes_[i], &history_, &violation_, *damage_, i};
-      if (c.is(main.change.kind, main.change.node) || concerns_other_slots(c)) continue;
+    std::set<Kind> described;  // Of each kind of change, only the last gets a sentence.
+    for (std::size_t i = history_.changes().size(); damage_ && i-- > 0;) {
+      const Candidate c{history_.changes()[i], i, &history_, &violation_, *damage_};
+      const bool would_repeat_main = c.is(main.change.kind, main.change.node);
+      if (would_repeat_main || concerns_other_slots(c)) continue;
       const std::string text = describe_context(c);
       if (!text.empty() && described.insert(c.kind).second) sentences[i] = text;
     }
@@ -104,6 +261,7 @@ class MechanismFinder {
 
  private:
   bool violates(const char* property) const { return violation_.row() == property; }
+  const Node* first_node() const { return history_.find_node(violation_.nodes.at(0)); }
 
   std::optional<Damage> identify_damage() const {
     const std::string& key = violation_.key;
@@ -116,313 +274,154 @@ class MechanismFinder {
     return std::nullopt;
   }
 
-  Result match(Matcher matcher, std::size_t index, const std::optional<Damage>& damage) const {
-    const Change& change = changes_[index];
-    const Damage own{.slot = find_affected_slot(change)};
-    const Candidate c{change, &history_, &violation_, damage.value_or(own), index};
-    return concerns_other_slots(c) ? Result() : matcher(c);
-  }
-
-  // Matches the last view of `node`, which is passed as a change of the kind final_view.
-  Result match_view(Matcher matcher, const Node& node, const std::string& peer = {},
-                    protocol::Slot slot = 0) const {
-    const Node* const other = history_.find_node(peer);
-    const Change view{.kind = Kind::final_view,
-                      .node = node.name,
-                      .peer = peer,
-                      .before = node.view,
-                      .after = node.view,
-                      .peer_view = other == nullptr ? nullptr : other->view,
-                      .sync = node.sync};
-    return matcher({view, &history_, &violation_, {slot}, changes_.size()});
-  }
-
-  // Returns the first match of the first matcher that has one, among the changes from `start` on
-  // that pass `filter`.
-  Result find_first(std::initializer_list<Matcher> matchers, const std::optional<Damage>& damage,
-                    const Candidate::Test& filter = {}, std::size_t start = 0) const {
-    for (const Matcher matcher : matchers) {
-      for (std::size_t i = start; i < changes_.size(); ++i) {
-        if (filter && !filter(changes_[i])) continue;
-        if (const Result result = match(matcher, i, damage)) return result;
-      }
-    }
+  // A merge explains damage to the slots that both clusters owned. Other damage, and an undone
+  // failover, may have a cause of its own.
+  OptionalMatch find_unrelated_to_merge(const Change& merge) const {
+    const auto is_unrelated = [&](const auto& c) { return !merge.affects(find_affected_slot(c)); };
+    if (violates(properties::kScriptAssertion))
+      return changes_.find_most_harmful({.only = is_unrelated});
+    const bool damages_other_slot = damage_ && !merge.affects(damage_->slot);
+    if (damages_other_slot || violates(properties::kNoUndoneFailover)) return find_for_property();
     return {};
   }
 
-  // Returns the first match of the last change that has one and passes `filter`.
-  Result find_last(std::initializer_list<Matcher> matchers, const Damage& damage,
-                   const Candidate::Test& filter = {}) const {
-    for (std::size_t i = changes_.size(); i-- > 0;) {
-      if (filter && !filter(changes_[i])) continue;
-      for (const Matcher matcher : matchers) {
-        if (const Result result = match(matcher, i, damage)) return result;
-      }
-    }
-    return {};
-  }
-
-  Result find_harmful_change_since(std::size_t start, const Damage& damage) const {
-    return find_first({match_known_failure, match_risk}, damage, /*filter=*/{}, start);
-  }
-
-  // Skips refused commands, which find_for_stalled_progress() tries as a last resort.
-  Result find_symptom(const Damage& damage) const {
-    return find_last({match_symptom}, damage,
-                     [](const Change& change) { return change.kind != Kind::refusal; });
-  }
-
-  // Returns the first match among the final views of the running nodes, with `owner` as the peer.
-  Result find_in_views(Matcher matcher, const Node* owner, protocol::Slot slot) const {
-    if (owner == nullptr) return {};
-    for (const Node* node : running_) {
-      if (const Result result = match_view(matcher, *node, owner->name, slot)) return result;
-    }
-    return {};
-  }
-
-  // Two clusters that both owned `shared_slots` have merged, which explains damage to those slots.
-  // For other damage, and for an undone failover, the merge is reported only if nothing else is.
-  Result find_after_merge(const protocol::SlotRanges& shared_slots) const {
-    const bool damages_other_slot = damage_ && !contains_slot(shared_slots, damage_->slot);
-    Result other;
-    if (violates(properties::kScriptAssertion)) {
-      other = find_any_damage(/*ignored=*/shared_slots);
-    } else if (violates(properties::kNoUndoneFailover) || damages_other_slot) {
-      other = find_for_property();
-    }
-    return other ? other : find_first({match_cluster_merge}, kSlotOfChange);
-  }
-
-  Result find_for_property() const {
-    if (violates(properties::kTopologyRepliesAgree)) return find_for_topology_reply();
-    if (violates(properties::kFailuresDetected)) return find_for_failure_flag();
+  OptionalMatch find_for_property() const {
+    if (violates(properties::kTopologyRepliesAgree))
+      return views_.test_if_running(match_wrong_topology_reply, first_node());
+    if (violates(properties::kFailuresDetected)) return views_.find_wrong_fail_flag();
     if (violates(properties::kValidElections)) return find_for_election();
     if (violates(properties::kNoUndoneFailover)) return find_for_undone_failover();
-    if (violates(properties::kNoOpenSlots) || violates(properties::kMigrationPeersAreMasters)) {
-      return find_for_open_slot();
-    }
-    if (violates(properties::kReplicasHaveMaster) && violation_.nodes.size() == 2) {
-      return find_for_masterless_replica();  // The two nodes are the replica and its master.
-    }
-    if (!damage_ && history_.is_complete()) return find_for_stalled_progress();
-    return find_for_damage();
+    if (violates(properties::kNoOpenSlots) || violates(properties::kMigrationPeersAreMasters))
+      return damage_ ? views_.find_open_slot(damage_->slot) : std::nullopt;
+    if (violates(properties::kReplicasHaveMaster) && violation_.nodes.size() == 2)
+      return find_for_replica(*first_node(), /*master=*/violation_.nodes[1]);
+    if (violates(properties::kScriptAssertion)) return find_for_assertion();
+    if (damage_)
+      return damage_->key.empty() ? find_for_slot(damage_->slot) : find_for_key(*damage_);
+    // The model names the slot whenever one is damaged. On binaries, it may be unknown.
+    return history_.is_complete() ? find_for_stalled_progress() : find_any_damage();
   }
 
-  Result find_for_masterless_replica() const {
-    const Node& replica = *history_.find_node(violation_.nodes[0]);
-    const Result result =
-        replica.view ? match_view(match_demoted_master, replica, violation_.nodes[1]) : Result();
-    return result ? result : find_any_wrong_view();
+  OptionalMatch find_for_election() const {
+    const auto reuses_votes = [&](const Change& change) {
+      return change.reason == Reason::old_votes && change.node == violation_.nodes.at(0);
+    };
+    if (auto match = changes_.find_first(match_known_failure, {.only = reuses_votes})) return match;
+    return changes_.find_first(match_invalid_election);
   }
 
-  // Tries a rejected MIGRATE payload, then the damaged key, then its slot. If no slot is named, or
-  // only a script's assertion has failed, damage to any slot may be the cause.
-  Result find_for_damage() const {
-    const bool may_concern_key = !damage_ || !damage_->key.empty();
-    if (may_concern_key) {
-      if (const Result result = find_first({match_rejected_payload}, kSlotOfChange)) return result;
-    }
-    if (damage_ && !violates(properties::kScriptAssertion)) {
-      const Result result = damage_->key.empty() ? Result() : find_for_key(*damage_);
-      return result ? result : find_for_slot(damage_->slot);
-    }
-    if (const Result result = find_any_damage()) return result;
-    if (const Result result = find_any_wrong_view()) return result;
-    if (!violates(properties::kScriptAssertion)) return {};
-    return match_view(match_last_changes, history_.nodes().front());
+  // The violation names the old master, and then the promoted replica that returns its slots.
+  OptionalMatch find_for_undone_failover() const {
+    const auto returns_slots = [&](const Change& c) {
+      return c.kind == Kind::release && violation_.nodes == std::vector{c.new_owner(), c.node};
+    };
+    return changes_.find_first(match_known_failure, {.only = returns_slots});
   }
 
-  Result find_for_key(const Damage& damage) const {
-    Result result;
-    if (violates(properties::kNoKeyLoss) || violates(properties::kNoOrphanedKeys)) {
-      // The cause is the last change that put the key at risk; a deletion is only its effect.
-      result = find_last({match_known_failure, match_risk}, damage, [&](const Change& change) {
-        return change.kind != Kind::deletion && std::ranges::count(change.keys, damage.key) > 0;
-      });
-    } else if (damage.write) {  // A write is lost, so prefer the changes since its execution.
-      const auto start = std::ranges::find_if(changes_, [&](const Change& change) {
-        return change.time + kMaxReplyLatency >= damage.write->time;
-      });
-      result =
-          find_harmful_change_since(static_cast<std::size_t>(start - changes_.begin()), damage);
-    }
-    if (!result) result = find_harmful_change_since(0, damage);
-    if (!result && history_.is_complete()) result = find_symptom(damage);
-    return result;
+  OptionalMatch find_for_replica(const Node& replica, const std::string& master) const {
+    auto match = replica.view ? views_.test(match_demoted_master, replica, master) : std::nullopt;
+    return match ? match : views_.find_any_wrong_entry();
   }
 
-  // Prefers recent evidence: the final views and the changes since the last claim, then older
-  // changes, and last an owner that was forgotten or has changed its ID.
-  Result find_for_slot(protocol::Slot slot) const {
-    const Node* const claimant = find_claimant(history_, slot);
-    if (const Result result = find_for_final_owner(slot)) return result;
-    // A claim gives the slot an owner, so the cause is unlikely to precede the last claim.
-    std::size_t last_claim = 0;
-    for (std::size_t i = 0; i < changes_.size(); ++i) {
-      if (changes_[i].takes_slot(slot)) last_claim = i;
-    }
-    Result result = find_harmful_change_since(last_claim, {slot});
-    if (!result) result = find_in_views(match_outranked_owner, claimant, slot);
-    if (!result && history_.is_complete()) {
-      result = find_in_views(match_late_claim, claimant, slot);
-      if (!result) result = find_symptom({slot});
-    }
-    if (!result) result = find_harmful_change_since(0, {slot});
-    if (!result) result = find_last({match_new_id}, {slot});
-    for (const Node* owner : running_) {
-      if (!result && is_claimed(owner->view, slot))
-        result = find_in_views(match_forgotten_owner, owner, slot);
-    }
-    if (!result && history_.is_complete()) result = find_for_stalled_progress();
-    return result;
+  OptionalMatch find_any_damage() const {
+    if (auto match = changes_.find_first(match_rejected_payload)) return match;
+    if (auto match = changes_.find_most_harmful({})) return match;
+    return views_.find_any_wrong_entry();
   }
 
-  // Finds a node that does not list the slot under its claimant. If no running node claims the
-  // slot, finds a replica that has not replaced the failed owner.
-  Result find_for_final_owner(protocol::Slot slot) const {
-    const Node* const claimant = find_claimant(history_, slot);
-    const std::string owner = claimant == nullptr ? "" : claimant->name;
-    for (const Node* node : running_) {
-      if (const Result result = match_view(match_wrong_owner, *node, owner, slot)) return result;
-      const protocol::NodeLine* const listed = node->view->find_owner(slot);
-      const bool agrees = listed != nullptr && history_.find_name(listed->id) == owner;
-      const bool should_know_owner = claimant != nullptr && node->cluster == claimant->cluster;
-      if (agrees || !should_know_owner) continue;
-      if (const Result result = match_view(match_old_address, *node, owner, slot)) return result;
-    }
-    return claimant == nullptr ? find_missing_failover(slot) : Result();
+  OptionalMatch find_for_key(const Damage& damage) const {
+    if (auto match = changes_.find_first(match_rejected_payload)) return match;
+    if (auto match = find_recent_loss(damage)) return match;
+    if (auto match = changes_.find_most_harmful({damage})) return match;
+    if (auto match = changes_.find_symptom(damage)) return match;
+    return find_for_slot(damage.slot);
   }
 
-  Result find_missing_failover(protocol::Slot slot) const {
-    for (const Node* replica : running_) {
-      const protocol::NodeLine* const line =
-          replica->view->find_node(replica->view->myself().master_id);
-      if (line == nullptr) continue;
-      const std::string name = history_.find_name(line->id);
-      const Node* const master = history_.find_node(name);
-      const bool is_owner = contains_slot(line->slots, slot) ||
-                            (history_.is_complete() && master && is_claimed(master->view, slot));
-      if (is_owner && std::ranges::count(running_, master) == 0) {
-        return match_view(match_missing_failover, *replica, name, slot);
-      }
-    }
-    return {};
+  // For a lost key, finds the last change that loses it. For a lost write, finds one since then.
+  OptionalMatch find_recent_loss(const Damage& damage) const {
+    const auto loses_key = [&](const Change& change) {  // A deletion is only the effect.
+      return change.kind != Kind::deletion && std::ranges::count(change.lost_keys, damage.key) > 0;
+    };
+    if (violates(properties::kNoKeyLoss) || violates(properties::kNoOrphanedKeys))
+      return changes_.find_last(match_harmful, {.damage = damage, .only = loses_key});
+    const auto follows_write = [&](const Change& change) {
+      return damage.write && change.time + kMaxReplyLatency >= damage.write->time;
+    };
+    return changes_.find_most_harmful({.damage = damage, .only = follows_write});
   }
 
-  // Finds a harmful change to any slot or key, except to those of the `ignored` slots.
-  Result find_any_damage(const protocol::SlotRanges& ignored = {}) const {
-    return find_first({match_known_failure, match_risk}, kSlotOfChange, [&](const Change& change) {
-      return !contains_slot(ignored, find_affected_slot(change));
-    });
+  OptionalMatch find_for_slot(protocol::Slot slot) const {
+    if (auto match = find_since_last_claim(slot)) return match;
+    if (auto match = changes_.find_symptom(Damage{slot})) return match;
+    if (auto match = changes_.find_most_harmful({Damage{slot}})) return match;
+    // Nothing has happened to the slot itself, so look at its owner, and then at the procedure.
+    if (auto match = changes_.find_last(match_new_id, {Damage{slot}})) return match;
+    if (auto match = views_.find_forgotten_owner(slot)) return match;
+    return find_for_stalled_progress();
   }
 
-  Result find_any_wrong_view() const {
-    for (const Node* node : running_) {
-      for (const protocol::NodeLine& line : node->view->nodes) {
-        Result result = match_view(match_old_address, *node, history_.find_name(line.id));
-        if (!result && !line.slots.empty()) result = find_for_final_owner(line.slots.front().first);
-        if (result) return result;
-      }
+  // A claim gives the slot an owner, so the cause most likely lies in what follows the last claim.
+  OptionalMatch find_since_last_claim(protocol::Slot slot) const {
+    if (auto match = views_.find_wrong_owner(slot)) return match;
+    ChangeQuery recent{.damage = Damage{slot}};
+    for (std::size_t i = 0; i < history_.changes().size(); ++i) {
+      if (history_.changes()[i].takes_slot(slot)) recent.since = i;
     }
-    return {};
+    if (auto match = changes_.find_most_harmful(recent)) return match;
+    const Node* const claimant = find_final_claimant(history_, slot);
+    if (auto match = views_.test_all(match_outranked_owner, claimant, slot)) return match;
+    return views_.test_all(match_late_claim, claimant, slot);
   }
 
   // Finds why a procedure or a client does not finish. The earliest kind in the list is preferred.
-  Result find_for_stalled_progress() const {
-    for (const Kind kind : {Kind::block, Kind::redirection, Kind::crash, Kind::refusal}) {
+  OptionalMatch find_for_stalled_progress() const {
+    for (const Kind kind : {Kind::blocked_migrate, Kind::redirection, Kind::crash, Kind::refusal}) {
       if (kind == Kind::crash && !violates(properties::kProcedureTerminates)) continue;
-      const auto has_kind = [&](const Change& change) { return change.kind == kind; };
-      const auto matchers = {match_known_failure, match_risk, match_symptom};
-      if (const Result result = find_first(matchers, kSlotOfChange, has_kind)) return result;
+      const ChangeQuery query{.only = [&](const Change& change) { return change.kind == kind; }};
+      if (auto match = changes_.find_most_harmful(query)) return match;
+      if (auto match = changes_.find_first(match_symptom, query)) return match;
     }
     return {};
   }
 
-  Result find_other_redirection(const Change& first) const {
-    return find_first({match_symptom}, kSlotOfChange, [&](const Change& change) {
-      return change.kind == Kind::redirection &&
-             (change.node != first.node || change.args != first.args);
-    });
+  OptionalMatch find_other_redirection(const Change& first) const {
+    const auto is_other = [&](const Change& c) {
+      return c.kind == Kind::redirection &&
+             (c.node != first.node || c.error_code != first.error_code);
+    };
+    return changes_.find_first(match_symptom, {.only = is_other});
   }
 
-  Result find_for_undone_failover() const {
-    return find_first({match_known_failure}, kSlotOfChange, [&](const Change& change) {
-      return change.kind == Kind::release &&
-             violation_.nodes == std::vector{change.peer, change.node};
-    });
+  // Where no mechanism is known, these two report the last changes instead, with "" as the title.
+  OptionalMatch find_for_assertion() const {
+    if (auto match = find_any_damage()) return match;
+    const std::string list = list_last_changes(history_);
+    if (!list.empty()) return Match{"", "The last changes in the cluster are: " + list + "."};
+    return Match{"", "No role, config epoch or slot owner has changed in this run."};
   }
 
-  Result find_for_election() const {
-    const Result reused_votes =
-        find_first({match_known_failure}, kSlotOfChange, [&](const Change& change) {
-          return change.reason == Change::Reason::old_votes &&
-                 change.node == violation_.nodes.at(0);
-        });
-    return reused_votes ? reused_votes : find_first({match_invalid_election}, kSlotOfChange);
-  }
-
-  Result find_for_open_slot() const {
-    if (!damage_) return {};
-    for (const Node* node : running_) {
-      if (!violation_.nodes.empty() && violation_.nodes[0] != node->name) continue;
-      const protocol::NodeLine& myself = node->view->myself();
-      for (const auto* slots : {&myself.importing, &myself.migrating}) {
-        const auto open = std::ranges::find(*slots, damage_->slot, &protocol::OpenSlot::slot);
-        if (open == slots->end()) continue;
-        return match_view(match_open_slot, *node, history_.find_name(open->id), open->slot);
-      }
-    }
-    return {};
-  }
-
-  // Tries the view as a whole, and then each pair of an owner and another node in it.
-  Result find_for_topology_reply() const {
-    const Node* const node = history_.find_node(violation_.nodes.at(0));
-    if (std::ranges::count(running_, node) == 0) return {};
-    if (const Result result = match_view(match_topology_reply, *node)) return result;
-    for (const protocol::NodeLine& owner : node->view->nodes) {
-      if (owner.slots.empty()) continue;
-      for (const protocol::NodeLine& other : node->view->nodes) {
-        const Result result = match_view(match_topology_reply, *node, history_.find_name(other.id),
-                                         owner.slots.front().first);
-        if (result) return result;
-      }
-    }
-    return {};
-  }
-
-  Result find_for_failure_flag() const {
-    for (const Node* node : running_) {
-      for (const protocol::NodeLine& line : node->view->nodes) {
-        for (const Matcher matcher : {match_old_address, match_failure_flag}) {
-          if (const Result result = match_view(matcher, *node, history_.find_name(line.id)))
-            return result;
-        }
-      }
-    }
-    return {};
+  OptionalMatch find_for_failed_server() const {
+    const std::string list = list_last_changes(history_, first_node());
+    return list.empty() ? OptionalMatch() : Match{"", "Just before, " + list + "."};
   }
 
   const History& history_;
-  const std::vector<Change>& changes_;
   const properties::Violation& violation_;
   const std::optional<Damage> damage_;  // unset if the violation has no tracked key and no slot
-  const std::vector<const Node*> running_;
+  const ChangeSearch changes_;
+  const ViewSearch views_;
 };
 
 }  // namespace
 
-Explanation explain(const History& history, const properties::Violation& violation) {
+OptionalMatch explain(const History& history, const properties::Violation& violation) {
   const MechanismFinder finder(history, violation);
-  const std::optional<Match> main = finder.find();
-  if (!main) return {};
-  const auto context = finder.find_context(*main);
-  std::multimap<std::size_t, std::string> sentences = {{main->index, main->text}};
-  sentences.insert(context.begin(), context.end());
-  std::string text;
-  for (const auto& [index, sentence] : sentences) text += (text.empty() ? "" : " ") + sentence;
-  return {main->mechanism, text};
+  OptionalMatch match = finder.find();
+  if (!match) return {};
+  std::vector<std::string> sentences;
+  for (const auto& [index, sentence] : finder.add_context(*match)) sentences.push_back(sentence);
+  match->text = join_with_spaces(sentences);
+  return match;
 }
 
 }  // namespace slotlab::cause

@@ -25,29 +25,28 @@ std::string describe_ranges(const protocol::SlotRanges& slots) {
   return slots.size() > kMaxRanges ? text + " and more" : text;
 }
 
-const char* describe_reason(Change::Reason reason) {
-  using enum Change::Reason;
-  static const std::map<Change::Reason, const char*> kTexts = {
-      {election, " (automatic failover)"},
-      {manual, " (manual failover)"},
-      {forced, " (forced failover)"},
-      {takeover, " (takeover)"},
-      {old_votes, " (without a new election)"},
-      {import, " (end of an import)"},
-      {atomic, " (atomic migration)"},
-      {collision, " (epoch collision)"},
-      {fix, " (during fix)"},
-      {power_loss, " (not synced to disk)"}};
+const char* describe_reason(Reason reason) {
+  using enum Reason;
+  static const std::map<Reason, const char*> kTexts = {{election, " (automatic failover)"},
+                                                       {manual, " (manual failover)"},
+                                                       {forced, " (forced failover)"},
+                                                       {takeover, " (takeover)"},
+                                                       {old_votes, " (without a new election)"},
+                                                       {import, " (end of an import)"},
+                                                       {atomic, " (atomic migration)"},
+                                                       {collision, " (epoch collision)"},
+                                                       {fix, " (during fix)"},
+                                                       {power_loss, " (not synced to disk)"}};
   return kTexts.contains(reason) ? kTexts.at(reason) : "";
 }
 
-const char* find_action_pattern(Change::Kind kind) {
-  using enum Change::Kind;
-  static const std::map<Change::Kind, const char*> kTexts = {
+const char* find_action_pattern(Kind kind) {
+  using enum Kind;
+  static const std::map<Kind, const char*> kTexts = {
       {promotion, "replaces {peer} as the master of {slots}, with config epoch {epoch}"},
       {detachment, "becomes an empty master"},
       {follow, "becomes a replica of {peer}"},
-      {epoch, "changes its config epoch from {old_epoch} to {epoch}"},
+      {new_epoch, "changes its config epoch from {old_epoch} to {epoch}"},
       {gain, "takes {slots}{from_peer}"},
       {release, "gives up {slots}{to_peer}"},
       {import, "imports {slots} from {peer}"},
@@ -65,23 +64,24 @@ const char* find_action_pattern(Change::Kind kind) {
 
 }  // namespace
 
-std::string Change::name_command() const { return printable(abbreviate_command(args)); }
+std::string Change::name_command() const { return printable(abbreviate_command(command)); }
 
 bool Change::takes_slot(protocol::Slot slot) const {
-  return (kind == Kind::gain || kind == Kind::promotion) && contains_slot(slots, slot);
+  return (kind == Kind::gain || kind == Kind::promotion) && affects(slot);
 }
 
 bool Change::is_setslot(protocol::Slot slot) const {
-  if (args.size() < 4) return false;  // CLUSTER SETSLOT <slot> <action>
-  return equals_ignore_case(args[1], "SETSLOT") && protocol::parse_slot(args[2]) == slot;
+  if (command.size() < 4) return false;  // CLUSTER SETSLOT <slot> <action>
+  return equals_ignore_case(command[1], "SETSLOT") && protocol::parse_slot(command[2]) == slot;
 }
 
 std::string describe_change(const Change& change) {
-  if (!change.text.empty()) return change.node + " logs: " + change.text;
+  if (!change.log_line.empty()) return change.node + " logs: " + change.log_line;
   const char* const action = find_action_pattern(change.kind);
   if (action == nullptr) return {};
-  std::string keys = change.keys.empty() ? "" : change.keys.front();
-  if (change.keys.size() > 1) keys += " and " + format_count(change.keys.size() - 1, "other key");
+  std::string keys = change.lost_keys.empty() ? "" : change.lost_keys.front();
+  if (change.lost_keys.size() > 1)
+    keys += " and " + format_count(change.lost_keys.size() - 1, "other key");
   const auto epoch_of = [](const SharedView& view) { return view ? view->myself().epoch : 0; };
   const std::string text = fmt::format(
       fmt::runtime(action), fmt::arg("peer", change.peer), fmt::arg("keys", keys),

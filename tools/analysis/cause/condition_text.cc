@@ -159,9 +159,8 @@ std::string describe_other_migration(const RunHistory& history, std::size_t firs
   for (std::size_t position = 1; setting && position <= history.size(); ++position) {
     const auto op = history.find_operator(position);
     if ((op != first && op != second) || op == setting->op) continue;
-    for (std::size_t i = 0; i < roles.slots.count(); ++i) {
-      const auto other =
-          parse_migration_command(history, position, static_cast<protocol::SlotClass>(i));
+    for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
+      const auto other = parse_migration_command(history, position, slot);
       if (!other) continue;
       std::string subject = properties::format_slot_class(roles, other->slot);
       if (other->slot == setting->slot) subject = "the slot also";

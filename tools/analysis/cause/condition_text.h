@@ -8,6 +8,7 @@
 #include <string>
 
 #include "models/protocol/rules.h"
+#include "tools/analysis/cause/prompt_replay.h"
 #include "tools/analysis/cause/run_history.h"
 
 namespace slotlab {
@@ -43,8 +44,22 @@ std::string describe_versions(const RunHistory& history);
 // For example "C starts with a view in which B owns slot 7".
 std::string describe_initial_views(const RunHistory& history);
 
+// For example "B crashes permanently". REQUIRES: the event injects a fault.
+std::string describe_fault(const RunHistory& history, std::size_t position);
+
+// For example "gossip from B is delayed". REQUIRES: `delays` is not empty.
+std::string summarize_delays(const RunHistory& history, const std::vector<Delay>& delays);
+
 // Removes the marks from `text`. The first mention of each node gets its initial role, as in "B's
 // replica B1" or "the third master C", except for the source and destination of the migration.
 std::string introduce_nodes(const RunHistory& history, const std::string& text);
+
+// The last two phrases have no marks.
+// For example "gossip from B to A and C, until B crashes"; one for each kind of delay and sender.
+std::vector<std::string> describe_delays(const RunHistory& history,
+                                         const std::vector<Delay>& delays);
+
+// For example "B takes slot 7 (step 4)".
+std::string describe_event(const RunHistory& history, std::size_t position);
 
 }  // namespace slotlab

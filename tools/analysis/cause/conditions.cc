@@ -2,8 +2,8 @@
 // run. If the violation is then gone, that circumstance is a condition of it. For example, if slot
 // 7 keeps its owner in a replay without B's crash, "B crashes after step 4" is a condition.
 // A position is the number of an event, from 1; `op` is an index of the scenario's operators.
-#include "tools/analysis/cause/conditions.h"
-
+// A test that returns a bool returns whether the violation was gone. Only the `run_.length` events
+// of the counterexample are replayed; `history_` continues beyond them until the cluster settles.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,9 +13,8 @@
 
 #include "models/protocol/rules.h"
 #include "models/scenario/involvement.h"
-#include "sim/base/text.h"
 #include "tools/analysis/cause/condition_text.h"
-#include "tools/analysis/cause/fault_text.h"
+#include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/check/event_clause.h"
 
@@ -52,9 +51,8 @@ struct Hypothesis {
 class ConditionFinder {
  public:
   ConditionFinder(const ExaminedRun& run, const sim::Budget& budget)
-      : run_(run), budget_(budget), scenario_(*history_.target().scenario) {
+      : run_(run), history_(run.history), budget_(budget), scenario_(*history_.target().scenario) {
     scenario_.dialects = {{history_.target().dialect, {}}};  // The file may list several.
-    scenario_.expects.clear();
   }
 
   Conditions find() {
@@ -75,7 +73,7 @@ class ConditionFinder {
     if (!test_client_policies()) test_client_requests();
     test_faults();
     if (confirmed_.empty() && conditions_.rules.empty()) test_last_command();
-    if (confirmed_.empty() && history_.run().first_violation == 0)
+    if (confirmed_.empty() && history_.result().first_violation == 0)
       confirmed_.push_back({"the scenario starts in this state"});
     select_clauses();
     return std::move(conditions_);
@@ -109,19 +107,20 @@ class ConditionFinder {
 
   bool test_changed_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
     Hypothesis flaw{change.difference, change.line, change.advice, position};
+    // The table shows where a plan ends, and the cause already begins "In an atomic migration".
     flaw.is_implied = change.is_unfinished || starts_atomic_migration(history_, position);
     if (!flaw.advice.empty() && scenario_.operators.size() > 1)
       flaw.advice.insert(0, "in " + scenario_.operators[op].name.value + ", ");
     return test(flaw, {.scenario = change_plan(scenario_, op, change),
                        .changed_operator = op,
-                       .step_positions = change.positions});
+                       .new_phases = change.new_phases});
   }
 
-  // Returns true if the violation is gone once the operators finish their procedures.
   bool test_unfinished_procedure() {
-    const auto op = history_.find_unfinished_operator(run_.events);
+    const auto op = history_.find_unfinished_operator(run_.length);
+    // A tool plans its steps as it goes, so it can have more to do, but no next step to name.
     if (!op) return is_gone_after({.finishes_procedures = true});
-    return test({"the operator never sends " + describe_next_step(history_, run_.events, *op)},
+    return test({"the operator never sends " + describe_next_step(history_, run_.length, *op)},
                 {.finishes_procedures = true});
   }
 
@@ -151,10 +150,10 @@ class ConditionFinder {
     }
     if (tied.empty()) return;
     scenario::Scenario distinct = scenario_;
-    protocol::Epoch next = 1;
-    for (const auto& [epoch, node] : masters) {
-      next = std::max(next, epoch);
-      distinct.nodes[node].epoch = Sourced<protocol::Epoch>{next++, {}};
+    protocol::Epoch previous = 0;
+    for (const auto& [epoch, node] : masters) {  // Raise each epoch above the previous one.
+      previous = std::max(previous + 1, epoch);
+      distinct.nodes[node].epoch = Sourced<protocol::Epoch>{previous, {}};
     }
     const char* what = shared_epochs.size() == 1 ? "the same config epoch" : "shared config epochs";
     test({.text = join_with_and(tied) + " start with " + what,
@@ -163,27 +162,31 @@ class ConditionFinder {
          {.scenario = distinct});
   }
 
-  // Tests each protocol rule that the scenario or its dialect sets differently from the release.
+  // Tests each protocol rule that differs from the release. A rule is set by the dialect, as in
+  // "redis-7.0-bump-on-import", unless the scenario has a setting that overrides it.
   void test_rules() {
     const std::string& name = history_.target().dialect;
-    const auto actual = protocol::find_dialect(name);  // such as "redis-7.0-bump-on-import"
-    const auto release = protocol::find_dialect(protocol::strip_switches(name));  // "redis-7.0"
-    for (std::size_t i = 0; actual && release && i < protocol::kRuleCount; ++i) {
+    const auto dialect = protocol::find_dialect(name);
+    const auto release = protocol::find_dialect(protocol::strip_switches(name));
+    for (std::size_t i = 0; dialect && release && i < protocol::kRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
-      const auto setting = std::ranges::find_if(
-          scenario_.rules, [&](const scenario::RuleSetting& s) { return s.rule.value == rule; });
-      const bool is_set = setting != scenario_.rules.end();
-      const bool is_enabled = is_set ? setting->enabled : actual->has(rule);
-      if (is_enabled == release->has(rule)) continue;
-      scenario::Scenario other = scenario_;
-      std::erase_if(other.rules, [&](const auto& each) { return each.rule.value == rule; });
-      if (actual->has(rule) != release->has(rule)) {
-        other.dialects = {{actual->with(rule, release->has(rule)).name, {}}};
-      }
-      if (!is_gone_after({.scenario = other})) continue;
-      conditions_.rules.push_back(describe_rule(rule, !release->has(rule)));
-      if (is_set && conditions_.line == 0) conditions_.line = setting->rule.at.line;
+      test_rule(rule, *dialect, release->has(rule));
     }
+  }
+
+  void test_rule(protocol::Rule rule, const protocol::Dialect& dialect, bool is_in_release) {
+    const auto sets_rule = [&](const auto& each) { return each.rule.value == rule; };
+    const auto setting = std::ranges::find_if(scenario_.rules, sets_rule);
+    const bool is_set = setting != scenario_.rules.end();
+    const bool is_enabled = is_set ? setting->enabled : dialect.has(rule);
+    if (is_enabled == is_in_release) return;
+    scenario::Scenario as_released = scenario_;
+    std::erase_if(as_released.rules, sets_rule);
+    if (dialect.has(rule) != is_in_release)
+      as_released.dialects = {{dialect.with(rule, is_in_release).name, {}}};
+    if (!is_gone_after({.scenario = as_released})) return;
+    conditions_.rules.push_back(describe_rule(rule, is_enabled));
+    if (is_set && conditions_.line == 0) conditions_.line = setting->rule.at.line;
   }
 
   void test_versions() {
@@ -235,10 +238,9 @@ class ConditionFinder {
       }
       const std::size_t index = history_.event(position - 1).operators[*op].phase;
       const auto& command = scenario_.operators[*op].steps[index].send;  // unset for a move of keys
-      const auto is = [&](const char* name) {
-        return equals_ignore_case(command->args[0].text, name);
-      };
-      const bool only_reads = command && (scenario::is_query(*command) || is("WAIT") || is("INFO"));
+      const std::string name = history_.command_name(position);
+      const bool only_reads =
+          command && (scenario::is_query(*command) || name == "WAIT" || name == "INFO");
       if (!only_reads && seen.emplace(*op, index).second)
         steps.push_back({.op = *op, .index = index, .position = position});
     }
@@ -275,7 +277,7 @@ class ConditionFinder {
 
   std::set<std::size_t> find_actions_of(sim::ActorId actor) const {
     std::set<std::size_t> positions;
-    for (std::size_t position = 1; position <= run_.events; ++position) {
+    for (std::size_t position = 1; position <= run_.length; ++position) {
       const sim::Action action = history_.event(position).action;
       if (action.kind() == sim::ActionKind::step && action.actor() == actor) {
         positions.insert(position);
@@ -335,47 +337,50 @@ class ConditionFinder {
     if (scenario_.clients.sessions.empty() || scenario_.operators.empty()) return;
     const std::set<std::size_t> requests = find_actions_of(history_.roles().clients);
     if (requests.empty()) return;
-    const std::size_t last = std::min(*requests.rbegin(), history_.run().first_violation);
+    // The clause gives the time of the last request, or of the violation if that is earlier.
+    const std::size_t last = std::min(*requests.rbegin(), history_.result().first_violation);
     const std::string text =
         "a client sends a command" + describe_timing(history_, std::max<std::size_t>(last, 1));
     test({.text = text, .position = last, .is_implied = true}, {.omitted = requests});
   }
 
-  // Whether `delay` only holds back messages of a node that the fault at `position` then stops.
-  bool holds_last_messages(const Delay& delay, std::size_t position) const {
-    if (delay.kind == Delay::Kind::timers || delay.end > position) return false;
-    const std::size_t sender = sim::index(delay.from);  // Nodes are the first actors.
-    return sender < history_.node_count() && history_.state(position - 1, sender).is_live() &&
-           !history_.state(position, sender).is_live();
+  // Whether all delays only hold back messages of a node that the fault at `position` then stops.
+  bool cuts_off_delayed_messages(std::size_t position) const {
+    for (const Delay& delay : run_.delays) {
+      if (delay.kind == Delay::Kind::timers || delay.end > position) return false;
+      const std::size_t sender = sim::index(delay.from);  // Nodes are the first actors.
+      const bool stops_sender = sender < history_.node_count() &&
+                                history_.state(position - 1, sender).is_live() &&
+                                !history_.state(position, sender).is_live();
+      if (!stops_sender) return false;
+    }
+    return !run_.delays.empty();
   }
 
-  // Returns true if the fault is a condition and also accounts for all delays: they hold back only
-  // the last messages of a node that it stops, or only gossip in a permanent partition.
+  // Whether only gossip is delayed, and `fault` is a permanent partition, which implies that.
+  bool drops_delayed_gossip(const sim::FaultRule& fault) const {
+    const auto is_gossip = [](const Delay& delay) { return delay.kind == Delay::Kind::bus; };
+    return fault.kind == sim::FaultKind::partition && !fault.recovers &&
+           std::ranges::all_of(run_.delays, is_gossip);
+  }
+
   bool test_fault(std::size_t position) {
-    const RunHistory::Event& event = history_.event(position);
-    const sim::FaultRule& rule = history_.target().system->spec().faults[event.action.rule()];
-    bool cuts_off_messages = !run_.delays.empty();
-    bool drops_gossip = rule.kind == sim::FaultKind::partition && !rule.recovers;
-    for (const Delay& delay : run_.delays) {
-      if (!holds_last_messages(delay, position)) cuts_off_messages = false;
-      if (delay.kind != Delay::Kind::bus) drops_gossip = false;
-    }
-    std::string text = describe_fault(history_, event) + describe_timing(history_, position);
-    if (cuts_off_messages) text += ", before its last messages arrive";
-    const bool is_needed = test({.text = text, .position = position}, {.omitted = {position}});
-    return is_needed && (cuts_off_messages || drops_gossip);
+    std::string text = describe_fault(history_, position) + describe_timing(history_, position);
+    if (cuts_off_delayed_messages(position)) text += ", before its last messages arrive";
+    return test({.text = text, .position = position}, {.omitted = {position}});
   }
 
   void test_faults() {
     bool has_unexplained_delays = !run_.delays.empty();
-    for (std::size_t position = 1; position <= run_.events; ++position) {
+    for (std::size_t position = 1; position <= run_.length; ++position) {
       const RunHistory::Event& event = history_.event(position);
       if (event.action.kind() == sim::ActionKind::drop_reply) {
         const std::string reply = mention(event.label.to) + " to " + event.label.description;
         test({.text = "the reply of " + reply + " is lost", .position = position},
              {.omitted = {position}});
-      } else if (sim::is_fault(event.action.kind()) && test_fault(position)) {
-        has_unexplained_delays = false;
+      } else if (const auto* fault = history_.find_fault(position); fault && test_fault(position)) {
+        if (cuts_off_delayed_messages(position) || drops_delayed_gossip(*fault))
+          has_unexplained_delays = false;
       }
     }
     // The delays come last. They need no test: `run_.delays` has only those that the outcome needs.
@@ -395,7 +400,7 @@ class ConditionFinder {
   }
 
   const ExaminedRun& run_;
-  const RunHistory& history_ = run_.history;
+  const RunHistory& history_;
   const sim::Budget& budget_;
   scenario::Scenario scenario_;       // in the checked dialect
   bool finishes_procedures_ = false;  // whether every replay lets the operators finish

@@ -12,72 +12,75 @@ constexpr std::size_t kMaxInsertedCommands = 200;  // An operator may retry fore
 
 // Repeats the events of a run in the changed scenario, and skips those that are no longer possible.
 // A changed plan sends each command at the point of the run where the original plan sent it.
-// A position numbers the original events from 1; 0 is the initial state. An operator's phase is its
-// number of finished steps. catch_up() handles the pending messages and timers, except `delays_`.
 class CounterfactualReplay {
  public:
-  CounterfactualReplay(const ExaminedRun& original, Continuation& continuation,
+  // `executor` runs the changed scenario.
+  CounterfactualReplay(const ExaminedRun& original, Continuation& executor,
                        const Counterfactual& change)
-      : history_(original.history),
-        continuation_(continuation),
-        replay_(continuation),
-        delays_(original.delays),
-        change_(change) {}
+      : original_(original),
+        history_(original.history),
+        change_(change),
+        links_(executor.system()->spec().links),
+        replay_(executor) {}
 
-  sim::Run run(std::size_t events) {
-    for (std::size_t position = 1; position <= events; ++position) repeat_event(position);
-    for (std::size_t op = 0; op < history_.event(0).operators.size(); ++op)
-      finish_operator(op, events);
-    return replay_.run();
+  sim::Run run() {
+    for (; repeated_ < original_.length; ++repeated_) repeat_event(/*position=*/repeated_ + 1);
+    for (std::size_t op = 0; op < history_.roles().operators.size(); ++op) finish_operator(op);
+    return replay_.result();
   }
 
  private:
+  // Handles the messages, and the timers due before `next`, that the original does not delay.
+  void let_time_pass(sim::Action next = {}) {
+    replay_.run_pending(original_.delays, repeated_, next);
+  }
+
   void repeat_event(std::size_t position) {
-    const std::optional<sim::Action> action = translate_action(history_.event(position).action);
+    const std::optional<sim::Action> action = translate_action(position);
     if (!action) return;
-    replay_.catch_up(delays_, position - 1, *action);
+    let_time_pass(*action);  // also for an omitted event, so that the timing stays the same
     if (change_.omitted.contains(position)) return;
     const auto op = history_.find_operator(position);
-    if (op && has_changed_plan(*op)) {
-      follow_changed_plan(*op, position);
-    } else {
+    if (!op || !has_changed_plan(*op)) {
       replay_.try_take(*action);
+    } else if (send_added_steps(*op)) {
+      send_next_command(*op);
     }
   }
 
-  // After the last event, sends the added steps that precede the operator's next original step.
-  // With `finishes_procedures`, sends all remaining steps, unless one of its events was omitted.
-  void finish_operator(std::size_t op, std::size_t events) {
+  void finish_operator(std::size_t op) {
+    // If one of its commands was omitted, finishing the procedure would send it after all.
     const bool was_omitted = std::ranges::any_of(change_.omitted, [&](std::size_t position) {
       return history_.find_operator(position) == op;
     });
-    if (change_.finishes_procedures && !was_omitted) return advance(op, SIZE_MAX, events);
-    if (!has_changed_plan(op)) return;
-    const std::size_t phase = translate_phase(op, events);
-    if (phase != PlanChange::kDropped) advance(op, phase, events);
+    if (change_.finishes_procedures && !was_omitted) return advance_to_phase(op, SIZE_MAX);
+    if (has_changed_plan(op)) send_added_steps(op);
   }
 
-  // Maps the phase after an original event to the changed plan: 3 becomes 4 if an earlier step was
-  // added. Returns kDropped if the changed plan lacks the operator's next step.
-  std::size_t translate_phase(std::size_t op, std::size_t position) const {
-    return change_.step_positions[history_.event(position).operators[op].phase];
+  // Brings the operator to the step that is next at this point of the original run. Returns false
+  // if that step is dropped, cannot be reached, or has already finished with fewer commands.
+  bool send_added_steps(std::size_t op) {
+    const std::size_t phase = change_.new_phases[history_.event(repeated_).operators[op].phase];
+    if (phase == PlanChange::kDropped) return false;
+    advance_to_phase(op, phase);
+    return replay_.phase(actor(op)) == phase;
   }
 
   bool has_changed_plan(std::size_t op) const {
-    return op == change_.changed_operator && !change_.step_positions.empty();
+    return op == change_.changed_operator && !change_.new_phases.empty();
   }
 
-  // Maps a delivery to its link's index in the changed scenario; nullopt if that link is absent.
-  std::optional<sim::Action> translate_action(sim::Action action) const {
-    if (action.kind() != sim::ActionKind::deliver || !change_.scenario) return action;
-    const sim::LinkSpec& link = history_.target().system->spec().links[action.a()];
-    const std::vector<sim::LinkSpec>& links = continuation_.system()->spec().links;
-    const auto same = std::ranges::find_if(links, [&](const sim::LinkSpec& other) {
-      return other.from == link.from && other.to == link.to && other.stream == link.stream;
-    });
-    if (same == links.end()) return std::nullopt;
-    return sim::Action::make(sim::ActionKind::deliver,
-                             static_cast<std::uint32_t>(same - links.begin()));
+  // Returns the action of an original event. A delivery gets the index that its link has in the
+  // changed scenario, or is nullopt if that link is absent.
+  std::optional<sim::Action> translate_action(std::size_t position) const {
+    const sim::LinkSpec* const link = history_.find_link(position);
+    if (link == nullptr || !change_.scenario) return history_.event(position).action;
+    for (std::uint32_t i = 0; i < links_.size(); ++i) {
+      if (links_[i].from == link->from && links_[i].to == link->to &&
+          links_[i].stream == link->stream)
+        return sim::Action::make(sim::ActionKind::deliver, i);
+    }
+    return std::nullopt;
   }
 
   sim::ActorId actor(std::size_t op) const { return history_.roles().operators[op]; }
@@ -85,41 +88,32 @@ class CounterfactualReplay {
   bool send_next_command(std::size_t op) {  // If the operator is waiting, it times out or polls.
     using oper::Operator;
     const auto try_step = [&](sim::StepCode code) {
-      const auto id = static_cast<std::uint32_t>(sim::index(actor(op)));
-      return replay_.try_take(sim::Action::make(sim::ActionKind::step, id, code));
+      return replay_.try_take(sim::make_step_action(actor(op), code));
     };
     return try_step(Operator::kNextCommand) || try_step(Operator::kGiveUpWaiting) ||
            try_step(Operator::kPollDependency);
   }
 
-  // Runs the operator up to `phase`, with the delays in effect after the event at `position`.
-  void advance(std::size_t op, std::size_t phase, std::size_t position) {
+  void advance_to_phase(std::size_t op, std::size_t phase) {
     for (std::size_t i = 0; i < kMaxInsertedCommands && replay_.phase(actor(op)) < phase; ++i) {
       if (!send_next_command(op)) return;
-      replay_.catch_up(delays_, position, /*next=*/{});
+      let_time_pass();
     }
   }
 
-  // Replaces the operator's event at `position`: sends any steps added before it, then one command.
-  void follow_changed_plan(std::size_t op, std::size_t position) {
-    const std::size_t phase = translate_phase(op, position - 1);
-    if (phase == PlanChange::kDropped) return;
-    advance(op, phase, position - 1);
-    if (replay_.phase(actor(op)) == phase) send_next_command(op);
-  }
-
-  const RunHistory& history_;
-  Continuation& continuation_;  // the simulator of the changed scenario
-  PromptReplay replay_;
-  const std::vector<Delay>& delays_;
+  const ExaminedRun& original_;
+  const RunHistory& history_;  // of the original
   const Counterfactual& change_;
+  const std::vector<sim::LinkSpec>& links_;  // of the changed scenario
+  PromptReplay replay_;                      // the new run so far
+  std::size_t repeated_ = 0;                 // the number of original events that have been handled
 };
 
 // Whether an operator is refused that had no error in the original run. Such an operator ends
 // early, which avoids the violation without addressing its cause.
-bool has_new_refusal(const RunHistory& history, Continuation& continuation) {
+bool has_new_refusal(const RunHistory& history, const Continuation& final_state) {
   bool found = false;
-  continuation.visit([&](const auto& view) {
+  final_state.visit([&](const auto& view) {
     const std::vector<sim::ActorId>& operators = history.roles().operators;
     for (std::size_t op = 0; op < operators.size(); ++op) {
       const bool had_error = !history.event(history.size()).operators[op].error.empty();
@@ -143,6 +137,7 @@ std::optional<CheckTarget> make_changed_target(scenario::Scenario scenario) {
 
 bool is_gone_or_different(const Classification& outcome, const Classification& original) {
   if (!outcome.is_violation || outcome.severity < original.severity) return true;
+  // Other damage is another failure. But damage where there was none is no improvement.
   return outcome.severity == original.severity && original.damage &&
          outcome.damage != original.damage;
 }
@@ -175,10 +170,11 @@ bool removes_violation(const ExaminedRun& run, const Counterfactual& change) {
   const RunHistory& history = run.history;
   const auto replay = [&](Classifier& judge, std::size_t property) {
     CounterfactualReplay changed_run(run, judge.continuation(), change);
-    const Classification outcome = judge.evaluate(property, changed_run.run(run.events));
+    const Classification outcome = judge.evaluate(property, changed_run.run());
+    // evaluate() has left judge.continuation() in the final state of the changed run.
     const bool ends_early =
-        !change.step_positions.empty() && has_new_refusal(history, judge.continuation());
-    return !ends_early && is_gone_or_different(outcome, history.run());
+        !change.new_phases.empty() && has_new_refusal(history, judge.continuation());
+    return !ends_early && is_gone_or_different(outcome, history.result());
   };
   if (!change.scenario) return replay(run.classifier, run.property);
   const std::optional<CheckTarget> changed = make_changed_target(*change.scenario);

@@ -11,6 +11,7 @@
 #include "tools/analysis/cause/procedure_difference.h"
 #include "tools/analysis/cause/prompt_replay.h"
 #include "tools/analysis/cause/run_history.h"
+#include "tools/analysis/check/check.h"
 
 namespace slotlab {
 
@@ -19,18 +20,19 @@ struct ExaminedRun {
   const RunHistory& history;
   Classifier& classifier;  // of history.target()
   std::size_t property;    // the index of the violated property in that target
-  std::size_t events;      // the length of the counterexample; `history` continues until quiescence
+  std::size_t length;      // of the counterexample, in events; `history` continues until quiescence
   std::vector<Delay> delays;  // the late messages and timers that the violation needs
 };
 
 // How a replay differs from the original run. For example, {.omitted = {5}} leaves out event 5.
 struct Counterfactual {
   std::optional<scenario::Scenario> scenario = {};  // replaces the target's; has the same actors
-  // If `scenario` edits the steps of an operator: its index, and the new index of each old step.
+  // If `scenario` edits the steps of an operator: its index, and for each phase (number of
+  // finished steps) of its original plan, the matching phase of the new one.
   std::size_t changed_operator = 0;
-  std::vector<std::size_t> step_positions = {};  // see PlanChange::positions
-  std::set<std::size_t> omitted = {};            // positions of the events that do not happen
-  bool finishes_procedures = false;              // Operators then send their remaining steps.
+  std::vector<std::size_t> new_phases = {};
+  std::set<std::size_t> omitted = {};  // positions of the events that do not happen
+  bool finishes_procedures = false;    // Operators then send their remaining steps.
 };
 
 // Returns the scenario in which operator `op` has the plan of `change`.
@@ -40,5 +42,16 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
 // Replays `run` under `change`. Returns true if its violation is gone, milder or of another kind,
 // and no operator is refused that was not before.
 bool removes_violation(const ExaminedRun& run, const Counterfactual& change);
+
+// The circumstances without which a counterexample does not happen: "B crashes after step 4".
+struct Conditions {
+  std::vector<std::string> clauses;  // in the order of the run; names are marked (mention.h)
+  std::vector<std::string> rules;    // sentences on protocol rules that differ from the release
+  std::uint32_t line = 0;            // of the first condition that is in the scenario file, or 0
+  std::vector<ViolationSummary::Change> changes;  // advice on how to avoid the conditions
+};
+
+// Replays the run once for each circumstance. ERRORS: throws sim::BudgetExceeded.
+Conditions find_conditions(const ExaminedRun& run, const sim::Budget& budget);
 
 }  // namespace slotlab

@@ -1,11 +1,11 @@
-#include "tools/analysis/cause/fault_text.h"
-
+// Phrases for the faults and delays of a run.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
+#include <set>
 
-#include "sim/base/text.h"
+#include "tools/analysis/cause/condition_text.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/check/event_clause.h"
 
@@ -32,9 +32,10 @@ bool outlasts_detection(const RunHistory& history, const Delay& delay) {
 
 }  // namespace
 
-std::string describe_fault(const RunHistory& history, const RunHistory::Event& event) {
-  const sim::FaultRule& rule = history.target().system->spec().faults[event.action.rule()];
-  const std::string actor = mention(event.label.id.actor), &peer = event.label.id.peer;
+std::string describe_fault(const RunHistory& history, std::size_t position) {
+  const RunHistory::Event& event = history.event(position);
+  const sim::FaultRule& rule = *history.find_fault(position);
+  const std::string actor = mention(event.label.id.actor), peer = mention(event.label.id.peer);
   const std::string duration = rule.recovers ? "" : " permanently";
   if (rule.kind == sim::FaultKind::abort) return "the operator stops";
   if (rule.kind == sim::FaultKind::pause) return actor + " stalls";
@@ -44,12 +45,12 @@ std::string describe_fault(const RunHistory& history, const RunHistory::Event& e
   }
   if (rule.kind != sim::FaultKind::partition) return event.label.text();
   if (!rule.symmetric)  // only one direction is cut
-    return fmt::format("the link from {} to {} is partitioned{}", actor, mention(peer), duration);
-  const std::size_t nodes = history.node_count();
-  const std::size_t peers = split(peer, '+').size();  // `peer` is a list such as "B+C"
-  if (nodes > 2 && peers == nodes - 1) return actor + " is cut off" + duration;
-  return fmt::format("the links between {} and {} are partitioned{}", actor, mention(peer),
-                     duration);
+    return fmt::format("the link from {} to {} is partitioned{}", actor, peer, duration);
+  std::set<sim::ActorId> peers;
+  for (const auto& [from, to] : rule.target_pairs(/*target=*/event.action.b())) peers.insert(to);
+  if (peers.size() > 1 && peers.size() == history.node_count() - 1)
+    return actor + " is cut off" + duration;
+  return fmt::format("the links between {} and {} are partitioned{}", actor, peer, duration);
 }
 
 std::string summarize_delays(const RunHistory& history, const std::vector<Delay>& delays) {
@@ -72,7 +73,7 @@ std::string describe_event(const RunHistory& history, std::size_t position) {
   const sim::ActionKind kind = event.action.kind();
   // A milestone is an effect such as "B1 replaces B as master". The lowest kind matters most.
   const properties::Milestone* milestone = nullptr;
-  for (const properties::Milestone& each : history.run().milestones) {
+  for (const properties::Milestone& each : history.result().milestones) {
     if (each.event == position && (milestone == nullptr || each.kind < milestone->kind)) {
       milestone = &each;
     }

@@ -4,7 +4,7 @@
 //   a documented loss of data     the first violating state, such as "the key k is lost"
 //   a transient violation         that state, and "until A gets SETSLOT NODE"
 //   a lasting violation           the final state
-//   otherwise                     the outcome that the Classifier has found, in history.run()
+//   otherwise                     the outcome in history.result(), which the Classifier has found
 // A position is a number of events: 0 is the initial state, and history.size() the final one.
 // Damage is lasting harm, such as a lost key or an unowned slot. Its `documented_` kinds are risks
 // that Redis documents. has_row(property, NAME) tests which built-in property is being checked.
@@ -31,14 +31,14 @@ std::string describe_hang(const RunHistory& history) {
     }
   }
   const auto op = history.find_unfinished_operator(history.size());
-  if (!op) return format_outcome(history.run());
+  if (!op) return format_outcome(history.result());
   const std::string step = describe_next_step(history, history.size(), *op);  // has marked names
   return "the procedure never gets past " + resolve_mentions(step);
 }
 
 // Says what ends a transient violation, such as "A gets SETSLOT NODE", or returns "".
 std::string describe_recovery(const RunHistory& history) {
-  const std::size_t position = history.run().recovery.value_or(0);  // where the violation ends
+  const std::size_t position = history.result().recovery.value_or(0);  // where the violation ends
   if (position == 0 || position > history.size()) return {};
   const RunHistory::Event& event = history.event(position);
   for (std::size_t node = 0; node < history.node_count(); ++node) {
@@ -48,8 +48,7 @@ std::string describe_recovery(const RunHistory& history) {
   if (history.find_operator(position)) {
     return fmt::format("{} gets {}", event.label.to, history.command_name(position));
   }
-  const bool is_message = event.action.kind() == sim::ActionKind::deliver;
-  if (!is_message || !history.find_node(event.label.from)) return {};
+  if (!history.find_link(position) || !history.find_node(event.label.from)) return {};  // no gossip
   return fmt::format("{} hears from {}", event.label.to, event.label.from);
 }
 
@@ -71,7 +70,7 @@ std::string describe_violation_at(std::size_t position, const Classification& ru
 // Returns "VIOLATION until A gets SETSLOT NODE" for an invariant that fails only once, or else "".
 std::string describe_transient_state(const RunHistory& history, Classifier& classifier,
                                      const sim::Property& property) {
-  const Classification& run = history.run();
+  const Classification& run = history.result();
   const bool occurs_once = run.onset == run.first_violation;  // The last violation starts at onset.
   if (!occurs_once || property.modality != sim::Modality::always) return {};
   const std::string state = describe_violation_at(run.first_violation, run, classifier, property);
@@ -99,7 +98,7 @@ bool is_hang(const Classification& run, const sim::Property& property) {
 
 std::string make_headline(const RunHistory& history, Classifier& classifier,
                           const sim::Property& property) {
-  const Classification& run = history.run();
+  const Classification& run = history.result();
   if (is_hang(run, property)) return describe_hang(history);
   if (is_about_ownership(run, property) && !history.has_owner(history.size(), history.slot())) {
     const bool is_one_slot = history.roles().slots.size(history.slot()) == 1;

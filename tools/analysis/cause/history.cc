@@ -11,18 +11,21 @@
 namespace slotlab::cause {
 namespace {
 
-protocol::SlotRanges to_ranges(const std::vector<protocol::OpenSlot>& slots) {
-  protocol::SlotRanges ranges;
-  for (const protocol::OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
+using protocol::OpenSlot, protocol::SlotRanges;
+
+SlotRanges to_ranges(const std::vector<OpenSlot>& slots) {
+  SlotRanges ranges;
+  for (const OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
   return ranges;
 }
 
 // Splits slots by the ID of their owner in a view. Unassigned slots have the empty ID.
-std::map<std::string, protocol::SlotRanges> group_by_owner(protocol::SlotRanges slots,
-                                                           const properties::LocalView& view) {
-  std::map<std::string, protocol::SlotRanges> groups;
+std::map<std::string, SlotRanges> group_by_owner(SlotRanges slots,
+                                                 const properties::LocalView& view) {
+  std::map<std::string, SlotRanges> groups;
+  if (slots.empty()) return groups;
   for (const protocol::NodeLine& line : view.nodes) {
-    protocol::SlotRanges owned = intersect_ranges(slots, line.slots);
+    SlotRanges owned = intersect_ranges(slots, line.slots);
     if (owned.empty()) continue;
     slots = subtract_ranges(std::move(slots), owned);
     groups[line.id] = std::move(owned);
@@ -60,7 +63,7 @@ History::Node* History::find_mutable_node(const std::string& name) {
 }
 
 std::string History::find_name(const std::string& id) const {
-  return names_.contains(id) ? names_.at(id) : "";
+  return names_by_id_.contains(id) ? names_by_id_.at(id) : "";
 }
 
 std::optional<AcknowledgedWrite> History::find_write(const std::string& key,
@@ -69,10 +72,10 @@ std::optional<AcknowledgedWrite> History::find_write(const std::string& key,
   return write == writes_.end() ? std::nullopt : std::optional(write->second);
 }
 
-void History::add(const Node& node, Change change, const SharedView& before) {
+std::size_t History::add(const Node& node, Change change, const SharedView& before) {
   change.node = node.name;
   change.time = now();
-  change.sender = sender_;
+  change.sender = sender();
   change.before = before ? before : node.view;
   change.after = node.view;
   if (const Node* peer = find_node(change.peer)) {
@@ -82,6 +85,7 @@ void History::add(const Node& node, Change change, const SharedView& before) {
   change.shard = node.shard;
   change.sync = node.sync;
   changes_.push_back(std::move(change));
+  return changes_.size() - 1;
 }
 
 void History::record_request(const std::string& name, const protocol::Args& args,
@@ -95,17 +99,16 @@ void History::record_request(const std::string& name, const protocol::Args& args
       return is_flush || std::find(args.begin() + 1, args.end(), key) != args.end();
     });
   }
-  add(node, {.kind = Kind::request, .keys = deleted, .args = args, .text = std::move(step)});
-  if (is_cluster_command(args)) node.requests.push_back(to_upper(args[1]));
+  add(node,
+      {.kind = Kind::request, .lost_keys = deleted, .command = args, .step = std::move(step)});
+  if (is_cluster_command(args)) node.pending_subcommands.insert(to_upper(args[1]));
 }
 
 void History::record_reply(const std::string& name, const protocol::Args& args) {
   Node& node = *find_mutable_node(name);
   // Notes the deletion now, or a later change of the slots would be blamed for the missing keys.
   if (deletes_keys(args)) observe_keys(node, protocol::kEverySlot);
-  if (!is_cluster_command(args)) return;
-  const auto request = std::ranges::find(node.requests, to_upper(args[1]));
-  if (request != node.requests.end()) node.requests.erase(request);
+  if (is_cluster_command(args)) node.pending_subcommands.extract(to_upper(args[1]));  // only one
 }
 
 void History::record_write(const std::string& name, const std::string& key,
@@ -115,13 +118,13 @@ void History::record_write(const std::string& name, const std::string& key,
 }
 
 void History::record_start(Node& node) {
-  node.sync = Change::Sync::restarted;
-  add(node, {.kind = Kind::start});
+  node.sync = Sync::restarted;
+  add(node, {.kind = Kind::restart});
   observe_keys(node, protocol::kEverySlot, Reason::restart);
 }
 
 SharedView History::set_view(Node& node, SharedView view) {
-  names_[view->myself().id] = node.name;
+  names_by_id_[view->myself().id] = node.name;
   for (const protocol::NodeLine& line : view->nodes) {
     if (node.never_owned.empty() || line.slots.empty()) continue;
     node.never_owned = subtract_ranges(std::move(node.never_owned), line.slots);
@@ -130,189 +133,13 @@ SharedView History::set_view(Node& node, SharedView view) {
   return std::exchange(node.view, std::move(view));
 }
 
-void History::record_new_id(Node& node, const SharedView& before, const std::string& old_name) {
-  names_[before->myself().id] = old_name;  // Other views may still list the old ID.
-  node.shard = next_group_++;
+void History::record_new_id(Node& node, const SharedView& before, const std::string& old_id_name) {
+  names_by_id_[before->myself().id] = old_id_name;  // Other views may still list the old ID.
+  node.shard = make_group_id();
   add(node, {.kind = Kind::new_id, .slots = before->myself().slots}, before);
 }
 
-void History::record_differences(Node& node, const SharedView& before) {
-  if (before->myself().replica && node.view->myself().master) {
-    add_promotion(node, before);
-  } else {
-    const Reason reason_of_gain = add_gains(node, before);
-    add_epoch(node, before, reason_of_gain);
-  }
-  add_releases(node, before);
-  add_open_slots(node, before);
-  add_follow(node, before);
-  node.has_collision = node.has_atomic_import = false;
-}
-
-// Infers why the node's view has changed. `commands` are the CLUSTER subcommands that can cause it.
-Change::Reason History::find_reason(const Node& node,
-                                    std::initializer_list<const char*> commands) const {
-  if (node.reason) return *node.reason;
-  for (const char* command : commands) {
-    if (std::ranges::count(node.requests, command) > 0) return Reason::command;
-  }
-  return running_fixes_ > 0 ? Reason::fix : Reason::other;
-}
-
-void History::add_promotion(Node& node, const SharedView& before) {
-  const protocol::NodeLine& myself = node.view->myself();
-  const std::string master = find_name(before->myself().master_id);
-  const std::optional<Reason> failover = std::exchange(node.promotion, std::nullopt);
-  if (!failover && myself.slots.empty()) {  // no failover, as after CLUSTER RESET
-    add(node, {.kind = Kind::detachment, .peer = master}, before);
-    node.shard = next_group_++;
-  } else {
-    const Reason reason = failover.value_or(find_reason(node, {}));
-    add(node, {.kind = Kind::promotion, .peer = master, .slots = myself.slots, .reason = reason},
-        before);
-    if (Node* const old_master = find_mutable_node(master); old_master && old_master->view) {
-      // Finds the keys that only the old master has, in the slots that either node serves.
-      const protocol::NodeLine& old = old_master->view->myself();
-      protocol::SlotRanges slots = to_ranges(old.importing);
-      slots.insert(slots.end(), old.slots.begin(), old.slots.end());
-      slots.insert(slots.end(), myself.slots.begin(), myself.slots.end());
-      compare_keys(*old_master, &node, slots);
-    }
-  }
-  node.sync = Change::Sync::done;  // A master has nothing to sync.
-}
-
-// Records the slots that the node newly claims, and returns the reason of the last such change.
-Change::Reason History::add_gains(Node& node, const SharedView& before) {
-  const protocol::SlotRanges gained =
-      subtract_ranges(node.view->myself().slots, before->myself().slots);
-  Reason reason = Reason::other;
-  if (gained.empty()) return reason;
-  for (const auto& [id, slots] : group_by_owner(gained, *before)) {
-    const auto& importing = before->myself().importing;
-    const auto open = std::ranges::find(importing, slots.front().first, &protocol::OpenSlot::slot);
-    const std::string source = find_name(open == importing.end() ? id : open->id);
-    reason = find_reason(node, {"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE"});
-    if (open != importing.end() && reason != Reason::fix) reason = Reason::import;
-    if (node.has_atomic_import) reason = Reason::atomic;
-    add(node, {.kind = Kind::gain, .peer = source, .slots = slots, .reason = reason}, before);
-    observe_keys(node, slots);  // so that a later release can tell which keys it deletes
-  }
-  return reason;
-}
-
-// Records a master's new config epoch. `gain` is the result of add_gains(): if the node has also
-// taken a slot, it has bumped its epoch for the same reason. Later rules override earlier ones.
-void History::add_epoch(Node& node, const SharedView& before, Change::Reason gain) {
-  const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
-  if (!old.master || !myself.master || old.epoch == myself.epoch) return;
-  Reason reason = gain != Reason::other ? gain : find_reason(node, {"BUMPEPOCH"});
-  // A master can be demoted and promoted again between two observed views (saves of nodes.conf).
-  if (node.promotion) reason = *std::exchange(node.promotion, std::nullopt);
-  // Redis 8 logs a collision only at verbose level, so infer it if a master has the old epoch.
-  const auto has_old_epoch = [&](const protocol::NodeLine& line) {
-    return line.master && line.epoch == old.epoch;
-  };
-  if (reason == Reason::other && std::ranges::any_of(node.view->nodes, has_old_epoch)) {
-    reason = Reason::collision;
-  }
-  if (node.has_collision && gain == Reason::other) reason = Reason::collision;
-  add(node, {.kind = Kind::epoch, .reason = reason}, before);
-}
-
-void History::add_releases(Node& node, const SharedView& before) {
-  const protocol::SlotRanges lost =
-      subtract_ranges(before->myself().slots, node.view->myself().slots);
-  if (lost.empty()) return;
-  for (const auto& [id, slots] : group_by_owner(lost, *node.view)) {
-    const std::string owner = find_name(id);
-    Node* const peer = find_mutable_node(owner);
-    if (peer != nullptr) catch_up(*peer);  // records the peer's gain before this release
-    const Reason reason =
-        find_reason(node, {"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
-    add(node, {.kind = Kind::release, .peer = owner, .slots = slots, .reason = reason}, before);
-    compare_keys(node, peer, slots);
-  }
-}
-
-void History::add_open_slots(Node& node, const SharedView& before) {
-  const protocol::NodeLine &old = before->myself(), &myself = node.view->myself();
-  if (!myself.master) return;
-  const auto add_new = [&](Kind kind, const auto& was, const auto& is) {
-    for (const protocol::OpenSlot& open : is) {
-      if (std::ranges::count(was, open) > 0) continue;
-      add(node, {.kind = kind, .peer = find_name(open.id), .slots = to_ranges({open})}, before);
-    }
-  };
-  add_new(Kind::import, old.importing, myself.importing);
-  add_new(Kind::migration, old.migrating, myself.migrating);
-  for (const protocol::OpenSlot& open : old.importing) {
-    if (contains_slot(myself.importing, open.slot) || is_claimed(node.view, open.slot)) continue;
-    add_import_abort(node, before, open);
-  }
-  // On binaries, no aborted migration is recorded during `redis-cli --cluster fix`, which reopens
-  // and closes slots faster than they are observed.
-  const Reason reason = find_reason(node, {"SETSLOT"});
-  if (reason == Reason::fix && !is_complete()) return;
-  for (const protocol::OpenSlot& open : old.migrating) {
-    if (contains_slot(myself.migrating, open.slot) || !is_claimed(node.view, open.slot)) continue;
-    const protocol::SlotRanges slots = {{open.slot, open.slot}};
-    const std::string peer = find_name(open.id);
-    add(node, {.kind = Kind::migration_abort, .peer = peer, .slots = slots, .reason = reason},
-        before);
-    if (Node* const holder = find_mutable_node(peer)) compare_keys(*holder, &node, slots);
-  }
-}
-
-// Records that the node has stopped importing a slot without becoming its owner.
-void History::add_import_abort(Node& node, const SharedView& before,
-                               const protocol::OpenSlot& open) {
-  const protocol::SlotRanges slots = {{open.slot, open.slot}};
-  const std::string source = find_name(open.id);
-  const Reason reason = find_reason(node, {"SETSLOT"});
-  std::string assignee;  // the last argument of the node's latest SETSLOT for this slot
-  for (const Change& each : std::views::reverse(changes_)) {
-    if (each.node != node.name || !each.is_setslot(open.slot)) continue;
-    assignee = each.args.back();
-    break;
-  }
-  const bool was_assigned = reason == Reason::command && assignee == node.view->myself().id;
-  const protocol::NodeLine* const owner = node.view->find_owner(open.slot);
-  // After SETSLOT NODE for itself, a Valkey node can take the slot and lose it to the source again
-  // between two observed views. That is recorded as a gain and a release.
-  if (was_assigned && owner && owner->id == open.id) {
-    add(node, {.kind = Kind::gain, .peer = source, .slots = slots, .reason = Reason::import},
-        before);
-    add(node, {.kind = Kind::release, .peer = source, .slots = slots}, before);
-  } else {
-    add(node, {.kind = Kind::import_abort, .peer = source, .slots = slots, .reason = reason},
-        before);
-  }
-  compare_keys(node, find_mutable_node(source), slots);
-}
-
-// Records that the node replicates a new master. If that is in another shard, the full sync will
-// delete the keys that the node has imported, so the change lists them.
-void History::add_follow(Node& node, const SharedView& before) {
-  const std::string& id = node.view->myself().master_id;
-  if (id.empty() || id == before->myself().master_id) return;
-  const std::string name = find_name(id);
-  Node* const master = find_mutable_node(name);
-  const bool is_new_shard = master != nullptr && master->shard != node.shard;
-  const protocol::SlotRanges importing =
-      is_new_shard ? to_ranges(before->myself().importing) : protocol::SlotRanges{};
-  const Reason reason = find_reason(node, {"REPLICATE"});
-  add(node, {.kind = Kind::follow, .peer = name, .slots = importing, .reason = reason}, before);
-  if (is_new_shard) {
-    if (before->myself().master) compare_keys(node, master, importing);
-    node.shard = master->shard;
-    node.sync = Change::Sync::new_shard;
-  } else if (before->myself().master) {
-    node.sync = Change::Sync::demoted;
-  }
-}
-
-void History::observe_keys(Node& node, const protocol::SlotRanges& slots, Change::Reason reason) {
+void History::observe_keys(Node& node, const SlotRanges& slots, Reason reason) {
   std::vector<std::string> wanted, deleted;
   for (const std::string& key : keys()) {
     if (contains_slot(slots, protocol::key_slot(key))) wanted.push_back(key);
@@ -326,23 +153,212 @@ void History::observe_keys(Node& node, const protocol::SlotRanges& slots, Change
       deleted.push_back(key);
     }
   }
-  if (deleted.empty()) return;
-  const protocol::Slot slot = protocol::key_slot(deleted.front());
-  add(node, {.kind = Kind::deletion, .slots = {{slot, slot}}, .reason = reason, .keys = deleted});
+  if (!deleted.empty()) add(node, {.kind = Kind::deletion, .reason = reason, .lost_keys = deleted});
 }
 
-void History::compare_keys(Node& holder, Node* other, const protocol::SlotRanges& slots) {
-  const std::size_t index = changes_.size() - 1;  // observe_keys() may append further changes.
-  std::set<std::string> held = holder.keys;       // includes the keys that the change has deleted
-  observe_keys(holder, slots);
-  // A promotion deletes nothing on the old master, so only the keys that it has now count.
-  if (changes_[index].kind == Kind::promotion) held.clear();
-  if (other != nullptr) observe_keys(*other, slots);
-  held.insert(holder.keys.begin(), holder.keys.end());
-  for (const std::string& key : held) {
-    if (!contains_slot(slots, protocol::key_slot(key))) continue;
-    if (other == nullptr || !other->keys.contains(key)) changes_[index].keys.push_back(key);
+// Records the changes between two successive views of one node. For example, if B was importing
+// slot 7 and now claims it with a greater config epoch, these are a gain and a new epoch.
+class History::ViewComparer {
+ public:
+  ViewComparer(History& history, Node& node, const SharedView& before, const Evidence& evidence)
+      : history_(history), node_(node), before_(before), evidence_(evidence) {}
+
+  void record() {
+    if (old().replica && current().master) {
+      add_promotion();
+      node_.sync = Sync::done;  // A master has nothing to sync.
+    } else {
+      const Reason reason_of_gain = add_gains();
+      if (old().master && current().master && old().epoch != current().epoch)
+        add(Kind::new_epoch, /*peer=*/"", /*slots=*/{}, explain_new_epoch(reason_of_gain));
+    }
+    add_releases();
+    if (current().master) add_open_slots();
+    if (!current().master_id.empty() && current().master_id != old().master_id) add_follow();
   }
+
+ private:
+  // The node's own entry in each view.
+  const protocol::NodeLine& old() const { return before_->myself(); }
+  const protocol::NodeLine& current() const { return node_.view->myself(); }
+  Node* find_by_id(const std::string& id) {
+    return history_.find_mutable_node(history_.find_name(id));
+  }
+
+  // Appends a change of the node, and returns its index. `peer` is an ID.
+  std::size_t add(Kind kind, const std::string& peer, const SlotRanges& slots,
+                  Reason reason = Reason::other) {
+    return history_.add(node_, {kind, node_.name, history_.find_name(peer), slots, reason},
+                        before_);
+  }
+
+  // Infers the reason for a change that any of these CLUSTER subcommands can cause.
+  Reason infer_reason(std::initializer_list<const char*> subcommands = {}) const {
+    if (evidence_.reason) return *evidence_.reason;
+    for (const char* subcommand : subcommands) {
+      if (node_.pending_subcommands.contains(subcommand)) return Reason::command;
+    }
+    return history_.is_fix_running() ? Reason::fix : Reason::other;
+  }
+
+  // Adds to the lost keys of the change at `index` those of `keys` that are in `slots`, and that
+  // `server` lacks. That is the node which serves the slots from now on, or null.
+  void add_missing_keys(std::size_t index, const std::set<std::string>& keys,
+                        const SlotRanges& slots, Node* server) {
+    if (server != nullptr) history_.observe_keys(*server, slots);
+    std::vector<std::string>& lost = history_.changes_[index].lost_keys;
+    for (const std::string& key : keys) {
+      if (server != nullptr && server->keys.contains(key)) continue;
+      if (contains_slot(slots, protocol::key_slot(key))) lost.push_back(key);
+    }
+  }
+
+  // The same for the slots of the change, and the keys that `holder` has or has just deleted.
+  void set_lost_keys(std::size_t index, Node& holder, Node* server) {
+    const SlotRanges slots = history_.changes_[index].slots;
+    std::set<std::string> held = holder.keys;
+    history_.observe_keys(holder, slots);
+    held.insert(holder.keys.begin(), holder.keys.end());
+    add_missing_keys(index, held, slots, server);
+  }
+
+  void add_promotion() {
+    if (!evidence_.failover && current().slots.empty()) {  // no failover, as after CLUSTER RESET
+      add(Kind::detachment, old().master_id, /*slots=*/{});
+      node_.shard = history_.make_group_id();
+      return;
+    }
+    const Reason reason = evidence_.failover.value_or(infer_reason());
+    const std::size_t index = add(Kind::promotion, old().master_id, current().slots, reason);
+    Node* const master = find_by_id(old().master_id);
+    if (master == nullptr || !master->view) return;
+    // It loses the keys that only the old master has, in the slots that either node serves.
+    SlotRanges slots = to_ranges(master->view->myself().importing);
+    std::ranges::copy(master->view->myself().slots, std::back_inserter(slots));
+    std::ranges::copy(current().slots, std::back_inserter(slots));
+    history_.observe_keys(*master, slots);
+    add_missing_keys(index, master->keys, slots, &node_);
+  }
+
+  // Records the slots that the node newly claims, and returns the reason of the last such change.
+  Reason add_gains() {
+    Reason reason = Reason::other;
+    const SlotRanges gained = subtract_ranges(current().slots, old().slots);
+    for (const auto& [owner, slots] : group_by_owner(gained, *before_)) {
+      // Slots that come from one owner at once have one cause, so the first stands for all.
+      const auto open = std::ranges::find(old().importing, slots[0].first, &OpenSlot::slot);
+      const bool was_importing = open != old().importing.end();
+      reason = explain_gain(was_importing);
+      add(Kind::gain, was_importing ? open->id : owner, slots, reason);
+      history_.observe_keys(node_, slots);  // so that a later release can tell which keys it loses
+    }
+    return reason;
+  }
+
+  Reason explain_gain(bool was_importing) const {
+    if (evidence_.has_atomic_import) return Reason::atomic;
+    const Reason reason = infer_reason({"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE"});
+    return was_importing && reason != Reason::fix ? Reason::import : reason;
+  }
+
+  Reason explain_new_epoch(Reason reason_of_gain) const {
+    const bool has_gain = reason_of_gain != Reason::other;
+    if (evidence_.has_collision && !has_gain) return Reason::collision;
+    // A master can be demoted and promoted again between two observed views (saves of nodes.conf).
+    if (evidence_.failover) return *evidence_.failover;
+    if (has_gain) return reason_of_gain;  // It has bumped its epoch in order to take a slot.
+    if (const Reason reason = infer_reason({"BUMPEPOCH"}); reason != Reason::other) return reason;
+    // Redis 8 logs a collision only at verbose level, so infer it if a master has the old epoch.
+    const auto is_tied = [&](const auto& line) { return line.master && line.epoch == old().epoch; };
+    return std::ranges::any_of(node_.view->nodes, is_tied) ? Reason::collision : Reason::other;
+  }
+
+  void add_releases() {
+    const SlotRanges lost = subtract_ranges(old().slots, current().slots);
+    for (const auto& [id, slots] : group_by_owner(lost, *node_.view)) {
+      Node* const owner = find_by_id(id);
+      if (owner != nullptr) history_.catch_up(*owner);  // records its gain before this release
+      const Reason reason =
+          infer_reason({"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
+      set_lost_keys(add(Kind::release, id, slots, reason), node_, owner);
+    }
+  }
+
+  // Records the slots that the node opens, and those that it closes without a change of owner.
+  void add_open_slots() {
+    for (const OpenSlot& open : current().importing) {
+      if (!std::ranges::count(old().importing, open)) add(Kind::import, open.id, to_ranges({open}));
+    }
+    for (const OpenSlot& open : current().migrating) {
+      if (!std::ranges::count(old().migrating, open))
+        add(Kind::migration, open.id, to_ranges({open}));
+    }
+    for (const OpenSlot& open : old().importing) {
+      const bool has_arrived = is_claimed(node_.view, open.slot);
+      if (!has_arrived && !contains_slot(current().importing, open.slot)) add_import_abort(open);
+    }
+    for (const OpenSlot& open : old().migrating) {
+      const bool has_left = !is_claimed(node_.view, open.slot);
+      if (!has_left && !contains_slot(current().migrating, open.slot)) add_migration_abort(open);
+    }
+  }
+
+  // Whether the node's latest SETSLOT for the slot names the node itself.
+  bool was_assigned(protocol::Slot slot) const {
+    for (const Change& each : std::views::reverse(history_.changes_)) {
+      if (each.node == node_.name && each.is_setslot(slot))
+        return each.command.back() == current().id;
+    }
+    return false;
+  }
+
+  void add_import_abort(const OpenSlot& open) {
+    const SlotRanges slots = to_ranges({open});
+    const Reason reason = infer_reason({"SETSLOT"});
+    const protocol::NodeLine* const owner = node_.view->find_owner(open.slot);
+    // After SETSLOT NODE for itself, a Valkey node can take the slot and lose it to the source
+    // again between two observed views. That is recorded as a gain and a release.
+    if (reason == Reason::command && was_assigned(open.slot) && owner && owner->id == open.id) {
+      add(Kind::gain, open.id, slots, Reason::import);
+      set_lost_keys(add(Kind::release, open.id, slots), node_, find_by_id(open.id));
+    } else {
+      set_lost_keys(add(Kind::import_abort, open.id, slots, reason), node_, find_by_id(open.id));
+    }
+  }
+
+  void add_migration_abort(const OpenSlot& open) {
+    const Reason reason = infer_reason({"SETSLOT"});
+    // On binaries, redis-cli --cluster fix reopens and closes slots faster than they are observed.
+    if (reason == Reason::fix && !history_.is_complete()) return;
+    const std::size_t index = add(Kind::migration_abort, open.id, to_ranges({open}), reason);
+    if (Node* const destination = find_by_id(open.id)) set_lost_keys(index, *destination, &node_);
+  }
+
+  // Records that the node replicates a new master. If that is in another shard, the full sync will
+  // delete the keys that the node has imported.
+  void add_follow() {
+    const std::string id = current().master_id;
+    Node* const master = find_by_id(id);
+    const Reason reason = infer_reason({"REPLICATE"});
+    if (master != nullptr && master->shard != node_.shard) {
+      const std::size_t index = add(Kind::follow, id, to_ranges(old().importing), reason);
+      if (old().master) set_lost_keys(index, node_, master);
+      node_.shard = master->shard;
+      node_.sync = Sync::new_shard;
+    } else {
+      add(Kind::follow, id, /*slots=*/{}, reason);
+      if (old().master) node_.sync = Sync::demoted;
+    }
+  }
+
+  History& history_;
+  Node& node_;
+  const SharedView& before_;
+  const Evidence& evidence_;
+};
+
+void History::record_differences(Node& node, const SharedView& before, const Evidence& evidence) {
+  ViewComparer(*this, node, before, evidence).record();
 }
 
 }  // namespace slotlab::cause

@@ -3,7 +3,6 @@
 // are the subclasses: ModelHistory for the model and fuzz::server::Timeline for binaries.
 #pragma once
 
-#include <initializer_list>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,24 +18,25 @@ struct AcknowledgedWrite {
   sim::Instant time;
 };
 
+// A view does not show why it has changed. This is what the backend knows about that.
+struct Evidence {
+  std::optional<Reason> failover = {};  // The node has been promoted by this kind of failover.
+  std::optional<Reason> reason = {};    // such as a power loss; if unset, requests are considered
+  bool has_collision = false;           // The node has resolved a config epoch collision.
+  bool has_atomic_import = false;       // It has completed an atomic slot migration.
+};
+
 class History {
  public:
   struct Node {
     std::string name;
     SharedView first_view = {}, view = {};  // the first and the last; null if unknown
     std::set<std::string> keys = {};        // as last observed
-    Change::Sync sync = Change::Sync::done;
-    unsigned shard = 0;    // equal for a master, its replicas and its successors
+    Sync sync = Sync::done;                 // whether a replica has its master's data
+    unsigned shard = 0;                     // equal for a master, its replicas and its successors
     unsigned cluster = 0;  // equal for nodes that an operator has asked to meet, or that have met
     protocol::SlotRanges never_owned = protocol::kEverySlot;  // unassigned in all its views
-
-    // A view does not show why it has changed, so the backend notes the cause here before it calls
-    // record_differences(). That clears the two flags, and `promotion` once it has used it.
-    std::vector<std::string> requests = {};        // the CLUSTER subcommands that await a reply
-    std::optional<Change::Reason> promotion = {};  // the kind of failover that promotes it
-    std::optional<Change::Reason> reason = {};     // takes precedence over `requests`
-    // It has just resolved a config epoch collision, or completed an atomic slot migration.
-    bool has_collision = false, has_atomic_import = false;
+    std::multiset<std::string> pending_subcommands = {};      // of CLUSTER, that await a reply
   };
 
   virtual ~History() = default;
@@ -67,6 +67,8 @@ class History {
 
  protected:
   virtual sim::Instant now() const = 0;
+  virtual std::string sender() const { return {}; }      // of the message being handled, if known
+  virtual bool is_fix_running() const { return false; }  // redis-cli --cluster fix
   // Returns those of `keys` that the node stores, or nullopt if it cannot be queried.
   virtual std::optional<std::set<std::string>> read_keys(const Node& node,
                                                          const std::vector<std::string>& keys) = 0;
@@ -74,35 +76,26 @@ class History {
   virtual void catch_up(Node& /*node*/) {}
 
   Node* find_mutable_node(const std::string& name);
-  // Fills in the node, time, sender and views of `change`, and appends it.
-  void add(const Node& node, Change change, const SharedView& before = {});
+  unsigned make_group_id() { return ++last_group_id_; }  // for a new shard or cluster; never 0
+  // Fills in the node, time, sender and views of `change`, appends it, and returns its index.
+  std::size_t add(const Node& node, Change change, const SharedView& before = {});
   // Replaces the node's view, and returns the previous one. Records no change.
   SharedView set_view(Node& node, SharedView view);
-  // These two append the changes between `before` (not null) and the node's present view.
-  void record_differences(Node& node, const SharedView& before);
-  void record_new_id(Node& node, const SharedView& before, const std::string& old_name);
+  // Appends the changes between `before` (not null) and the node's present view.
+  void record_differences(Node& node, const SharedView& before, const Evidence& evidence);
+  // Used instead if the node's ID has changed. Reports then call the old ID `old_id_name`.
+  void record_new_id(Node& node, const SharedView& before, const std::string& old_id_name);
   void record_start(Node& node);
   // Updates Node::keys for these slots, and records a deletion if a key is gone.
-  void observe_keys(Node& node, const protocol::SlotRanges& slots, Change::Reason reason = {});
+  void observe_keys(Node& node, const protocol::SlotRanges& slots, Reason reason = {});
 
   std::vector<Node> nodes_;
-  std::map<std::string, std::string> names_;  // by ID
-  std::string sender_;                        // of the message being handled, if known
-  unsigned next_group_ = 1;                   // the next unused number of a shard or cluster
-  unsigned running_fixes_ = 0;                // of redis-cli --cluster fix
+  std::map<std::string, std::string> names_by_id_;
 
  private:
-  Change::Reason find_reason(const Node& node, std::initializer_list<const char*> commands) const;
-  void add_promotion(Node& node, const SharedView& before);
-  Change::Reason add_gains(Node& node, const SharedView& before);
-  void add_epoch(Node& node, const SharedView& before, Change::Reason gain);
-  void add_releases(Node& node, const SharedView& before);
-  void add_open_slots(Node& node, const SharedView& before);
-  void add_import_abort(Node& node, const SharedView& before, const protocol::OpenSlot& open);
-  void add_follow(Node& node, const SharedView& before);
-  // Adds to the last change the keys in `slots` that `holder` has stored and `other` lacks.
-  void compare_keys(Node& holder, Node* other, const protocol::SlotRanges& slots);
+  class ViewComparer;  // implements record_differences()
 
+  unsigned last_group_id_ = 0;
   std::vector<Change> changes_;
   std::map<std::pair<std::string, std::string>, AcknowledgedWrite> writes_;  // by key and element
 };

@@ -1,7 +1,9 @@
-#include "tools/analysis/cause/needed_delays.h"
-
+// Determines which delays a counterexample needs. At first, a replay delays all links and timers.
+// The set of delays is then reduced until any further reduction changes the outcome.
 #include <algorithm>
 #include <bit>
+
+#include "tools/analysis/cause/prompt_replay.h"
 
 namespace slotlab {
 namespace {
@@ -39,12 +41,12 @@ class DelayReducer {
     std::ranges::stable_sort(delays_, {}, &Delay::to);  // A chunk then has few receivers.
   }
 
-  // Tries to keep only the delays whose `end` (sender or receiver) is one actor. That is the
+  // Tries to keep only the delays whose `side` (sender or receiver) is one actor. That is the
   // simplest explanation, and remove_chunks() can miss it.
-  bool try_single_actor(sim::ActorId Delay::* end) {
+  bool try_single_actor(sim::ActorId Delay::* side) {
     for (std::size_t i = 0; i < space_.system().actor_count(); ++i) {
       std::vector<Delay> fewer = delays_;
-      std::erase_if(fewer, [&](const Delay& delay) { return sim::index(delay.*end) != i; });
+      std::erase_if(fewer, [&](const Delay& delay) { return sim::index(delay.*side) != i; });
       if (try_delays(fewer)) return true;
     }
     return false;
@@ -79,15 +81,15 @@ class DelayReducer {
   bool try_delays(const std::vector<Delay>& delays) {
     PromptReplay replay(continuation_);
     for (std::size_t i = 0; i < actions_.size(); ++i) {
-      replay.catch_up(delays, i, actions_[i]);  // handles all that is pending and not delayed
-      replay.try_take(actions_[i]);             // skips an event that is no longer possible
+      replay.run_pending(delays, i, actions_[i]);  // handles all that is pending and not delayed
+      replay.try_take(actions_[i]);                // skips an event that is no longer possible
     }
-    if (!has_same_outcome_(replay.run())) return false;
+    if (!has_same_outcome_(replay.result())) return false;
     delays_ = delays;
     return true;
   }
 
-  Continuation& continuation_;  // the simulator
+  Continuation& continuation_;  // executes the runs
   const sim::SystemSpace& space_ = continuation_.space();
   const std::vector<sim::Action>& actions_;
   const std::function<bool(const sim::Run&)>& has_same_outcome_;

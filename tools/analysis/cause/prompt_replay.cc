@@ -6,7 +6,7 @@
 
 namespace slotlab {
 
-constexpr std::size_t kMaxPromptEvents = 2000;  // The limit for one call of catch_up().
+constexpr std::size_t kMaxPromptEvents = 2000;  // The limit for one call of run_pending().
 
 Delay::Kind classify_link(const sim::LinkSpec& link) {
   if (link.stream == protocol::kOutbound || link.stream == protocol::kReplies)
@@ -24,7 +24,12 @@ PromptReplay::PromptReplay(Continuation& continuation)
       state_(scheduler_.initial()) {}
 
 bool PromptReplay::try_take(sim::Action action) {
-  if (!is_enabled(action)) return false;
+  if (action.kind() == sim::ActionKind::drop_reply) {  // The stepper cannot test a drop_reply.
+    scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
+    if (std::ranges::count(choices_, action, &sim::Choice::action) == 0) return false;
+  } else if (!scheduler_.stepper().is_enabled(state_, action)) {
+    return false;
+  }
   take(action);
   return true;
 }
@@ -35,7 +40,7 @@ std::uint32_t PromptReplay::phase(sim::ActorId actor) const {
 
 // Takes the scheduler's default action, which is its first choice, until it has none. The scheduler
 // skips whatever is suspended: the delayed links, and each timer that must not fire before `next`.
-void PromptReplay::catch_up(std::vector<Delay> active, std::size_t index, sim::Action next) {
+void PromptReplay::run_pending(std::vector<Delay> active, std::size_t index, sim::Action next) {
   std::erase_if(active,
                 [&](const Delay& delay) { return index < delay.first || index >= delay.end; });
   suspend_links(active);
@@ -59,13 +64,12 @@ void PromptReplay::suspend_links(const std::vector<Delay>& active) {
   state_.suspended.clear();
   const std::vector<sim::LinkSpec>& links = space_.system().spec().links;
   for (const Delay& delay : active) {
-    // Links are sorted by sender and receiver.
-    auto link = std::ranges::partition_point(links, [&](const sim::LinkSpec& other) {
-      return std::pair(other.from, other.to) < std::pair(delay.from, delay.to);
-    });
-    for (; link != links.end() && link->from == delay.from && link->to == delay.to; ++link) {
-      if (!covers_link(delay, *link)) continue;
-      suspend({sim::Suspension::Kind::link, static_cast<std::size_t>(link - links.begin())});
+    // Links are sorted by sender and receiver. A scan would be quadratic while all are delayed.
+    const auto get_ends = [](const sim::LinkSpec& link) { return std::pair(link.from, link.to); };
+    for (const auto& link :
+         std::ranges::equal_range(links, std::pair(delay.from, delay.to), {}, get_ends)) {
+      const auto index = static_cast<std::size_t>(&link - links.data());
+      if (covers_link(delay, link)) suspend({sim::Suspension::Kind::link, index});
     }
   }
 }
@@ -93,14 +97,6 @@ const sim::EnabledStep* PromptReplay::find_step(sim::Action action) const {
   const auto& steps = scheduler_.stepper().local_state(state_, action.actor()).steps;
   const auto step = std::ranges::find(steps, action.b(), &sim::EnabledStep::code);
   return step == steps.end() ? nullptr : &*step;
-}
-
-bool PromptReplay::is_enabled(sim::Action action) {
-  if (action.kind() != sim::ActionKind::drop_reply) {  // The stepper cannot test a drop_reply.
-    return scheduler_.stepper().is_enabled(state_, action);
-  }
-  scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
-  return std::ranges::any_of(choices_, [&](const auto& choice) { return choice.action == action; });
 }
 
 void PromptReplay::take(sim::Action action) {

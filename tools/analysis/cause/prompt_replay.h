@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "tools/analysis/check/continuation.h"
@@ -19,7 +20,7 @@ struct Delay {  // Holds back one kind of message between two actors, or the tim
 Delay::Kind classify_link(const sim::LinkSpec& link);
 bool covers_link(const Delay& delay, const sim::LinkSpec& link);
 
-// Builds a run without unnecessary delays. For each event of the original run, call catch_up(),
+// Builds a run without unnecessary delays. For each event of the original run, call run_pending(),
 // which handles the pending messages, gossip and earlier timers, and then try_take().
 class PromptReplay {
  public:
@@ -27,17 +28,16 @@ class PromptReplay {
 
   // Takes the actions that would precede `next`, the event at `index` of the original run. A delay
   // in `active` holds back its links or timers only if it is in effect at `index`.
-  void catch_up(std::vector<Delay> active, std::size_t index, sim::Action next);
+  void run_pending(std::vector<Delay> active, std::size_t index, sim::Action next);
   bool try_take(sim::Action action);              // Returns false if the action is not enabled.
   std::uint32_t phase(sim::ActorId actor) const;  // An operator's number of finished steps.
-  const sim::Run& run() const { return run_; }
+  const sim::Run& result() const { return run_; }
 
  private:
   void suspend_links(const std::vector<Delay>& active);
   void suspend(sim::Suspension suspension);
   bool fires_first(sim::Action timer, sim::Action next, const std::vector<Delay>& active) const;
   const sim::EnabledStep* find_step(sim::Action action) const;
-  bool is_enabled(sim::Action action);
   void take(sim::Action action);
 
   const sim::SystemSpace& space_;
@@ -46,5 +46,10 @@ class PromptReplay {
   sim::Run run_;
   std::vector<sim::Choice> choices_;  // a buffer, reused between calls
 };
+
+// Returns the needed delays. REQUIRES: `actions` is a run for which has_same_outcome() is true.
+std::vector<Delay> find_needed_delays(Continuation& continuation,
+                                      const std::vector<sim::Action>& actions,
+                                      const std::function<bool(const sim::Run&)>& has_same_outcome);
 
 }  // namespace slotlab

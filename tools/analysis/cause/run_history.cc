@@ -3,17 +3,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "models/client/client.h"
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
 #include "models/protocol/node_names.h"
+#include "models/scenario/repetitions.h"
 #include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/event_clause.h"
 
 namespace slotlab {
 namespace {
+
+using KeyStatuses = std::vector<properties::KeyStatus>;
 
 // How much a slot class has to do with the outcome of a run. Earlier members matter more.
 struct SlotRelevance {
@@ -35,19 +39,19 @@ bool sees_migration(const RunHistory& history, std::size_t node, protocol::SlotC
     if (after.is_open(slot)) return true;
     if (after.config.owner[slot] == before.config.owner[slot]) continue;
     if (history.find_replaced_master(at, node)) continue;  // A failover is no migration.
-    if (history.find_operator(at) || (before.has_job && after.claims(slot))) return true;
+    if (history.find_operator(at) || (before.has_atomic_job && after.claims(slot))) return true;
   }
   return history.state(0, node).is_open(slot);
 }
 
 SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass slot,
-                                  const std::vector<properties::KeyStatus>& final_keys) {
+                                  const KeyStatuses& final_keys) {
   const std::size_t position = history.outcome_position();
   SlotRelevance result{.is_not_anchor = history.roles().anchor_owner[slot] == sim::kNoActor,
                        .has_no_owner = !history.has_owner(position, slot),
                        .is_disputed = history.is_disputed(position, slot)};
   result.shows_damaged_views =
-      result.is_disputed && history.run().damage == properties::Damage::Kind::views;
+      result.is_disputed && history.result().damage == properties::Damage::Kind::views;
   for (const properties::KeyStatus& key : final_keys) {
     if (key.slot == slot) result.has_keys = true;
     if (key.slot == slot && key.problem && history.loses_data()) result.has_lost_key = true;
@@ -57,6 +61,13 @@ SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass
     if (sees_migration(history, node, slot)) result.was_migrated = true;
   }
   return result;
+}
+
+protocol::SlotClass select_slot(const RunHistory& history, const KeyStatuses& at_end) {
+  std::vector<SlotRelevance> ratings;
+  for (protocol::SlotClass slot = 0; slot < history.roles().slots.count(); ++slot)
+    ratings.push_back(rate_slot_relevance(history, slot, at_end));
+  return static_cast<protocol::SlotClass>(std::ranges::max_element(ratings) - ratings.begin());
 }
 
 // Returns the commands of a client's event. Its identity is {"refresh", session}, or {"send",
@@ -84,6 +95,27 @@ RunHistory::Reply convert_reply(const sim::World::Event::Reply& reply,
   return {reply.caller, value, protocol::replace_addresses(text, nodes)};
 }
 
+// Whether the replies that the clients have got for `key` are not linearizable.
+bool is_misread(const std::string& key, const RunHistory& history, const sim::World& end) {
+  if (history.roles().clients == sim::kNoActor) return false;
+  const auto& clients = static_cast<const client::Clients&>(end.actor(history.roles().clients));
+  return clients.state().registers.at(key).is_violated();
+}
+
+// Returns a key of the slot that has a problem (it is lost or unreadable), or else any, or "".
+std::string select_key(const RunHistory& history, const KeyStatuses& at_violation,
+                       const KeyStatuses& at_end) {
+  const bool has_recovered = !history.result().damage;  // so the end shows no problem
+  for (const properties::KeyStatus& key : std::views::reverse(at_violation)) {
+    if (has_recovered && key.slot == history.slot() && key.problem) return key.key;
+  }
+  for (const properties::KeyStatus& key : at_end) {
+    if (key.slot == history.slot() && key.problem) return key.key;
+  }
+  const auto any = std::ranges::find(at_end, history.slot(), &properties::KeyStatus::slot);
+  return any == at_end.end() ? "" : any->key;
+}
+
 }  // namespace
 
 bool RunHistory::NodeState::is_open(protocol::SlotClass slot) const {
@@ -95,35 +127,32 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
     : target_(target), run_(run) {
   sim::World world(classifier.continuation().system());  // has the extra retries that `run` may use
   record(world, {});                                     // position 0
-  std::vector<properties::KeyStatus> at_violation;
-  for (const sim::Action action : run.actions) {
+  KeyStatuses at_violation;
+  for (std::size_t position = 1; position <= run.actions.size(); ++position) {
+    const sim::Action action = run.actions[position - 1];
     const sim::World::Event taken = world.take(action);
-    record(world, {action, taken.label, {}, {}, {}, {}});
-    Event& event = events_.back();
+    record(world, {.action = action, .label = taken.label});
+    Event& event = events_[position];
     const bool has_receiver = !event.label.to.empty();
-    if (has_receiver && find_operator(size())) event.commands = {event.label.id.args};
-    if (has_receiver && is_client(size())) event.commands = list_client_commands(event.label.id);
+    if (has_receiver && find_operator(position)) event.commands = {event.label.id.args};
+    if (has_receiver && is_client(position)) event.commands = list_client_commands(event.label.id);
     for (const auto& reply : taken.replies)
       event.replies.push_back(convert_reply(reply, roles().directory.identities));
-    if (size() == run.first_violation)
-      at_violation = properties::inspect_keys(*target.roles, world);
+    if (position == run.first_violation) at_violation = properties::inspect_keys(roles(), world);
   }
-  select_slot_and_key(world);
-  // That choice is based on the final state. Prefer a key for which a client got a wrong reply
-  // or, if no damage remains, a key that was lost or unreadable at the first violation.
-  for (const properties::KeyStatus& key : at_violation) {
-    if (key.slot != slot_ || has_wrong_reply_) continue;
-    if (target.roles->clients != sim::kNoActor) {
-      const auto& clients = static_cast<const client::Clients&>(world.actor(target.roles->clients));
-      // A register checks the clients' replies for one key for linearizability.
-      has_wrong_reply_ = clients.state().registers.at(key.key).is_violated();
-    }
-    if (has_wrong_reply_ || (!run.damage && key.problem)) key_ = key.key;
-  }
+  const KeyStatuses at_end = properties::inspect_keys(roles(), world);
+  slot_ = select_slot(*this, at_end);
+  const auto misread = std::ranges::find_if(at_violation, [&](const properties::KeyStatus& key) {
+    return key.slot == slot_ && is_misread(key.key, *this, world);
+  });
+  has_wrong_reply_ = misread != at_violation.end();
+  key_ = has_wrong_reply_ ? misread->key : select_key(*this, at_violation, at_end);
 }
 
+// Appends `event`, with the states that the nodes and operators have in `world`.
 void RunHistory::record(const sim::World& world, Event event) {
-  for (const sim::ActorId id : target_.roles->nodes) {
+  for (std::size_t index = 0; index < roles().nodes.size(); ++index) {
+    const sim::ActorId id = roles().nodes[index];
     const node::NodeState& now = properties::node_state(world, id);
     NodeState next{
         .status = properties::status(world, id),
@@ -133,7 +162,7 @@ void RunHistory::record(const sim::World& world, Event event) {
         .has_manual_failover = now.memory.manual.running,
         .rdb_version =
             static_cast<const node::Node&>(world.actor(id)).settings().dialect.rdb_version,
-        .has_job = !now.jobs.list.empty(),
+        .has_atomic_job = !now.jobs.list.empty(),
         .pauses_writes = node::pauses_writes(now.jobs),
         .unclaimed = now.memory.not_claiming};
     if (now.memory.migration) {  // a MIGRATE in progress
@@ -141,35 +170,23 @@ void RunHistory::record(const sim::World& world, Event event) {
       next.blocked_slot = now.memory.migration->slot;
     }
     std::shared_ptr<const NodeState> state;
-    if (!events_.empty()) state = events_.back().nodes[event.nodes.size()];  // of the same node
+    if (!events_.empty()) state = events_.back().nodes[index];
     if (!state || *state != next) state = std::make_shared<const NodeState>(std::move(next));
     event.nodes.push_back(std::move(state));
   }
-  for (const sim::ActorId id : target_.roles->operators) {
+  for (const sim::ActorId id : roles().operators) {
     const oper::Operator& op = properties::get_operator(world, id);
-    const auto label = [&](std::size_t step) {
-      return step < op.plan().size() ? op.plan()[step].label.value : std::string();
-    };
-    event.operators.push_back({op.phase(), op.phase() == 0 ? "" : label(op.phase() - 1),
-                               label(op.phase()), op.is_refused() ? op.format_error() : ""});
+    OperatorState& state = event.operators.emplace_back();
+    state.phase = op.phase();
+    if (op.phase() > 0 && op.phase() <= op.plan().size())
+      state.previous_step = op.plan()[op.phase() - 1].label.value;
+    if (op.phase() < op.plan().size()) {
+      state.next_step = op.plan()[op.phase()].label.value;
+      state.step_name = scenario::strip_label(op.plan()[op.phase()]);
+    }
+    if (op.is_refused()) state.error = op.format_error();
   }
   events_.push_back(std::move(event));
-}
-
-void RunHistory::select_slot_and_key(const sim::World& end) {
-  const std::vector<properties::KeyStatus> keys = properties::inspect_keys(roles(), end);
-  SlotRelevance best;
-  for (protocol::SlotClass slot = 0; slot < roles().slots.count(); ++slot) {
-    const SlotRelevance relevance = rate_slot_relevance(*this, slot, keys);
-    if (relevance <= best) continue;
-    best = relevance;
-    slot_ = slot;
-  }
-  for (const properties::KeyStatus& key : keys) {
-    if (key.slot != slot_) continue;
-    if (key_.empty() || key.problem) key_ = key.key;  // `problem`: it is lost or unreadable
-    if (key.problem) break;
-  }
 }
 
 bool RunHistory::loses_data() const {
@@ -186,30 +203,25 @@ bool RunHistory::is_disputed(std::size_t position, protocol::SlotClass slot) con
 }
 
 std::size_t RunHistory::outcome_position() const {
+  // The property last becomes false at `onset`, and true again at `recovery`, if ever.
   return run_.is_violation && run_.recovery && !run_.damage ? run_.onset : size();
 }
 
 const std::string& RunHistory::name(std::size_t node) const {
-  return target_.system->name(target_.roles->nodes[node]);
+  return target_.system->name(roles().nodes[node]);
 }
 
 std::string RunHistory::name(protocol::NodeId id) const {
-  return id == protocol::kNoNode ? "none" : target_.roles->directory[id].name;
+  return id == protocol::kNoNode ? "none" : roles().directory[id].name;
 }
 
-std::string RunHistory::slot_name() const {
-  return properties::format_slot_class(*target_.roles, slot_);
-}
+std::string RunHistory::slot_name() const { return properties::format_slot_class(roles(), slot_); }
 
 std::optional<std::size_t> RunHistory::find_operator(std::size_t position) const {
-  const sim::Action action = events_[position].action;
-  if (action.kind() != sim::ActionKind::step && action.kind() != sim::ActionKind::drop_reply) {
-    return std::nullopt;  // For these two kinds, a() is the actor; drop_reply loses a step's reply.
+  for (std::size_t op = 0; op < roles().operators.size(); ++op) {
+    if (is_step_of(position, roles().operators[op])) return op;
   }
-  const std::vector<sim::ActorId>& operators = target_.roles->operators;
-  const auto found = std::ranges::find(operators, static_cast<sim::ActorId>(action.a()));
-  if (found == operators.end()) return std::nullopt;
-  return static_cast<std::size_t>(found - operators.begin());
+  return std::nullopt;
 }
 
 std::optional<std::size_t> RunHistory::find_unfinished_operator(std::size_t position) const {
@@ -248,7 +260,7 @@ bool RunHistory::resolves_collision(std::size_t position, std::size_t node) cons
   if (events_[position].action.kind() != sim::ActionKind::deliver) return false;
   if (!before.is_master() || after.self().config_epoch <= before.self().config_epoch) return false;
   const auto sender =
-      after.config.nodes.find(target_.roles->directory.by_name(events_[position].label.from));
+      after.config.nodes.find(roles().directory.by_name(events_[position].label.from));
   return sender != after.config.nodes.end() && !sender->second.replica &&
          sender->second.config_epoch == before.self().config_epoch;
 }
@@ -259,10 +271,22 @@ bool RunHistory::has_owner(std::size_t position, protocol::SlotClass slot) const
   });
 }
 
-bool RunHistory::is_client(std::size_t position) const {
+bool RunHistory::is_step_of(std::size_t position, sim::ActorId actor) const {
+  using enum sim::ActionKind;  // A drop_reply is a step whose reply is lost.
   const sim::Action action = events_[position].action;
-  return (action.kind() == sim::ActionKind::step || action.kind() == sim::ActionKind::drop_reply) &&
-         action.a() == sim::index(target_.roles->clients);
+  return (action.kind() == step || action.kind() == drop_reply) && action.actor() == actor;
+}
+
+const sim::FaultRule* RunHistory::find_fault(std::size_t position) const {
+  const sim::Action action = events_[position].action;
+  if (action.kind() != sim::ActionKind::fault) return nullptr;
+  return &target_.system->spec().faults[action.rule()];
+}
+
+const sim::LinkSpec* RunHistory::find_link(std::size_t position) const {
+  const sim::Action action = events_[position].action;
+  if (action.kind() != sim::ActionKind::deliver) return nullptr;
+  return &target_.system->spec().links[action.a()];  // For a delivery, a() is the link.
 }
 
 std::optional<std::string> RunHistory::find_value(std::size_t position, std::size_t node) const {
@@ -286,7 +310,7 @@ std::string RunHistory::command_name(std::size_t position) const {
 }
 
 std::size_t RunHistory::to_node(protocol::NodeId id) const {
-  return sim::index(target_.roles->directory[id].actor);
+  return sim::index(roles().directory[id].actor);
 }
 
 std::optional<std::size_t> RunHistory::find_node(const std::string& node_name) const {

@@ -29,7 +29,7 @@ class RunHistory {
     std::optional<sim::ActorId> blocked_on = {};  // the target of the MIGRATE that blocks it
     protocol::SlotClass blocked_slot = 0;
     std::uint8_t rdb_version = 0;
-    bool has_job = false;         // It takes part in an atomic slot migration.
+    bool has_atomic_job = false;  // It takes part in an atomic slot migration.
     bool pauses_writes = false;   // for the handoff of that migration
     protocol::SlotSet unclaimed;  // It has seen their owner drop these slots, so accepts any claim.
     bool operator==(const NodeState&) const = default;
@@ -45,6 +45,7 @@ class RunHistory {
     std::uint32_t phase = 0;    // finished steps
     std::string previous_step;  // the label of the last finished step, or empty
     std::string next_step;      // the label of the step that runs or was refused, or empty
+    std::string step_name;      // that label without a node or slot: "6" for "6 (C)"
     std::string error;          // the reply that ended the procedure, or empty
   };
 
@@ -60,10 +61,10 @@ class RunHistory {
   struct Event {
     sim::Action action;
     sim::EventLabel label;
-    std::vector<protocol::Args> commands;  // that an operator or a client sends; nodes are named
-    std::vector<Reply> replies;
-    std::vector<std::shared_ptr<const NodeState>> nodes;  // shared while a node is unchanged
-    std::vector<OperatorState> operators;
+    std::vector<protocol::Args> commands = {};  // of an operator or a client; nodes are named
+    std::vector<Reply> replies = {};
+    std::vector<std::shared_ptr<const NodeState>> nodes = {};  // shared while unchanged
+    std::vector<OperatorState> operators = {};
   };
 
   // `run` is a result of `classifier`, whose target is `target`. Both must outlive the history.
@@ -73,7 +74,7 @@ class RunHistory {
   const properties::ActorRoles& roles() const { return *target_.roles; }
   bool has_slots() const { return roles().slots.count() > 0; }  // If false, slot() is not valid.
   bool loses_data() const;  // The run's damage is to keys, whether or not that is documented.
-  const Classification& run() const { return run_; }
+  const Classification& result() const { return run_; }
   std::size_t size() const { return events_.size() - 1; }
   std::size_t node_count() const { return events_.front().nodes.size(); }
   const Event& event(std::size_t position) const { return events_[position]; }
@@ -107,9 +108,12 @@ class RunHistory {
   // SOURCE: Redis 7.0.15, clusterHandleConfigEpochCollision in src/cluster.c.
   bool resolves_collision(std::size_t position, std::size_t node) const;
   bool has_owner(std::size_t position, protocol::SlotClass slot) const;
-  bool is_client(std::size_t position) const;  // A client acts in the event.
+  bool is_step_of(std::size_t position, sim::ActorId actor) const;  // its command or timer
+  bool is_client(std::size_t position) const { return is_step_of(position, roles().clients); }
   bool replies_to(std::size_t position, sim::ActorId caller) const;
   bool is_fault_or_recovery(std::size_t position) const;
+  const sim::FaultRule* find_fault(std::size_t position) const;  // that the event injects, or null
+  const sim::LinkSpec* find_link(std::size_t position) const;    // on which it delivers, or null
   // Whether the live nodes list different owners for the slot.
   bool is_disputed(std::size_t position, protocol::SlotClass slot) const;
   // The first command of the event, such as "SETSLOT NODE", or "" if it sends none.
@@ -126,7 +130,6 @@ class RunHistory {
 
  private:
   void record(const sim::World& world, Event event);
-  void select_slot_and_key(const sim::World& end);
 
   const CheckTarget& target_;
   const Classification& run_;

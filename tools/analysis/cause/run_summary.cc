@@ -6,13 +6,11 @@
 #include <bit>
 
 #include "sim/base/text.h"
-#include "tools/analysis/cause/cause.h"
 #include "tools/analysis/cause/condition_text.h"
-#include "tools/analysis/cause/conditions.h"
-#include "tools/analysis/cause/fault_text.h"
+#include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/headline.h"
 #include "tools/analysis/cause/model_history.h"
-#include "tools/analysis/cause/needed_delays.h"
+#include "tools/analysis/cause/prompt_replay.h"
 #include "tools/analysis/cause/run_table.h"
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/event_clause.h"
@@ -24,19 +22,6 @@ namespace {
 // The maximum of (events * links) for find_cause(), which replays a run many times.
 constexpr std::size_t kMaxReplayedSize = 200'000;
 constexpr std::size_t kMaxCauseSize = 275;  // in characters; three lines of a report
-
-// Sets `mechanism` and `finding` of `summary`, and returns the sentences that describe them.
-std::string find_mechanism(const RunHistory& run, const sim::Property& property,
-                           ViolationSummary& summary) {
-  if (!run.has_slots()) return {};  // Mechanisms are searched for one slot of the run.
-  const cause::ModelHistory history(run, property);
-  const cause::Explanation explanation = cause::explain(history, history.violation());
-  if (!explanation.mechanism) return {};
-  summary.mechanism = explanation.mechanism->name;
-  const int entry = explanation.mechanism->entry;  // if positive, a number in docs/findings.md
-  if (entry > 0) summary.finding = entry;
-  return explanation.text;
-}
 
 // Returns "In a migration from A to B, B crashes after step 4, and gossip from B is delayed.",
 // followed by the sentences of the mechanism and of the modified rules.
@@ -89,7 +74,11 @@ class RunDescriber {
       summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
                                     describe_event(history, *result_.recovery));
     }
-    mechanism_text_ = find_mechanism(history, target_.properties[property_], summary);
+    if (const auto match = cause::explain_model_run(history, target_.properties[property_])) {
+      summary.mechanism = match->mechanism.name;
+      summary.finding = match->mechanism.entry.finding;
+      mechanism_text_ = match->text;
+    }
     try {
       if (is_too_long()) shorten_stem();
       if (!is_too_long()) {
@@ -167,7 +156,7 @@ class RunDescriber {
   const sim::Budget& budget_;
   const Classification result_;
   sim::Run stem_;               // Unlike `result_`, it is not continued to quiescence.
-  std::string mechanism_text_;  // the sentences from find_mechanism()
+  std::string mechanism_text_;  // the sentences that describe the mechanism
 };
 
 }  // namespace
@@ -199,9 +188,9 @@ std::string name_mechanism(const CheckTarget& target, std::size_t property, cons
   Classifier classifier(target);
   const Classification outcome = classifier.evaluate(property, run);
   if (!outcome.is_violation) return {};
-  ViolationSummary summary;
-  find_mechanism(RunHistory(target, classifier, outcome), target.properties[property], summary);
-  return summary.mechanism;
+  const RunHistory history(target, classifier, outcome);
+  const auto match = cause::explain_model_run(history, target.properties[property]);
+  return match ? match->mechanism.name : "";
 }
 
 }  // namespace slotlab

@@ -36,8 +36,9 @@ std::string format_row_replies(const RunHistory& history, std::size_t position) 
   std::vector<std::string> texts;
   for (const RunHistory::Reply& reply : event.replies) {
     const bool is_for_client = reply.caller == history.roles().clients && !is_slot_map;
-    if (!reply.value.is_error() && !is_for_client && !is_data_command(history, position)) continue;
-    if (reply.text.find('\n') != std::string::npos) continue;  // It does not fit in a row.
+    const bool is_shown =
+        reply.value.is_error() || is_for_client || is_data_command(history, position);
+    if (!is_shown || reply.text.find('\n') != std::string::npos) continue;  // A row is one line.
     texts.push_back(reply.text);
     for (const char* code : {"TRYAGAIN", "CLUSTERDOWN"}) {
       if (reply.has_error(code)) texts.back() = code;  // without its long message
@@ -76,9 +77,9 @@ class RunTableBuilder {
   RunTableBuilder(const RunHistory& history, std::size_t decisive)
       : history_(history), slot_(history.slot()), decisive_(decisive) {
     const bool has_clients = history.roles().clients != sim::kNoActor;
-    const bool keys_matter = history.loses_data() || has_clients || !history.run().is_violation;
+    const bool keys_matter = history.loses_data() || has_clients || !history.result().is_violation;
     shows_keys_ = keys_matter && !history.key().empty();
-    shows_epochs_ = history.run().damage == properties::Damage::Kind::undone_failover;
+    shows_epochs_ = history.result().damage == properties::Damage::Kind::undone_failover;
     for (std::size_t position = 1; position <= history.size(); ++position) {
       for (std::size_t node = 0; node < history.node_count(); ++node) {
         shows_epochs_ = shows_epochs_ || history.resolves_collision(position, node);
@@ -117,7 +118,7 @@ class RunTableBuilder {
 
   // Whether the run ends with differing views, and `node` disagrees with a live node's claim.
   bool has_wrong_view(std::size_t node) const {
-    if (history_.run().damage != properties::Damage::Kind::views) return false;
+    if (history_.result().damage != properties::Damage::Kind::views) return false;
     const auto& states = history_.event(history_.outcome_position()).nodes;
     for (const auto& owner : states) {
       if (!owner->is_live() || !owner->claims(slot_)) continue;
@@ -158,13 +159,13 @@ class RunTableBuilder {
     return cells;
   }
 
-  // Returns the operator's name if there are several, else its step: "step 6" for "6 (C)".
+  // Returns the operator's name if there are several, else its step, such as "step 6".
   std::string format_kind(std::size_t position, std::size_t op) const {
     const auto& operators = history_.target().scenario->operators;
-    const std::string& label = history_.event(position - 1).operators[op].next_step;
     if (operators.size() > 1) return operators[op].name.value;
-    const bool is_numbered = !label.empty() && label[0] >= '0' && label[0] <= '9';
-    return is_numbered ? "step " + label.substr(0, label.find(" (")) : label;
+    const RunHistory::OperatorState& state = history_.event(position - 1).operators[op];
+    const bool is_numbered = state.next_step.find_first_of("0123456789") == 0;
+    return is_numbered ? "step " + state.step_name : state.next_step;
   }
 
   // Returns the change of role or config epoch that the event causes, or "".
@@ -205,7 +206,7 @@ class RunTableBuilder {
   // Adds a row "B hears from A", or extends the last row to "B and C hear from A".
   void add_delivery(std::size_t position) {
     const RunHistory::Event& event = history_.event(position);
-    const std::uint8_t stream = history_.target().system->spec().links[event.action.a()].stream;
+    const std::uint8_t stream = history_.find_link(position)->stream;
     const bool is_migrate = stream == protocol::kData || stream == protocol::kDataReplies;
     const RunTable::Row& last = table_.rows.back();
     // The transfer of the keys only updates the row of its MIGRATE command.

@@ -31,11 +31,6 @@ CheckResult check_variant(scenario::Scenario scenario, const CheckTarget& origin
   return check_pruned_target(target, options);  // as `slotlab check` does
 }
 
-// The delay bound for a variant: the user's, or else enough for the counterexample of `property`.
-std::uint32_t choose_variant_delays(const CheckResult& result, std::size_t property) {
-  return result.max_delays.value_or(std::max(kMinDelays, result.origins.at(property).delays));
-}
-
 void keep_only_check(const std::string& name, scenario::Scenario& scenario) {
   std::erase_if(scenario.checks, [&](const auto& check) { return check.name() != name; });
 }
@@ -48,26 +43,30 @@ void restore_epochs_and_ids(const scenario::Scenario& original, scenario::Scenar
   }
 }
 
-// Removes the faults. Adds a client, if there is none, that reads a key and a missing one.
+// Adds a client that reads the first key of the scenario, and a missing key of the same slot.
+void add_reading_client(scenario::Scenario& scenario) {
+  for (const scenario::NodeSpec& node : scenario.nodes) {
+    if (node.keys.empty() || node.keys.front().names.empty()) continue;
+    const std::string& key = node.keys.front().names.front().value;
+    const std::string missing = fmt::format("new{{{}}}", protocol::hash_tag(key));
+    add_client(scenario, {{"GET", key}, {"GET", missing}}, /*max_attempts=*/0);
+    scenario.clients.max_redirects = 4;  // More than any chain without a loop has.
+    return;
+  }
+}
+
 scenario::Scenario make_fault_free(scenario::Scenario scenario) {
   scenario.faults.clear();
   for (scenario::OperatorSpec& op : scenario.operators) op.may_abort = false;
-  for (const scenario::NodeSpec& node : scenario.nodes) {
-    if (!scenario.clients.sessions.empty()) break;
-    if (node.keys.empty() || node.keys.front().names.empty()) continue;
-    const std::string& key = node.keys.front().names.front().value;
-    const std::string missing = fmt::format("new{{{}}}", protocol::hash_tag(key));  // same slot
-    add_client(scenario, {{"GET", key}, {"GET", missing}}, /*max_attempts=*/0);
-    scenario.clients.max_redirects = 4;  // More than any chain without a loop has.
-  }
+  if (scenario.clients.sessions.empty()) add_reading_client(scenario);
   scenario.checks = scenario::make_default_checks(scenario);
   return scenario;
 }
 
 // Returns the violations of the default properties, the most severe first.
 std::vector<properties::Violation> list_found_violations(const CheckResult& result) {
-  // `tolerated` has those too mild to fail the check. It is reversed because its last properties
-  // are the ones that a client notices, which should come first among equally severe ones.
+  // `tolerated` has those too mild to fail the check. It lists slot-has-owner before linearizable,
+  // so reverse it: of equally severe violations, the one that a client notices should be first.
   std::vector<properties::Violation> found(result.tolerated.rbegin(), result.tolerated.rend());
   for (const auto& summary : result.violations) {
     if (summary) found.push_back(summary->violation);
@@ -82,7 +81,8 @@ std::optional<properties::Violation> find_own_violation(const CheckTarget& targe
                                                         const SearchOptions& options) {
   const CheckResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
   const CheckResult other = check_variant(make_fault_free(documented), target, 0, options);
-  if (other.status != Status::passed) return std::nullopt;  // So it has only `tolerated` ones.
+  if (other.status != Status::passed) return std::nullopt;
+  // As `other` has passed, all of its violations are in `tolerated`.
   for (const properties::Violation& each : list_found_violations(own)) {
     const auto is_same = [&](const properties::Violation& shared) {
       return shared.property == each.property && shared.severity >= each.severity;
@@ -131,12 +131,14 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
     if (options.budget.exhausted()) break;
     restore_epochs_and_ids(*target.scenario, change.scenario);
     if (!has_default_checks(target)) keep_only_check(violated.name, change.scenario);
-    const CheckResult found =
-        check_variant(change.scenario, target, choose_variant_delays(result, property), options);
+    const std::uint32_t needed = std::max(kMinDelays, result.origins.at(property).delays);
+    const std::uint32_t delays = result.max_delays.value_or(needed);  // The user's bound wins.
+    const CheckResult found = check_variant(change.scenario, target, delays, options);
     const std::string advice = make_sentence(change.advice);
     if (std::ranges::any_of(found.search.properties, is_as_severe)) {
       fixes.push_back(advice + " That prevents this run, but not every failure.");
     } else if (std::ranges::all_of(found.gaps, &std::string::empty)) {  // Nothing is unchecked.
+      // One complete fix makes the partial ones irrelevant.
       return {fmt::format("{} No such failure is then found {}.", advice,
                           sim::format_delay_bound(*found.bounded))};
     } else {
@@ -154,12 +156,12 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
   if (differences.empty()) return {};
 
   ProcedureComparison comparison;
-  const auto reported = find_reported_property(result);
-  const bool needs_fault = reported && count_faults(*result.search.properties[*reported].run) > 0;
-  comparison.shares_failure =
-      reported && has_same_failure(documented, target, result, *reported, options);
-  // In this case the reported failure already shows what the user's steps cause without a fault.
-  if (reported && !needs_fault && !comparison.shares_failure) return comparison;
+  if (const std::optional<std::size_t> property = find_reported_property(result)) {
+    comparison.shares_failure = has_same_failure(documented, target, result, *property, options);
+    const bool is_fault_free = count_faults(*result.search.properties[*property].run) == 0;
+    // Such a failure already shows what only the user's steps cause.
+    if (is_fault_free && !comparison.shares_failure) return comparison;
+  }
   if (const auto own = find_own_violation(target, documented, options)) {
     // The user does not know the client that make_fault_free() has added, or its limit.
     const bool is_loop =

@@ -1,7 +1,5 @@
-// Recognizes the step at which a known failure happens; most are in docs/findings.md. For example,
-// if the change `c` promotes A1 before it has ever synced with A, the match is finding 9.
-// c.has_key() and c.has_slot() test whether `c` affects the key or the slot of the violation.
-// `before` and `after` are the views of `c.node`. kCampaign refers to docs/campaign.md.
+// Recognizes the change at which a known failure happens. For example, if `c` promotes A1 before it
+// has ever synced with A, the match is finding 9. The last function selects by the kind of change.
 #include <algorithm>
 
 #include "sim/base/input_error.h"
@@ -11,44 +9,42 @@
 namespace slotlab::cause {
 namespace {
 
-// Valkey logs a cancelled atomic migration as a timeout of its write pause, within this time.
-constexpr sim::Duration kCancelToLogWindow = sim::seconds(1);
-// The destination's claim belongs to the cancelled migration if it comes at most this long after
-// the cancellation. A write after the claim is further evidence, and allows the longer window.
-constexpr sim::Duration kCancelToClaimWindow = sim::milliseconds(600);
-constexpr sim::Duration kLongCancelToClaimWindow = sim::seconds(60);
-
 constexpr Mechanism kPowerLoss{"A power loss undoes SETSLOT", kCampaign};
 constexpr Mechanism kAtomicDeadlock{"MIGRATE and an atomic migration block each other",
                                     finding(12)};
 
 // Whether `c.node` has left a master that still has slots, without a command.
 bool is_replica_migration(const Candidate& c) {
-  const Change* const move = c.find_last(c.node, Kind::follow);
+  const Change* const move = c.find_prior(c.node, Kind::follow);
+  if (move == nullptr || !move->is_unprompted()) return false;
   const auto* const old_master = move->after->find_node(move->before->myself().master_id);
-  return move->reason == Reason::other && old_master && !old_master->slots.empty();
+  return old_master && !old_master->slots.empty();
+}
+
+// `c.node` joins the shard of `c.peer`, and replaces that master before any sync.
+Match match_promotion_before_sync(const Candidate& c) {
+  std::string text =
+      c.format("{node} is promoted before its first sync with {peer}, so it lacks {key}.");
+  // A promotion with old votes counts as manual, as it usually follows repeated CLUSTER FAILOVERs.
+  if (c.reason == Reason::manual || c.reason == Reason::old_votes)
+    return c.match({"A manual failover promotes an empty replica", finding(4)},
+                   "{} The manual failover does not wait for the sync.", text);
+  if (is_replica_migration(c)) text = c.format("Replica migration moves {node} to {peer}. ") + text;
+  return c.match({"A replica is promoted before its first sync", finding(9)}, "{}", text);
 }
 
 // `c.node` replaces its master `c.peer`.
 // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover; Valkey 9.1.0, clusterFailoverReplaceYourPrimary
 OptionalMatch match_faulty_promotion(const Candidate& c) {
-  if (c.sync == Change::Sync::new_shard && c.has_key()) {  // no sync since it joined the shard
-    std::string text =
-        c.format("{node} is promoted before its first sync with {peer}, so it lacks {key}.");
-    if (c.reason == Reason::manual || c.reason == Reason::old_votes)
-      return c.match({"A manual failover promotes an empty replica", finding(4)},
-                     "{} The manual failover does not wait for the sync.", text);
-    if (is_replica_migration(c))
-      text = c.format("Replica migration moves {node} to {peer}. ") + text;
-    return c.match({"A replica is promoted before its first sync", finding(9)}, "{}", text);
-  }
-  if (c.reason == Reason::old_votes && !c.is_about_key() && c.has_slot())
+  if (c.sync == Sync::new_shard && c.loses_key()) return match_promotion_before_sync(c);
+  // Old votes lose a key only when the failover is undone, which match_undone_claim() reports.
+  if (c.reason == Reason::old_votes && !c.is_key_damaged() && c.takes_slot(c.slot()))
     return c.match(
         kOldVotes,
         "{node} replaces {peer} with the votes and the config epoch {} of an earlier election.",
-        get_epoch(c));
-  if (!c.misses_import() || !c.has_key()) return {};
-  if (c.deletes_key())
+        c.epoch_after());
+  if (!lacks_importing_state(c) || !c.loses_key()) return {};
+  if (c.deletes_key_now())
     return c.match(
         kMissedImport,
         "{node} has missed SETSLOT IMPORTING, so it deletes {key} when it replaces {peer}.");
@@ -59,13 +55,13 @@ OptionalMatch match_faulty_promotion(const Candidate& c) {
 
 // The master `c.node` becomes a replica of `c.peer`.
 OptionalMatch match_demotion(const Candidate& c) {
-  if (c.has_slot() && c.has_key())
+  if (c.is_importing(c.before) && c.loses_key())
     return c.match({"An importing master loses its last slot", kCampaign},
                    "{node} becomes a replica of {peer} while it imports {slot}. The full sync "
                    "discards the keys that it has imported.");
-  const Change* const reset = c.find_last(c.peer, Kind::detachment);  // as by CLUSTER RESET
-  const bool is_detached = is_after(reset, c.find_last(c.peer, Kind::follow));
-  if (!is_detached || reset->peer != c.node || c.reason == Reason::command) return {};
+  const Change* const reset = c.find_prior(c.peer, Kind::detachment);  // as by CLUSTER RESET
+  const bool is_detached = reset && is_after(reset, c.find_prior(c.peer, Kind::follow));
+  if (!is_detached || reset->old_master() != c.node || c.reason == Reason::command) return {};
   return c.match({"A master follows its replica after a reset", kCampaign},
                  "{peer} becomes a master without a failover, and keeps its shard ID and its own "
                  "config epoch {}. {node} takes that for a failover, and becomes its replica.",
@@ -80,7 +76,7 @@ OptionalMatch match_foreign_epoch(const Candidate& c) {
   protocol::Epoch greatest = c.peer_view->myself().epoch;
   for (const Change& each : c.history->changes()) {
     if (each.node != c.peer || each.time > c.time + kMaxReplyLatency || !each.after) continue;
-    greatest = std::max({greatest, each.before->myself().epoch, get_epoch(each)});
+    greatest = std::max({greatest, each.before->myself().epoch, each.epoch_after()});
   }
   const protocol::NodeLine* const listed = c.find_listed_owner();
   if (listed == nullptr || listed->epoch <= greatest) return {};
@@ -98,123 +94,151 @@ OptionalMatch match_foreign_epoch(const Candidate& c) {
 // redis-cli --cluster fix makes `c.peer` claim the slot.
 // SOURCE: Redis 7.0.15, clusterManagerFixOpenSlot in src/redis-cli.c.
 OptionalMatch match_claim_by_fix(const Candidate& c) {
-  const Change* const claim = c.find_new_claim();  // of `c.peer`, if later than that of `c.node`
+  const Change* const claim = find_newer_claim_of_peer(c);
   if (!has_reason(claim, Reason::fix)) return {};
-  if (!c.is_migrating(c.before) && !c.is_importing(claim->before))
+  if (!c.is_migrating(c.before) && !c.is_importing(claim->before))  // The slot was not open.
     return c.match({"fix takes the slots of a running master", kCampaign},
-                   "{node} is serving {slot} when fix reassigns it. {}", describe_yield(c));
-  if (!c.has_key()) return {};
+                   "{node} is serving {slot} when fix reassigns it. {}", describe_release(c));
+  if (!c.loses_key()) return {};
   return c.match({"fix bumps the epoch before it moves the keys", finding(1)}, "{}",
-                 describe_yield(c));
+                 describe_release(c));
 }
 
-// `c.node`, the source of an atomic migration, has acknowledged a write that the destination lacks.
+// Whether `change` happens after `c.node` has got the slot, and before it takes the lost write.
+bool precedes_lost_write(const Candidate& c, const Change& change) {
+  const auto& write = c.damage.write;
+  return write && is_after(&change, c.find_prior_claim(c.node)) && change.time <= write->time;
+}
+
+// Whether a timeout has ended the write pause of `c.node`. `cancel` may be null.
+bool has_pause_timed_out(const Candidate& c, const Change* cancel) {
+  const Change* const timeout = c.find_prior(c.node, Kind::pause_timeout);
+  if (timeout == nullptr || !precedes_lost_write(c, *timeout)) return false;
+  // Valkey also logs a timeout right after a migration is cancelled.
+  return cancel == nullptr || timeout->time > cancel->time + sim::seconds(1);
+}
+
+// Estimates whether the destination's `claim` ends the cancelled migration, and not a later one.
+bool ends_cancelled_migration(const Candidate& c, const Change& claim, const Change& cancel) {
+  // A write after the claim is further evidence, as a later migration would have paused it.
+  const auto limit = writes_after_claim_of_peer(c) ? sim::seconds(60) : sim::milliseconds(600);
+  return claim.time <= cancel.time + limit;
+}
+
+// In an atomic migration, the source `c.node` must pause writes until the destination `c.peer` has
+// taken the slot. Here it resumes too early, and acknowledges a write that the destination lacks.
 OptionalMatch match_write_during_handoff(const Candidate& c) {
-  const Change* const claim = c.find_new_claim();
-  if (!has_reason(claim, Reason::atomic) || !c.has_acknowledged(c.node)) return {};
-  const auto precedes_write = [&](const Change* change) {
-    return is_after(change, c.find_claim(c.node)) && change->time <= c.damage.write->time;
-  };
-  const Change* const timeout = c.find_last(c.node, Kind::pause_timeout);
-  const Change* const cancel = c.find_request(c.node, {"MIGRATION CANCEL", "CANCELSLOTMIGRATIONS"});
-  const bool is_cancelled = timeout && cancel && cancel->time + kCancelToLogWindow >= timeout->time;
-  if (precedes_write(timeout) && !is_cancelled) {
+  const Change* const claim = find_newer_claim_of_peer(c);
+  if (!has_reason(claim, Reason::atomic) || !c.find_lost_write_on(c.node)) return {};
+  const Change* const cancel =
+      c.find_prior_request(c.node, {"MIGRATION CANCEL", "CANCELSLOTMIGRATIONS"});
+  if (has_pause_timed_out(c, cancel)) {
+    // No view shows that the destination is blocked in MIGRATE, so a migrating slot stands for it.
     const bool is_blocked = !claim->before->myself().migrating.empty();
     return c.match(is_blocked ? kAtomicDeadlock : kPauseTimeout,
                    "{node} pauses writes to hand {slot} to {peer}{}. The pause times out, and "
                    "{peer} takes the slot without later writes.",
                    is_blocked ? ", which is blocked in a MIGRATE" : "");
   }
-  const auto window = c.has_write_after_claim() ? kLongCancelToClaimWindow : kCancelToClaimWindow;
-  if (precedes_write(cancel) && claim->time <= cancel->time + window)
+  if (cancel && precedes_lost_write(c, *cancel) && ends_cancelled_migration(c, *claim, *cancel))
     return c.match({"An atomic migration is cancelled after the handoff", kCampaign},
                    "{node} has already granted {slot} when the migration is cancelled. {}",
-                   describe_yield(c));
-  if (!c.has_write_after_claim()) return {};
+                   describe_release(c));
+  if (!writes_after_claim_of_peer(c)) return {};
   return c.match("The source of an atomic migration accepts writes after the handoff",
-                 "{node} has ended the write pause of the atomic migration. {}", describe_yield(c));
+                 "{node} has ended the write pause of the atomic migration. {}",
+                 describe_release(c));
 }
 
-// `c.peer` has replaced the source of a migration, and `c.node` is in the destination's shard.
+// The slot migrates to the shard of `c.node`, and the source fails over to `c.peer`, its successor.
+// The successor gets the slot back: with its promotion, only in the node's view, or afterwards.
 OptionalMatch match_failover_of_source(const Candidate& c) {
-  const Change* const promotion = c.find_last(c.peer, Kind::promotion);
+  const Change* const promotion = c.find_prior(c.peer, Kind::promotion);
   if (promotion == nullptr || promotion->shard == c.shard) return {};
-  if (const Change* const gain = c.find_last_gain(); gain && gain->shard == c.shard) {
-    if (promotion == c.find_claim(c.peer))
-      return c.match(
-          {"The source's replica is promoted before it learns of the migration", kCampaign}, "{}",
-          describe_yield(c));
-    if (!c.peer_claims() && c.reason != Reason::command)
-      return c.match({"A node assigns a migrated slot to the source's successor", finding(16)},
-                     "{}", describe_yield(c));
-  }
-  const Change* const claim = c.find_new_claim();
-  const bool is_from_old_master = is_after(claim, promotion) && claim->peer == promotion->peer;
-  if (!is_from_old_master || claim->reason != Reason::other) return {};
+  const Change* const gain = c.find_prior_gain();
+  const bool has_migrated_here = gain && gain->shard == c.shard;
+  const bool is_promoted_with_slot = c.find_prior_claim(c.peer) == promotion;
+  if (has_migrated_here && is_promoted_with_slot)
+    return c.match(
+        {"The source's replica is promoted before it learns of the migration", kCampaign}, "{}",
+        describe_release(c));
+  if (has_migrated_here && !c.peer_claims_now() && c.reason != Reason::command)
+    return c.match({"A node assigns a migrated slot to the source's successor", finding(16)}, "{}",
+                   describe_release(c));
+
+  const std::string& source = promotion->old_master();
+  const Change* const claim = find_newer_claim_of_peer(c);
+  const bool takes_it_afterwards = claim && is_after(claim, promotion) && claim->is_unprompted();
+  if (!takes_it_afterwards || claim->old_owner() != source) return {};
   return c.match("The source's successor takes back a migrated slot",
                  "{peer} lists {slot} under its old master {}, and takes it over when {} becomes "
                  "its replica. {}",
-                 mention(claim->peer), mention(claim->peer), describe_yield(c));
+                 mention(source), mention(source), describe_release(c));
 }
 
 // Two shards have imported the slot at the same time, from one source that still owned it.
 OptionalMatch match_concurrent_imports(const Candidate& c) {
   const auto opens = [&](const Change& each) {
-    return each.kind == Kind::import && c.has_slot(each);
+    return each.kind == Kind::import && each.affects(c.slot());
   };
-  const Change* const second = c.find_last(opens);
+  const Change* const second = c.find_prior(opens);
   const Change* const first =
-      c.find_last([&](const Change& each) { return opens(each) && &each != second; });
+      c.find_prior([&](const Change& each) { return opens(each) && &each != second; });
   if (first == nullptr || first->shard == second->shard) return {};
-  if (first->peer != second->peer || !is_claimed(second->peer_view, c.damage.slot)) return {};
-  const bool has_first_ended = std::any_of(first, second, [&](const Change& each) {
-    return c.has_slot(each) && (each.kind == Kind::import_abort || each.kind == Kind::release);
+  const bool source_still_owns = is_claimed(second->peer_view, c.slot());
+  if (first->old_owner() != second->old_owner() || !source_still_owns) return {};
+  const bool has_first_ended = c.find_prior([&](const Change& each) {
+    const bool is_end = each.kind == Kind::import_abort || each.kind == Kind::release;
+    return is_end && each.affects(c.slot()) && is_after(&each, first) && is_after(second, &each);
   });
   if (has_first_ended) return {};
   const bool yields = c.kind == Kind::release && !c.peer.empty();
   return c.match({"Two migrations move the same slot", finding(15)},
                  "Both {} and {} import {slot}. One gets the keys, and the other the slot.{}",
-                 first->node, second->node, yields ? " " + describe_yield(c) : "");
+                 first->node, second->node, yields ? " " + describe_release(c) : "");
 }
 
 // `c.peer` completes an import too early, or after `c.node` has imported the same slot.
 OptionalMatch match_faulty_import(const Candidate& c) {
-  const Change* const claim = c.find_new_claim();
+  const Change* const claim = find_newer_claim_of_peer(c);
   if (!has_reason(claim, Reason::import)) return {};
-  const Change* const heartbeat = c.find_last(c.peer, Kind::unprompted_claim);
-  if (c.has_key() && is_after(heartbeat, c.find_last(c.peer, Kind::import)))
+  const Change* const heartbeat = c.find_prior(c.peer, Kind::claim_by_heartbeat);
+  if (c.loses_key() && is_after(heartbeat, c.find_prior(c.peer, Kind::import)))
     return c.match({"A heartbeat ends an import", kCampaign},
                    "{peer} ends its import without SETSLOT NODE, because a heartbeat of the source "
                    "does not claim the slot. {}",
-                   describe_yield(c));
-  const Change* const own = c.find_claim(c.node);
-  if (own == nullptr || own->peer != claim->peer) return {};
+                   describe_release(c));
+  const Change* const own = c.find_prior_claim(c.node);
+  const bool have_same_source = own && own->old_owner() == claim->old_owner();
+  if (!have_same_source) return {};
   return c.match("An open import takes a slot that has moved to a third node",
                  "{node} takes {slot} from {}, from which {peer} is also importing it. {}",
-                 mention(own->peer), describe_yield(c));
+                 mention(own->old_owner()), describe_release(c));
 }
 
-// `c.node` gives up the slot, and lists it under `c.peer`.
+// `c.node` gives up the slot, and lists it under `c.peer`. The first match wins. Faults of the
+// node itself come first, because with one of those it does not matter how the peer's claim arose.
 OptionalMatch match_faulty_release(const Candidate& c) {
   if (auto match = match_foreign_epoch(c)) return match;
   if (c.reason == Reason::power_loss)
     return c.match(
         kPowerLoss,
         "{node} forgets that it owns {slot}, because it has not synced nodes.conf to disk.");
-  if (c.reason == Reason::unclaimed && c.find_claim(c.node))  // It saw the owner drop the slot.
-    return c.match("A node accepts any claim to a slot that was dropped", "{}", describe_yield(c));
+  if (c.reason == Reason::any_claim_wins && c.find_prior_claim(c.node))
+    return c.match("A node accepts any claim to a slot that was dropped", "{}",
+                   describe_release(c));
   if (auto match = match_undone_claim(c)) return match;
   if (auto match = match_claim_by_fix(c)) return match;
   if (auto match = match_write_during_handoff(c)) return match;
   if (auto match = match_failover_of_source(c)) return match;
-  if (c.is_about_key() && !c.has_key()) return {};  // The key was not lost with the slot.
+  if (c.is_key_damaged() && !c.loses_key()) return {};  // The key was not lost with the slot.
   if (auto match = match_concurrent_imports(c)) return match;
   return match_faulty_import(c);
 }
 
 // `c.node` stops importing or migrating the slot, and the owner stays the same.
 OptionalMatch match_faulty_abort(const Candidate& c) {
-  if (!c.has_key()) return {};
+  if (!c.loses_key()) return {};
   const bool was_importing = c.kind == Kind::import_abort;
   if (c.reason == Reason::power_loss)
     return c.match(
@@ -227,21 +251,22 @@ OptionalMatch match_faulty_abort(const Candidate& c) {
 // The lost write has ended up in another database of `c.node`, which was importing the slot
 // atomically when the source acknowledged that write.
 OptionalMatch match_misplaced_write(const Candidate& c) {
-  const Change* const claim = c.find_claim(c.node);
-  const Change* const job = c.find_last(c.node, Kind::atomic_import);
+  const Change* const claim = c.find_prior_claim(c.node);
+  const Change* const job = c.find_prior(c.node, Kind::atomic_import);
   const std::optional<AcknowledgedWrite>& write = c.damage.write;
-  if (!c.has_key() || !write || !job || !has_reason(claim, Reason::atomic)) return {};
-  if (write->node != claim->peer || write->time < job->time) return {};
-  const std::string database = printable(c.args[0]), value = quote_input(c.args[1]);
+  if (!c.loses_key() || !write || !job || !has_reason(claim, Reason::atomic)) return {};
+  if (write->node != claim->old_owner() || write->time < job->time) return {};
+  const std::string value = quote_input(c.value);  // A Violation stores its values in this form.
   const std::vector<std::string>& read_and_expected = c.violation->values;
-  if (read_and_expected.size() != 2 || read_and_expected.back() != value) return {};
-  const Change* const end = c.find_last(c.node, Kind::snapshot_end);
+  const bool is_expected_value = read_and_expected.size() == 2 && read_and_expected[1] == value;
+  if (!is_expected_value) return {};
+  const Change* const end = c.find_prior(c.node, Kind::snapshot_end);
   const char* const when =
       end && write->time < end->time ? "during the snapshot" : "before the end";
   return c.match("An atomic migration applies a write to another database",
                  "{} acknowledges the write of {key} {} of the atomic migration to {node}. It does "
                  "not reach database 0 of {node}: the value {} is now in database {}.",
-                 mention(claim->peer), when, value, database);
+                 mention(claim->old_owner()), when, value, printable(c.database));
 }
 
 }  // namespace
@@ -252,7 +277,7 @@ OptionalMatch match_known_failure(const Candidate& c) {
   if (c.kind == Kind::release) return match_faulty_release(c);
   if (c.kind == Kind::import_abort || c.kind == Kind::migration_abort) return match_faulty_abort(c);
   if (c.kind == Kind::other_database) return match_misplaced_write(c);
-  if (c.kind != Kind::block || c.reason != Reason::atomic) return {};
+  if (c.kind != Kind::blocked_migrate || c.reason != Reason::write_pause) return {};
   return c.match(kAtomicDeadlock,
                  "{peer} has paused writes until {node} completes an atomic migration, but {node} "
                  "is blocked until {peer} stores the key.");

@@ -1,7 +1,6 @@
 // Recognizes a change that harmless runs have too, but that can have done the damage in this run.
 // For example, if the key k is lost, and the change `c` promotes a replica that lacks k, the match
 // is "A1 replaces A before it has received the write of the key k."
-// c.has_key() and c.has_slot() test whether `c` affects the key or the slot of the violation.
 // `c.damage.write` is the lost write, if any. Reason::fix stands for redis-cli --cluster fix.
 #include "tools/analysis/cause/mechanisms/mechanisms.h"
 
@@ -13,61 +12,65 @@ constexpr Mechanism kVolatileKey{"A node restarts without a key"};
 
 // Whether `c.node` may still store the key at the end. Only the model can rule that out.
 bool may_keep_key(const Candidate& c) {
-  return !c.is_model() || !c.is_about_key() || c.keeps_key(c.node);
+  return !c.is_model() || !c.is_key_damaged() || c.stores_key_at_end(c.node);
 }
 
 // `c.node` replaces its master `c.peer` without some of its data.
 OptionalMatch match_missed_data(const Candidate& c) {
-  if (!c.peer_view || c.has_acknowledged(c.node)) return {};  // It took the write itself.
-  const bool has_caught_up = c.reason == Reason::manual && c.sync == Change::Sync::done;
-  const bool follows_write = c.has_acknowledged(c.peer) && c.damage.write->time <= c.time;
-  const bool misses_write = follows_write && !has_caught_up;
-  if (!c.has_key() && !misses_write) return {};
-  if (c.sync == Change::Sync::restarted)
+  if (!c.peer_view || c.find_lost_write_on(c.node)) return {};  // It cannot miss its own write.
+  const AcknowledgedWrite* const write = c.find_lost_write_on(c.old_master());
+  // A manual failover waits until a synced replica has all writes.
+  const bool has_caught_up = c.reason == Reason::manual && c.sync == Sync::done;
+  const bool misses_write = write && write->time <= c.time && !has_caught_up;
+  if (!c.loses_key() && !misses_write) return {};
+  if (c.sync == Sync::restarted)
     return c.match("A restarted replica is promoted before it has synced",
                    "{node} restarts, and replaces {peer} before it has synced {key}.");
-  if (const Change* const gain = c.find_last_gain(); gain && gain->node == c.peer && !misses_write)
+  const Change* const gain = c.find_prior_gain();
+  if (gain && gain->node == c.old_master() && !misses_write)
     return c.match({"The destination fails over before its replica has the moved keys", kCampaign},
                    "{peer} takes {slot} from {}. {node} replaces it before it has received {key}.",
-                   mention(c.find_claim(c.peer)->peer));
+                   mention(gain->old_owner()));
   return c.match("A replica is promoted without a write of its master",
                  "{node} replaces {peer} before it has received the write of {key}.");
 }
 
 // `c.node` replaces its master `c.peer` without its open slot, its claim or its data.
 OptionalMatch match_risky_promotion(const Candidate& c) {
-  if (c.misses_import() && c.is_about_key() && may_keep_key(c))
+  if (lacks_importing_state(c) && c.is_key_damaged() && may_keep_key(c))
     return c.match(
         kMissedImport,
         "{node} replaces {peer} without its importing state, so clients cannot reach {key}.");
-  // A missed migrating state matters only if a client reads a key that has already moved.
-  const bool may_be_read = c.damage.write || (c.is_about_key() && c.is_model());
-  if (may_be_read && c.has_slot() && c.is_migrating(c.peer_view) && !c.is_migrating(c.after))
+  // A missed migrating state matters only if a client uses a key that has already moved. On
+  // binaries, only a lost write is evidence of that.
+  const bool may_be_used = c.damage.write || (c.is_key_damaged() && c.is_model());
+  const bool inherits_slot = c.takes_slot(c.slot());
+  if (may_be_used && inherits_slot && c.is_migrating(c.peer_view) && !c.is_migrating(c.after))
     return c.match({"A node is promoted without the migrating state", kCampaign},
                    "{node} is promoted without the migrating state of {peer}, so it replies nil "
                    "instead of ASK for the keys that have moved.");
-  const bool misses_slot = (c.peer_claims() || c.has_listed_master()) && !c.has_slot();
-  if (!misses_slot) return match_missed_data(c);
+  const bool should_inherit_slot = c.peer_claims_now() || has_listed_master_as_owner(c);
+  if (inherits_slot || !should_inherit_slot) return match_missed_data(c);
   std::string reason = describe_reverted_view(c);
   if (reason.empty()) reason = c.format("{node} has not heard that {peer} owns {slot}");
-  if (c.is_about_key() && c.deletes_key())
+  if (c.is_key_damaged() && c.deletes_key_now())
     return c.match(kMissedSlot, "{}, so it deletes the key when it is promoted.", reason);
   return c.match(kMissedSlot, "{}, and is promoted without the slot.", reason);
 }
 
 // Says why `c.peer` has no claim although `c.node` has assigned the slot to it.
 std::string describe_missing_claim(const Candidate& c) {
-  if (c.has_claimed(c.peer)) return "no longer claims it";
+  if (c.has_claimed_before(c.peer)) return "no longer claims it";
   std::string reasons;
   Candidate end = c;  // The find functions of this copy search from the end of the run.
   end.index = c.history->changes().size();
-  const Change* const abort = end.find_last_for_slot(c.peer, Kind::import_abort);
-  const Change* const request = end.find_request(c.peer, {"SETSLOT STABLE", "SETSLOT NODE"});
+  const Change* const abort = end.find_prior_for_slot(c.peer, Kind::import_abort);
+  const Change* const request = end.find_prior_request(c.peer, {"SETSLOT STABLE", "SETSLOT NODE"});
   if (has_reason(abort, Reason::command) && request) {
-    const std::string step = request->text.empty() ? "" : " (" + request->text + ")";
+    const std::string step = request->step.empty() ? "" : " (" + request->step + ")";
     reasons += c.format("; {}{} has aborted the import", request->name_command(), step);
   }
-  if (const Change* const promotion = end.find_replacement(c.peer))
+  if (const Change* const promotion = end.find_prior_failover_of(c.peer))
     reasons +=
         c.format("; {peer} {}, and {} inherits only what {peer} owned",
                  promotion->is_peer_down ? "crashes" : "is replaced", mention(promotion->node));
@@ -77,7 +80,7 @@ std::string describe_missing_claim(const Candidate& c) {
 
 // `c.node` gives up the slot, and lists no owner for it.
 OptionalMatch match_dropped_slot(const Candidate& c) {
-  const bool is_taken = find_claimant(*c.history, c.damage.slot) != nullptr;
+  const bool is_taken = find_final_claimant(*c.history, c.slot()) != nullptr;
   // redis-cli --cluster fix deletes a slot only to add it again. A binary shows both steps as one.
   if (c.reason == Reason::fix && c.is_model() && is_taken) return {};
   return c.match(
@@ -86,35 +89,41 @@ OptionalMatch match_dropped_slot(const Candidate& c) {
       is_taken ? "" : ", and no other node takes it");
 }
 
+// `c.node` gives up the slot because it learns of the `promotion` of `c.peer`.
+OptionalMatch match_release_after_failover(const Candidate& c, const Change& promotion) {
+  const bool is_also_promoted = is_promotion(c.find_prior_claim(c.node));
+  if (is_also_promoted && !promotion.replaces(c.node))
+    return c.match("Two replicas are promoted in one shard",
+                   "{node} and {peer} are both promoted. {}", describe_release(c));
+  if (!writes_after_claim_of_peer(c)) return {};
+  return c.match("A replaced master accepts writes",
+                 "{peer} replaces {node}, which accepts writes until it learns of this.");
+}
+
 // `c.node` gives up the slot, and lists it under `c.peer`.
 OptionalMatch match_risky_release(const Candidate& c) {
   if (c.peer.empty()) return match_dropped_slot(c);
-  if (const Change* const claim = c.find_new_claim(); is_promotion(claim)) {
-    if (is_promotion(c.find_claim(c.node)) && claim->peer != c.node)
-      return c.match("Two replicas are promoted in one shard",
-                     "{node} and {peer} are both promoted. {}", describe_yield(c));
-    if (!c.has_write_after_claim()) return {};
-    return c.match("A replaced master accepts writes",
-                   "{peer} replaces {node}, which accepts writes until it learns of this.");
-  }
-  if (c.peer_claims()) {  // The slot has an owner, so only data can be lost.
+  const Change* const claim = find_newer_claim_of_peer(c);
+  if (is_promotion(claim)) return match_release_after_failover(c, *claim);
+  if (c.peer_claims_now()) {  // The slot has an owner, so only data can be lost.
+    // The write must precede the release, but only the model has times exact enough to test that.
     const bool loses_write =
-        c.has_write_after_claim() && (!c.is_model() || c.damage.write->time <= c.time);
-    if (!c.has_key() && !loses_write) return {};
-    return c.match("A slot changes its owner without its keys", "{}", describe_yield(c));
+        writes_after_claim_of_peer(c) && (!c.is_model() || c.damage.write->time <= c.time);
+    if (!c.loses_key() && !loses_write) return {};
+    return c.match("A slot changes its owner without its keys", "{}", describe_release(c));
   }
-  const bool is_taken_later =
-      c.find_next([&](const Change& each) { return each.kind == Kind::gain && c.has_slot(each); });
-  if (!c.has_key() && is_taken_later) return {};  // Neither a key nor the slot is lost.
+  const bool is_taken_later = c.find_later(
+      [&](const Change& each) { return each.kind == Kind::gain && each.affects(c.slot()); });
+  if (!c.loses_key() && is_taken_later) return {};  // Neither a key nor the slot is lost.
   if (c.reason == Reason::command)
     return c.match("SETSLOT gives a slot to a node that does not take it",
                    "{Command} makes {node} give {slot} to {peer}, but {peer} {}.",
                    describe_missing_claim(c));
-  return c.match("A master yields to a claim that is no longer made", "{}", describe_yield(c));
+  return c.match("A master yields to a claim that is no longer made", "{}", describe_release(c));
 }
 
 OptionalMatch match_aborted_import(const Candidate& c) {
-  if (!c.has_key() || !may_keep_key(c)) return {};
+  if (!c.loses_key() || !may_keep_key(c)) return {};
   if (c.reason == Reason::fix)
     return c.match(kFixUnderTraffic,
                    "fix closes {slot} before it has moved the keys from {node} to {peer}. In "
@@ -124,11 +133,11 @@ OptionalMatch match_aborted_import(const Candidate& c) {
 }
 
 OptionalMatch match_aborted_migration(const Candidate& c) {
-  if (!c.has_key()) return {};
+  if (!c.loses_key()) return {};
   if (c.reason != Reason::fix)
     return c.match("A migration ends and leaves keys behind",
                    "{node} stops migrating {slot}, and no longer redirects to {key} on {peer}.");
-  if (!c.keeps_key(c.peer)) return {};
+  if (!c.stores_key_at_end(c.peer)) return {};
   return c.match(kFixUnderTraffic,
                  "{Command} clears the migrating state of {node} while {key} is on {peer}, so "
                  "{node} replies nil instead of ASK.");
@@ -136,13 +145,14 @@ OptionalMatch match_aborted_migration(const Candidate& c) {
 
 // `c.node` migrates the slot to `c.peer`, which is itself, or which migrates another slot back.
 OptionalMatch match_circular_migration(const Candidate& c) {
-  if (c.kind == Kind::migration && c.peer == c.node && c.is_about_key() && !c.keeps_key(c.node))
+  const bool has_key_moved = c.is_key_damaged() && !c.stores_key_at_end(c.node);
+  if (c.kind == Kind::migration && c.peer == c.node && has_key_moved)
     return c.match(
         "A node migrates a slot to itself",
         "{node} is migrating {slot} to itself, so it does not redirect for a key that has moved.");
-  if (!c.peer_view || c.is_about_key()) return {};  // A deadlock explains no lost key.
+  if (!c.peer_view || c.is_key_damaged()) return {};  // A deadlock explains no lost key.
   for (const protocol::OpenSlot& open : c.peer_view->myself().migrating) {
-    if (open.id != c.after->myself().id || open.slot == c.damage.slot) continue;
+    if (open.id != c.after->myself().id || open.slot == c.slot()) continue;
     return c.match(
         {"Two masters migrate slots to each other", finding(13)},
         "{node} and {peer} each block in a MIGRATE, so neither can answer that of the other.");
@@ -151,7 +161,8 @@ OptionalMatch match_circular_migration(const Candidate& c) {
 }
 
 Match match_restart_without_key(const Candidate& c) {
-  const bool serves_slot = is_claimed(c.after, c.damage.slot) || c.is_importing(c.after);
+  const bool serves_slot = is_claimed(c.after, c.slot()) || c.is_importing(c.after);
+  // On binaries, the key may instead never have reached the disk, so no reason is given.
   if (c.is_model() && c.after->myself().master && !serves_slot)
     return c.match(kVolatileKey,
                    "{node} deletes {key} at startup, because its nodes.conf shows it neither "
@@ -166,8 +177,9 @@ OptionalMatch match_risk(const Candidate& c) {
   if (c.kind == Kind::release) return match_risky_release(c);
   if (c.kind == Kind::import_abort) return match_aborted_import(c);
   if (c.kind == Kind::migration_abort) return match_aborted_migration(c);
-  if (c.kind == Kind::migration || c.kind == Kind::block) return match_circular_migration(c);
-  if (!c.has_lost_key()) return {};
+  if (c.kind == Kind::migration || c.kind == Kind::blocked_migrate)
+    return match_circular_migration(c);
+  if (!c.is_key_damaged() || !c.loses_key()) return {};
   if (c.kind == Kind::deletion && c.reason == Reason::restart) return match_restart_without_key(c);
   if (c.kind != Kind::request) return {};
   return c.match("A command deletes a key", "{node} receives {}.", c.name_command());

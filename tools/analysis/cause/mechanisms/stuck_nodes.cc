@@ -29,25 +29,25 @@ std::string describe_missing_majority(const Candidate& c) {
 // Whether the import begins right after a restart: a node then opens foreign slots that have keys.
 // SOURCE: Redis 7.0.15, verifyClusterConfigWithData.
 bool is_opened_at_start(const Candidate& c) {
-  const Change* const opening = c.find_last_for_slot(c.node, Kind::import);
-  const Change* const restart = c.find_last(c.node, Kind::start);
+  const Change* const opening = c.find_prior_for_slot(c.node, Kind::import);
+  const Change* const restart = c.find_prior(c.node, Kind::restart);
   return restart && is_after(opening, restart) &&
          opening->time <= restart->time + kMaxReplyLatency &&
          !c.history->find_node(c.node)->keys.empty();
 }
 
 bool was_demoted_with_open_slot(const Candidate& c) {
-  const Change* const demotion = c.find_last(c.node, Kind::follow);
+  const Change* const demotion = c.find_prior(c.node, Kind::follow);
   return c.after->myself().replica && demotion && demotion->before->myself().master &&
          (c.is_importing(demotion->after) || c.is_migrating(demotion->after));
 }
 
 bool last_setslot_closes_slot(const Candidate& c) {
-  const Change* const last = c.find_last([&](const Change& each) {
-    return each.is(Kind::request, c.node) && each.is_setslot(c.damage.slot);
+  const Change* const last = c.find_prior([&](const Change& each) {
+    return each.is(Kind::request, c.node) && each.is_setslot(c.slot());
   });
   if (last == nullptr) return false;
-  const std::string& action = last->args[3];  // CLUSTER SETSLOT <slot> <action>
+  const std::string& action = last->command[3];  // CLUSTER SETSLOT <slot> <action>
   return equals_ignore_case(action, "NODE") || equals_ignore_case(action, "STABLE");
 }
 
@@ -55,15 +55,16 @@ bool last_setslot_closes_slot(const Candidate& c) {
 
 // SOURCE: Redis 7.0.15, clusterSendFailoverAuthIfNeeded.
 OptionalMatch match_missing_failover(const Candidate& c) {
-  const bool is_synced = c.sync == Change::Sync::done;
+  const bool is_synced = c.sync == Sync::done;
   const auto match = [&](Mechanism mechanism, const std::string& reason) {
     return c.match(mechanism, "{peer} is gone, and its {replica} {}does not replace it{}.",
                    is_synced ? "" : "has not synced and ", reason);
   };
   const protocol::NodeLine& master = *c.find_listed_peer();  // in the replica's CLUSTER NODES
   const std::string no_majority = describe_missing_majority(c);
-  const Change* const election = c.find_last(c.node, Kind::candidacy);
-  if (!c.history->has_automatic_failover() && no_majority.empty())
+  const bool has_majority = no_majority.empty();
+  const Change* const election = c.find_prior(c.node, Kind::candidacy);
+  if (!c.history->has_automatic_failover() && has_majority)
     return match("Automatic failover is off", ": automatic failover is off");
   if (!master.fail && master.no_addr)
     return match({"A master without an address is never flagged as failing", kCampaign},
@@ -71,14 +72,14 @@ OptionalMatch match_missing_failover(const Candidate& c) {
   if (!master.fail)
     return match("A failure is not confirmed by a majority",
                  ": no majority of the masters reports the failure" + no_majority);
-  if (!no_majority.empty())
+  if (!has_majority)
     return match("A failover lacks a majority", ": no majority can elect it" + no_majority);
   if (c.after->myself().no_failover)
     return match("A replica is not allowed to fail over", ": cluster-replica-no-failover is set");
   if (!is_synced)
     return match({"A replica that has not synced does not fail over", kCampaign},
                  ", as it has restarted or changed its master");
-  if (is_after(c.find_last(c.node, Kind::stale_data), election))
+  if (is_after(c.find_prior(c.node, Kind::stale_data), election))
     return match("A replica is too stale to fail over",
                  ": it starts no election, because it has been disconnected for longer than "
                  "cluster-replica-validity-factor allows. That is documented behaviour");
@@ -86,13 +87,13 @@ OptionalMatch match_missing_failover(const Candidate& c) {
     return c.match(kNoElection,
                    "The {replica} has missed the new config epoch of {peer}, and is denied the "
                    "votes to replace it.");
-  if (!is_after(election, c.find_last(c.node, Kind::follow))) return {};
+  if (!is_after(election, c.find_prior(c.node, Kind::follow))) return {};
   return match(kNoElection, ": it starts an election, but does not win it");
 }
 
 OptionalMatch match_demoted_master(const Candidate& c) {
   const bool is_peer_replica = c.peer_view && c.peer_view->myself().replica;
-  if (!is_peer_replica || !c.find_last(c.peer, Kind::follow)) return {};
+  if (!is_peer_replica || !c.find_prior(c.peer, Kind::follow)) return {};
   return c.match("A replica follows a replica",
                  "{peer} becomes a replica of {}, but {node} does not follow. As the replica of a "
                  "replica, it cannot be elected.",
@@ -105,7 +106,7 @@ OptionalMatch match_open_slot(const Candidate& c) {
                    "The tool does not close the slot. Its last output is: {}",
                    printable(c.violation->values.at(1)));
   const char* const state = c.is_importing(c.after) ? "importing state" : "migrating state";
-  if (c.find_last(Kind::refusal))  // An error reply has ended the procedure.
+  if (c.find_prior(Kind::refusal))  // An error reply has ended the procedure.
     return c.match(kUnfinished, "Nothing clears the {} of {node}.", state);
   if (was_demoted_with_open_slot(c))
     return c.match("A demoted master keeps its open slot",

@@ -1,7 +1,6 @@
 // Describes the changes that show the damage without being its origin, such as "A becomes a replica
 // of B and discards its own data." match_symptom() reports one as the cause if nothing better is
 // known, and describe_context() adds one to another cause. Both select by the kind of the change.
-// `c` is a change of `c.node`, and `c.after` its view. The slot and key are those of the violation.
 #include <algorithm>
 
 #include "models/properties/names.h"
@@ -12,25 +11,23 @@ namespace slotlab::cause {
 namespace {
 
 constexpr Mechanism kAbortedExport{"The source misses the end of an atomic migration"};
-constexpr Mechanism kMissingAsk{"A node replies nil instead of ASK"};
 
-// Whether the node never claims the slot after this change, and no running node does at the end.
-bool ends_last_claim(const Candidate& c) {
-  const auto claims_again = [&](const Change& each) {
-    return each.node == c.node && each.takes_slot(c.damage.slot);
-  };
-  return !c.is_about_key() && !find_claimant(*c.history, c.damage.slot) &&
-         !c.find_next(claims_again);
+bool loses_damaged_key(const Candidate& c) { return c.is_key_damaged() && c.loses_key(); }
+
+// Whether the damage is a slot that ends without an owner, and `c.node` never claims it again.
+bool leaves_slot_unowned(const Candidate& c) {
+  if (c.is_key_damaged()) return false;
+  return !find_final_claimant(*c.history, c.slot()) && !c.claims_later(c.node);
 }
 
 // `c.node` gives up the slot, and lists it under `c.peer`.
 OptionalMatch match_release_symptom(const Candidate& c) {
-  if (c.violates(properties::kNoOrphanedKeys) && c.keeps_key(c.node)) {
-    const Change* const claim = c.find_new_claim();
+  if (c.violates(properties::kNoOrphanedKeys) && c.stores_key_at_end(c.node)) {
+    const Change* const claim = find_newer_claim_of_peer(c);
     if (!has_reason(claim, Reason::atomic))  // `c.peer` has not taken it by an atomic migration.
       return c.match("A master keeps the keys of a lost slot",
                      "{node} loses {slot} to {peer}, and does not delete its keys.");
-    if (is_after(c.find_last(c.peer, Kind::crash), claim))
+    if (is_after(c.find_prior(c.peer, Kind::crash), claim))
       return c.match(kAbortedExport,
                      "{peer} has just completed the migration, but {node} sees only the lost "
                      "connection and aborts it, so it keeps its keys when {peer} returns.");
@@ -38,22 +35,14 @@ OptionalMatch match_release_symptom(const Candidate& c) {
                    "{node} has aborted the migration by the time it hears that {peer} has "
                    "completed it, and so does not delete its keys.");
   }
-  const bool is_harmful = c.has_lost_key() || (ends_last_claim(c) && !c.peer_claims());
-  if (c.peer.empty() || !is_harmful) return {};
-  return c.match("A master yields a slot", "{}", describe_yield(c));
-}
-
-std::string describe_last_release(const Candidate& c) {
-  if (c.is_command() && c.has_ever_claimed(c.peer))
-    return c.format("{Command} makes {node} give up the slot{}.",
-                    c.has_peer_lost_slot() ? " too" : "");
-  if (c.find_new_claim() && c.peer_claims() && !c.is_peer_down)
-    return c.format("{peer} has taken {slot} from {node}.");
-  return c.peer.empty() ? "" : describe_yield(c);
+  if (c.peer.empty()) return {};  // match_risk() reports a slot that is dropped.
+  const bool loses_slot = leaves_slot_unowned(c) && !c.peer_claims_now();
+  if (!loses_slot && !loses_damaged_key(c)) return {};
+  return c.match("A master yields a slot", "{}", describe_release(c));
 }
 
 bool is_demoted_master(const Candidate& c) {
-  return c.after->myself().replica && c.find_last([&](const Change& each) {
+  return c.after->myself().replica && c.find_prior([&](const Change& each) {
     return each.is(Kind::follow, c.node) && each.before->myself().master;
   });
 }
@@ -61,16 +50,17 @@ bool is_demoted_master(const Candidate& c) {
 // Whether a master deletes the keys for another reason than the loss of their slot, and no master
 // deletes them later.
 bool is_last_deletion(const Candidate& c) {
-  const Change* const release = c.find_last(c.node, Kind::release);
+  const Change* const release = c.find_prior(c.node, Kind::release);
   if (!c.after->myself().master || (release && release->time == c.time)) return false;
-  return !c.find_next([&](const Change& each) {
-    return each.kind == Kind::deletion && each.after->myself().master && each.keys == c.keys;
+  return !c.find_later([&](const Change& each) {
+    return each.kind == Kind::deletion && each.after->myself().master &&
+           each.lost_keys == c.lost_keys;
   });
 }
 
 std::string describe_discard(const Candidate& c) {
   const std::string master = c.history->find_name(c.after->myself().master_id);
-  const Change* const promotion = c.find_replacement(c.node);
+  const Change* const promotion = c.find_prior_failover_of(c.node);
   if (promotion && promotion->node == master)
     return c.format("Replaced by its replica {}, {node} discards its own data.",
                     mention_without_role(master));
@@ -83,106 +73,122 @@ OptionalMatch match_deletion(const Candidate& c) {
   if (is_demoted_master(c))
     return c.match("A demoted master discards its data", "{}", describe_discard(c));
   if (!is_last_deletion(c)) return {};
-  const Change* const request = c.find_last(c.node, Kind::request);
-  if (request && request->time == c.time)
-    return c.match(kLastCopy, "{} deletes {key} on {node}.", request->name_command());
   if (c.sender.empty()) return c.match(kLastCopy, "{node} deletes {key}.");
   return c.match(kLastCopy, "{node} deletes {key} on a message from {}.", mention(c.sender));
 }
 
-std::string describe_deletion_context(const Candidate& c) {
-  const protocol::NodeLine& myself = c.after->myself();
-  const Change* const promotion = c.find_replacement(c.node);
-  const bool follows_successor = promotion && promotion->after->myself().id == myself.master_id;
-  if (is_demoted_master(c) && follows_successor) return describe_discard(c);
-  if (c.reason == Reason::atomic && is_last_deletion(c))
-    return c.format("{node} abandons its import and deletes its copy.");
-  if (!c.is_migrating(c.after)) return {};  // MIGRATE is named only if its target is demoted.
-  const std::string& target = myself.migrating.front().id;
-  const bool is_target_demoted = c.find_next([&](const Change& each) {
-    return each.kind == Kind::follow && each.after->myself().id == target;
-  });
-  return is_target_demoted ? c.format("MIGRATE moves the key to {}.", c.mention_id(target)) : "";
-}
-
 // `c.node` serves the key without the last write, which `c.peer` has acknowledged.
 Match match_missed_write(const Candidate& c) {
-  if (c.find_last(c.peer, Kind::pause_timeout) && has_reason(c.find_claim(c.node), Reason::atomic))
+  const bool has_imported_atomically = has_reason(c.find_prior_claim(c.node), Reason::atomic);
+  if (has_imported_atomically && c.find_prior(c.peer, Kind::pause_timeout))
     return c.match(kPauseTimeout,
                    "{peer} ends its write pause and acknowledges a write, but {node} completes the "
                    "import without it.");
   return c.match("A write reaches only a node that does not serve it",
                  "The client's {} reaches only {peer}, but reads go to {node}.",
-                 c.keys.empty() ? "deletion" : "write");
+                 c.kind == Kind::missed_deletion ? "deletion" : "write");
 }
 
 // `c.node` serves the key, but `c.peer` stores it. SOURCE: Redis 7.0.15, getNodeByQuery.
 OptionalMatch match_missed_key(const Candidate& c) {
-  if (c.is_importing(c.peer_view) && c.after->myself().replica)
-    return c.match(kMissingAsk,
-                   "The key has moved to {peer}, but a replica does not have the migrating state, "
-                   "so it replies nil instead of ASK.");
-  if (c.is_importing(c.peer_view) && !c.is_migrating(c.after))
-    return c.match(kMissingAsk,
-                   "The key has moved to {peer}, but {node} is not in the migrating state, so it "
-                   "replies nil instead of ASK.");
-  if (!c.keeps_key(c.peer)) return {};
+  const bool is_replica = c.after->myself().replica;
+  if (c.is_importing(c.peer_view) && (is_replica || !c.is_migrating(c.after)))
+    return c.match("A node replies nil instead of ASK",
+                   "The key has moved to {peer}, but {} the migrating state, so it replies nil "
+                   "instead of ASK.",
+                   is_replica ? "a replica does not have" : c.format("{node} is not in"));
+  if (!c.stores_key_at_end(c.peer)) return {};
   return c.match("A key stays on a node that does not serve it",
                  "{node} serves {slot}, but {key} is on {peer}.");
 }
 
 OptionalMatch match_permanent_crash(const Candidate& c) {
   if (c.history->is_running(*c.history->find_node(c.node))) return {};  // It has restarted.
-  if (c.has_slot() && c.keeps_key(c.node))
+  const bool was_owner = is_claimed(c.before, c.slot());
+  if (was_owner && c.stores_key_at_end(c.node))
     return c.match("A master is gone with a key", "{node} is gone with {key}.");
   if (c.violates(properties::kProcedureTerminates))
     return c.match("A procedure waits for a node that is down",
                    "The operator keeps waiting for {node}.");
-  if (!c.has_slot() || c.is_about_key()) return {};
-  if (c.find_last([&](const Change& each) { return each.replaces(c.node) && !c.has_slot(each); }))
+  if (!was_owner || c.is_key_damaged()) return {};
+  const Change* const promotion = c.find_prior(
+      [&](const Change& each) { return each.replaces(c.node) && !each.takes_slot(c.slot()); });
+  if (promotion != nullptr)
     return c.match(kMissedSlot, "The replica {} has already replaced {node}, without the slot.",
-                   mention_without_role(c.find_replacement(c.node)->node));
+                   mention_without_role(promotion->node));
   const bool has_replica = std::ranges::any_of(c.history->list_running(), [&](const auto* each) {
     return each->view->myself().master_id == c.after->myself().id;
   });
-  if (has_replica || !ends_last_claim(c)) return {};
+  if (has_replica || !leaves_slot_unowned(c)) return {};
   return c.match("A master without a replica is gone", "{node} has no replica to take over.");
 }
 
 // SOURCE: Redis 7.0.15, getNodeByQuery.
 std::string describe_redirection(const Candidate& c) {
-  const std::string& error = c.args.front();
   const std::string retry =
       c.reason == Reason::retry ? c.format(" The client only ever retries on {node}.") : "";
-  if (error == "TRYAGAIN")
+  if (c.error_code == "TRYAGAIN")
     return c.format(
         "{node} has only some keys of the multi-key command and replies TRYAGAIN, so the client "
         "starts over.{}",
         retry);
-  if (error == "ASK")
+  if (c.error_code == "ASK")
     return c.format("{node} lacks the key and sends the client to {peer} with ASK.") + retry;
+  // The reply is MOVED. If the peer is migrating the slot, it has sent the client here with ASK.
   if (c.is_migrating(c.peer_view) && c.is_importing(c.after))
     return c.format("{node} sends it back with MOVED, because no ASKING precedes the command.");
-  const protocol::OpenSlot to_node{c.damage.slot, c.after->myself().id};
-  if (c.peer_view && std::ranges::count(c.peer_view->myself().migrating, to_node) > 0)
+  const protocol::OpenSlot to_node{c.slot(), c.after->myself().id};
+  const bool should_be_importing =
+      c.peer_view && std::ranges::count(c.peer_view->myself().migrating, to_node) > 0;
+  if (should_be_importing)
     return c.format("{node} sends it back with MOVED, because it is not importing.");
   return c.format("{node} sends the client to {peer} with MOVED for {slot}.") + retry;
 }
 
 std::string describe_refused_command(const Candidate& c) {
   return c.format("The procedure stops because {} on {node} fails: {}{}", c.name_command(),
-                  printable(c.text), c.text.back() == '.' ? "" : ".");
+                  printable(c.error), c.error.back() == '.' ? "" : ".");
+}
+
+// The remaining helpers are those of describe_context().
+
+// Says how `c.node` gave up a slot that ends without an owner. If `c.peer` does take the slot, the
+// main cause says how it is lost there, so a short sentence suffices.
+std::string describe_last_release(const Candidate& c) {
+  if (c.is_command() && peer_ever_claims(c))
+    return c.format("{Command} makes {node} give up the slot{}.",
+                    has_peer_lost_slot(c) ? " too" : "");
+  if (find_newer_claim_of_peer(c) && c.peer_claims_now() && !c.is_peer_down)
+    return c.format("{peer} has taken {slot} from {node}.");
+  return c.peer.empty() ? "" : describe_release(c);
+}
+
+// Says why `c.node` deletes its copy of the lost key, or returns "".
+std::string describe_deletion_context(const Candidate& c) {
+  const protocol::NodeLine& myself = c.after->myself();
+  const Change* const promotion = c.find_prior_failover_of(c.node);
+  const bool follows_successor = promotion && promotion->after->myself().id == myself.master_id;
+  if (is_demoted_master(c) && follows_successor) return describe_discard(c);
+  if (c.reason == Reason::atomic && is_last_deletion(c))
+    return c.format("{node} abandons its import and deletes its copy.");
+  // In a migrating slot, MIGRATE deletes the key. That is routine, unless its target is demoted.
+  if (!c.is_migrating(c.after)) return {};
+  const std::string& target = myself.migrating.front().id;
+  const bool is_target_demoted = c.find_later([&](const Change& each) {
+    return each.kind == Kind::follow && each.after->myself().id == target;
+  });
+  return is_target_demoted ? c.format("MIGRATE moves the key to {}.", c.mention_id(target)) : "";
 }
 
 // `c.node` acknowledges a write, although `c.peer` claims the slot.
 std::string describe_disputed_write(const Candidate& c) {
-  if (!is_claimed(c.after, c.damage.slot)) {
+  if (!is_claimed(c.after, c.slot())) {
     if (c.reason == Reason::transaction)
       return c.format(
           "{node} has queued a write, and EXEC runs it although {peer} now owns the slot.");
     return c.format("{node} acknowledges a write although {peer} already owns the slot.");
   }
-  if (is_after(c.find_claim(c.node), c.find_claim(c.peer)))
+  if (is_after(c.find_prior_claim(c.node), c.find_prior_claim(c.peer)))
     return c.format("{node} takes the slot and acknowledges a write while {peer} still claims it.");
   return c.format(
       "{peer} has taken the slot, but {node} still claims it and acknowledges a write.");
@@ -190,17 +196,19 @@ std::string describe_disputed_write(const Candidate& c) {
 
 // `c.node` imports the slot atomically from `c.peer`, which has taken it without the key.
 std::string describe_empty_import(const Candidate& c) {
-  const Change* const claim = c.find_claim(c.peer);
-  if (!claim || !c.is_about_key() || c.has_ever_stored(c.peer) || c.keeps_key(c.node)) return {};
-  return c.format("{node} imports the empty slot from {peer} instead of {}.", mention(claim->peer));
+  const Change* const claim = c.find_prior_claim(c.peer);
+  if (!claim || !c.is_key_damaged()) return {};
+  if (c.ever_stores_key(c.peer) || c.stores_key_at_end(c.node)) return {};
+  return c.format("{node} imports the empty slot from {peer} instead of {}.",
+                  mention(claim->old_owner()));
 }
 
 }  // namespace
 
 OptionalMatch match_symptom(const Candidate& c) {
   if (c.kind == Kind::release) return match_release_symptom(c);
-  if (c.kind == Kind::deletion && c.has_lost_key()) return match_deletion(c);
-  if (c.kind == Kind::missed_write) return match_missed_write(c);
+  if (c.kind == Kind::deletion && loses_damaged_key(c)) return match_deletion(c);
+  if (c.kind == Kind::missed_write || c.kind == Kind::missed_deletion) return match_missed_write(c);
   if (c.kind == Kind::missed_key) return match_missed_key(c);
   if (c.kind == Kind::crash) return match_permanent_crash(c);
   if (c.kind == Kind::redirection)
@@ -210,20 +218,21 @@ OptionalMatch match_symptom(const Candidate& c) {
   if (c.kind == Kind::stray_copy && c.violates(properties::kNoOrphanedKeys))
     return c.match("MIGRATE times out and leaves a copy",
                    "MIGRATE times out, but {node} stores a copy. Nothing deletes that copy.");
-  const bool replaces_failed_owner = c.kind == Kind::promotion && c.is_peer_down && c.has_slot();
+  const bool replaces_failed_owner =
+      c.kind == Kind::promotion && c.is_peer_down && c.takes_slot(c.slot());
   if (!replaces_failed_owner || c.violation->severity != sim::Severity::transient) return {};
   return c.match("A slot has no master until the failover",
                  "{Slot} has no master until {node} is promoted.");
 }
 
 std::string describe_context(const Candidate& c) {
-  if (c.kind == Kind::release && ends_last_claim(c)) return describe_last_release(c);
-  if (c.kind == Kind::deletion && c.has_lost_key()) return describe_deletion_context(c);
-  if (c.kind == Kind::write) return describe_disputed_write(c);
+  if (c.kind == Kind::release && leaves_slot_unowned(c)) return describe_last_release(c);
+  if (c.kind == Kind::deletion && loses_damaged_key(c)) return describe_deletion_context(c);
+  if (c.kind == Kind::disputed_write) return describe_disputed_write(c);
   if (c.kind == Kind::gain && c.reason == Reason::atomic) return describe_empty_import(c);
   if (c.kind == Kind::leftover)
     return c.format("{node} has leftover keys of {peer}'s {slot} from the start.");
-  if (c.kind == Kind::stray_copy && c.is_about_key())
+  if (c.kind == Kind::stray_copy && c.is_key_damaged())
     return c.format("MIGRATE times out, but {node} stores a copy.");
   const bool is_about_open_slot =
       c.violates(properties::kNoOpenSlots) || c.violates(properties::kMigrationPeersAreMasters);

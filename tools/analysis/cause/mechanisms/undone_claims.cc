@@ -1,4 +1,4 @@
-// Explains why `c.node` gives a slot back to `c.peer`, from which it had taken it by a failover or
+// In the change `c`, `c.node` gives a slot back to `c.peer`, after it had taken it by a failover or
 // an import. Usually `c.peer` has got a config epoch that is at least as great (`bump` below), so
 // its old claim wins. For example, A1 replaces A with epoch 4, while A completes an import and
 // bumps its epoch to 5: "The end of an import undoes a failover".
@@ -11,43 +11,45 @@
 namespace slotlab::cause {
 namespace {
 
-// Returns the promotion or gain that `c` undoes, or null.
+// Returns the promotion or gain by which the node had taken the slot from the peer, or null.
 const Change* find_undone_claim(const Candidate& c) {
-  const Change* const own = c.find_last(c.node, Kind::promotion);
-  const bool is_demoted_again = own && own->peer == c.peer && c.after->myself().replica;
-  const bool has_peer_changed_role = is_after(c.find_last(c.peer, Kind::promotion), own) ||
-                                     is_after(c.find_last(c.peer, Kind::follow), own);
-  if (is_demoted_again && !has_peer_changed_role) return own;
-  // A source that gives up a migrating slot completes a migration. find_new_claim() can miss that,
-  // because Valkey may write the destination's claim to nodes.conf only after this release.
-  if (c.is_migrating(c.before) || c.peer.empty() || c.find_new_claim()) return nullptr;
-  const Change* const claim = c.find_claim(c.node);
-  return claim && claim->peer == c.peer ? claim : nullptr;
+  const Change* const promotion = c.find_prior(c.node, Kind::promotion);
+  if (promotion && promotion->replaces(c.peer) && c.after->myself().replica) {
+    // If the old master has changed its role since, it has accepted that failover.
+    const bool has_peer_changed_role = is_after(c.find_prior(c.peer, Kind::promotion), promotion) ||
+                                       is_after(c.find_prior(c.peer, Kind::follow), promotion);
+    if (!has_peer_changed_role) return promotion;
+  }
+  if (find_newer_claim_of_peer(c)) return nullptr;  // The peer wins by a new claim, not an old one.
+  // The same holds at the end of a migration, where Valkey may save that claim only later.
+  if (c.is_migrating(c.before)) return nullptr;
+  const Change* const claim = c.find_prior_claim(c.node);
+  return claim && claim->old_owner() == c.peer ? claim : nullptr;
 }
 
-// Returns the change that gave `c.peer` at least the config epoch of `undone`, or null. For a
-// promotion this is the first such change; for an import, the last, and preferably no collision.
+// Returns the change that gave `c.peer` at least the config epoch of `undone`, or null.
 const Change* find_winning_bump(const Candidate& c, const Change& undone) {
   const auto wins = [&](const Change& each) {
-    return each.sets_epoch_of(c.peer) && get_epoch(each) >= get_epoch(undone);
+    return each.sets_epoch_of(c.peer) && each.epoch_after() >= undone.epoch_after();
   };
-  if (is_promotion(&undone)) {
+  if (is_promotion(&undone)) {  // The first such bump already undoes the failover.
     const auto earlier = std::span(c.history->changes()).first(c.index);
     const auto first = std::ranges::find_if(earlier, wins);
     return first == earlier.end() ? nullptr : &*first;
   }
-  const Change* const bump = c.find_last(
+  // For an import, take the last. A collision may only break the tie that another bump has made.
+  const Change* const bump = c.find_prior(
       [&](const Change& each) { return wins(each) && each.reason != Reason::collision; });
-  return bump != nullptr ? bump : c.find_last(wins);
+  return bump != nullptr ? bump : c.find_prior(wins);
 }
 
 // The replica's config epoch was already too low when it was promoted.
 Match match_low_epoch(const Candidate& c, const Change& promotion) {
   const protocol::Epoch rival = c.find_listed_owner()->epoch;  // the peer's, in the node's view
-  const std::string origin = describe_epoch_origin(c, c.find_new_epoch(c.peer, rival));
+  const std::string origin = describe_epoch_origin(c, c.find_prior_bump(c.peer, rival));
   const std::string epoch =
       c.format("config epoch {}, which does not beat {peer}'s {}{}, so {peer} takes its slots back",
-               get_epoch(promotion), rival, origin.empty() ? "" : " (from " + origin + ")");
+               promotion.epoch_after(), rival, origin.empty() ? "" : " (from " + origin + ")");
   if (promotion.reason == Reason::old_votes)
     return c.match(kOldVotes, "{node} reuses the result of its earlier election, {}.", epoch);
   Mechanism mechanism = "A promoted replica does not outrank its master";
@@ -59,16 +61,16 @@ Match match_low_epoch(const Candidate& c, const Change& promotion) {
 // Returns "Unaware that its replica A1 replaces it, A <action>. A1 has epoch 4, and loses ...".
 std::string describe_undone_failover(const Candidate& c, const Change& promotion,
                                      const Change& bump, const std::string& action) {
-  const Change* const restart = c.find_last(c.peer, Kind::start);
+  const Change* const restart = c.find_prior(c.peer, Kind::restart);
   std::string text;
   if (restart && is_after(&bump, restart)) text += c.format("{peer} restarts. ");
   text += is_after(&bump, &promotion) ? "Unaware that" : "Just before";
   text += c.format(" its {replica} replaces it, {peer} {}. ", action);
   if (is_after(restart, &bump)) text += c.format("{peer} restarts. ");
-  if (get_epoch(promotion) == get_epoch(bump))
+  if (promotion.epoch_after() == bump.epoch_after())
     return text + c.format("{node} has the same epoch, and loses the tie by node ID.");
   return text +
-         c.format("{node} has epoch {}, and loses its slots to {peer}.", get_epoch(promotion));
+         c.format("{node} has epoch {}, and loses its slots to {peer}.", promotion.epoch_after());
 }
 
 Match match_undone_failover(const Candidate& c, const Change& promotion) {
@@ -79,39 +81,42 @@ Match match_undone_failover(const Candidate& c, const Change& promotion) {
   const auto match = [&](Mechanism mechanism, const std::string& action) {
     return c.match(mechanism, "{}", describe_undone_failover(c, promotion, *bump, action));
   };
-  const std::string epoch = std::to_string(get_epoch(*bump));
+  const std::string epoch = std::to_string(bump->epoch_after());
   const std::string and_bumps = " and bumps its config epoch to " + epoch + " without a vote";
   if (ends_import(bump)) {
     const std::string action = "completes the import" + and_bumps;
-    const Change* const restart = c.find_last(c.peer, Kind::start);
+    const Change* const restart = c.find_prior(c.peer, Kind::restart);
     const bool restarts_in_between = is_after(restart, &promotion) && is_after(bump, restart);
     // In finding 8, a heartbeat ends the import. Only a run of the model can rule that out.
-    const bool got_setslot_node = c.is_model() && !c.find_last(c.peer, Kind::unprompted_claim);
-    if (bump->reason == Reason::import && restarts_in_between && !got_setslot_node)
+    const bool may_end_by_heartbeat =
+        !c.is_model() || c.find_prior(c.peer, Kind::claim_by_heartbeat);
+    if (bump->reason == Reason::import && restarts_in_between && may_end_by_heartbeat)
       return match({"A restarted destination undoes a failover", finding(8)}, action);
     return match({"The end of an import undoes a failover", finding(7)}, action);
   }
+  // On binaries, a demotion and a takeover in quick succession show only as a new epoch.
   if (is_promotion(bump) || bump->reason == Reason::takeover)
     return match("A promotion of the old master undoes a failover",
                  "is itself promoted with config epoch " + epoch);
   if (bump->reason == Reason::collision)
     return match("An epoch collision undoes a failover", "resolves an epoch collision" + and_bumps);
-  if (c.find_request(c.peer, {"BUMPEPOCH"}))
+  if (c.find_prior_request(c.peer, {"BUMPEPOCH"}))
     return match("BUMPEPOCH undoes a failover", "executes BUMPEPOCH" + and_bumps);
   return match("A new config epoch undoes a failover", "gets config epoch " + epoch);
 }
 
 std::string name_old_master(const Candidate& c, const std::string& name) {
   if (name.empty()) return "its old master";
-  const Change* const promotion = c.find_last(c.node, Kind::promotion);
-  const bool was_master = promotion && promotion->peer == name;
+  const Change* const promotion = c.find_prior(c.node, Kind::promotion);
+  const bool was_master = promotion && promotion->replaces(name);
   return was_master ? "its old master " + mention_without_role(name) : mention(name);
 }
 
 // Says how the destination took the slot, or returns "".
 std::string describe_import(const Candidate& c, const Change& gain) {
-  // A missing bump matters only if the source still claims the slot and has not bumped since.
-  const bool bump_matters = c.peer_claims() && !is_after(c.find_new_epoch(c.peer), &gain);
+  // That the destination got no new epoch matters only if the source still claims the slot, and
+  // has itself got none since.
+  const bool bump_matters = c.peer_claims_now() && !is_after(c.find_prior_bump(c.peer), &gain);
   const std::string missing_bump = bump_matters ? describe_missing_bump(c, &gain) : "";
   // In the model, the cause already begins with "In a migration from A to B".
   if (!missing_bump.empty() || c.is_model()) return missing_bump;
@@ -125,26 +130,26 @@ Mechanism classify_bump_of_source(const Candidate& c, const Change* bump) {
   if (has_reason(bump, Reason::fix))
     return {"The source outranks the destination after fix", finding(14)};
   if (ends_import(bump)) return {"The source outranks the destination after an import", finding(6)};
-  if (bump && c.find_request(c.peer, {"BUMPEPOCH"}))
+  if (bump && c.find_prior_request(c.peer, {"BUMPEPOCH"}))
     return "The source outranks the destination after BUMPEPOCH";
   return "The source outranks the destination";
 }
 
 OptionalMatch match_undone_import(const Candidate& c, const Change& gain) {
   const protocol::Epoch epoch = c.before->myself().epoch;
-  const Change* const update = c.find_last(c.node, Kind::epoch);
-  if (is_after(update, &gain) && get_epoch(*update) < update->before->myself().epoch)
+  const Change* const update = c.find_prior(c.node, Kind::new_epoch);
+  if (update && is_after(update, &gain) && update->epoch_after() < update->before->myself().epoch)
     return c.match({"The config epoch of a new master goes back", finding(17)},
                    "{node} takes {slot} from {peer}, but a late message from {} lowers its epoch "
                    "to {}. The old claim of {peer} then wins.",
                    name_old_master(c, update->sender), epoch);
-  const bool is_outranked = c.find_listed_owner() && c.find_listed_owner()->epoch > epoch;
-  if (!is_outranked && is_after(c.find_request(c.node, {"MIGRATESLOTS"}), &gain))
+  const bool is_outranked = c.find_listed_owner()->epoch > epoch;
+  if (!is_outranked && is_after(c.find_prior_request(c.node, {"MIGRATESLOTS"}), &gain))
     return c.match({"A stale heartbeat ends a handoff", finding(18)},
                    "{node} is migrating {slot} back to {peer}, and takes an old heartbeat for the "
                    "takeover. It gives up the slot and its keys, and {peer} never takes it.");
   const Change* const bump = find_winning_bump(c, gain);
-  const std::string text = describe_import(c, gain) + describe_yield(c);
+  const std::string text = describe_import(c, gain) + describe_release(c);
   if (bump || is_outranked) return c.match(classify_bump_of_source(c, bump), "{}", text);
   if (c.is_command()) return {};  // An operator has asked the node to give the slot back.
   return c.match("The destination returns a slot to the source", "{}", text);
@@ -153,6 +158,7 @@ OptionalMatch match_undone_import(const Candidate& c, const Change& gain) {
 }  // namespace
 
 OptionalMatch match_undone_claim(const Candidate& c) {
+  if (c.peer.empty() || !c.find_listed_owner()) return {};  // The helpers above need both.
   const Change* const claim = find_undone_claim(c);
   if (claim == nullptr) return {};
   return is_promotion(claim) ? match_undone_failover(c, *claim) : match_undone_import(c, *claim);

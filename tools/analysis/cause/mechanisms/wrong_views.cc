@@ -1,8 +1,5 @@
-// Explains why the final view of `c.node` (`c.after`, its CLUSTER NODES table) is wrong about
-// `c.peer`. For example, if B owns slot 7 but C lists A, the match may be "C is still importing
-// slot 7, so it ignores the claim of B." `c.peer` is empty if no running node claims the slot.
-#include <algorithm>
-
+// Explains why `c.after`, the final view of `c.node`, is wrong. For example, if the peer B owns
+// slot 7 but the node C lists A: "C is still importing slot 7, so it ignores the claim of B."
 #include "models/properties/names.h"
 #include "models/properties/violation_kinds.h"
 #include "tools/analysis/cause/mechanisms/mechanisms.h"
@@ -20,19 +17,13 @@ bool is_in_peers_cluster(const Candidate& c) {
 // Says that `node` has unassigned the slot because its owner became a replica, or returns "".
 // SOURCE: Redis 7.0.15, the role change in clusterProcessPacket in src/cluster.c.
 std::string describe_unassignment(const Candidate& c) {
-  const Change* const change = c.find_last_for_slot(c.node, Kind::owner_update);
-  if (change == nullptr || !change->peer.empty()) return {};  // `peer` is the new owner.
+  const Change* const change = c.find_prior_for_slot(c.node, Kind::owner_update);
+  if (change == nullptr || !change->new_owner().empty()) return {};
   const protocol::NodeLine* const former =
-      change->after->find_node(change->before->find_owner(c.damage.slot)->id);
+      change->after->find_node(change->before->find_owner(c.slot())->id);
   if (former == nullptr || !former->replica) return {};
   return c.format("{} hears that {} has become a replica, and unassigns its slots", mention(c.node),
                   c.mention_id(former->id));
-}
-
-Match match_unknown_owner(const Candidate& c) {
-  return c.match(
-      {"A forgotten node owns slots", kCampaign},
-      "{node} has forgotten or never met {peer}, the owner of {slot}, and ignores its messages.");
 }
 
 Match match_replica_with_slots(const Candidate& c, const protocol::NodeLine& replica) {
@@ -47,10 +38,10 @@ Match match_replica_with_slots(const Candidate& c, const protocol::NodeLine& rep
 
 // Both nodes claim the slot, and each has got a new config epoch during the run.
 OptionalMatch match_tied_claims(const Candidate& c) {
-  const bool both_claim = c.node != c.peer && c.peer_claims() && is_claimed(c.after, c.damage.slot);
-  const Change *const own = c.find_new_epoch(c.node), *const other = c.find_new_epoch(c.peer);
+  const bool both_claim = c.node != c.peer && c.peer_claims_now() && is_claimed(c.after, c.slot());
+  const Change *const own = c.find_prior_bump(c.node), *const other = c.find_prior_bump(c.peer);
   if (!c.violates(properties::kOneOwner) || !both_claim || !own || !other) return {};
-  const Change* const lost_vote = c.find_last(Kind::lost_vote);
+  const Change* const lost_vote = c.find_prior(Kind::lost_vote);
   if (lost_vote && is_promotion(own) && is_promotion(other))
     return c.match(
         "A node votes twice in one epoch",
@@ -62,60 +53,75 @@ OptionalMatch match_tied_claims(const Candidate& c) {
       describe_epoch_origin(c, other), describe_epoch_origin(c, own));
 }
 
-// The slot was never assigned, or not reassigned with the other slots of its failed initial owner.
-OptionalMatch match_unassigned_slot(const Candidate& c) {
-  const protocol::Slot slot = c.damage.slot;
-  const auto never_lists_owner = [&](const auto& node) {
-    return contains_slot(node.never_owned, slot);
-  };
-  if (std::ranges::all_of(c.history->nodes(), never_lists_owner))
-    return c.match("A slot is never assigned", "No node has ever been assigned {slot}.");
-  const auto* const initial = c.history->find_node(c.node)->first_view->find_owner(slot);
-  if (initial == nullptr || !c.peer.empty() || c.find_last_gain()) return {};
+OptionalMatch match_never_assigned(const Candidate& c) {
+  for (const History::Node& node : c.history->nodes()) {
+    if (!contains_slot(node.never_owned, c.slot())) return {};
+  }
+  return c.match("A slot is never assigned", "No node has ever been assigned {slot}.");
+}
+
+// The initial owner is gone, and an operator reassigns its other slots, but not this one.
+OptionalMatch match_incomplete_recovery(const Candidate& c) {
+  const auto* const initial = c.history->find_node(c.node)->first_view->find_owner(c.slot());
+  const bool is_taken = !c.peer.empty() || c.find_prior_gain();
+  if (initial == nullptr || is_taken) return {};
   const History::Node* const owner = c.history->find_node(c.history->find_name(initial->id));
-  if (owner && (c.history->is_running(*owner) || !is_claimed(owner->view, slot))) return {};
-  const bool are_others_reassigned = c.find_last([&](const Change& each) {
-    return each.kind == Kind::gain && !ends_import(&each) &&
-           !intersect_ranges(each.slots, initial->slots).empty();
+  const bool is_gone_with_slot =
+      !owner || (!c.history->is_running(*owner) && is_claimed(owner->view, c.slot()));
+  const bool are_others_reassigned = c.find_prior([&](const Change& each) {
+    const bool is_assignment = each.kind == Kind::gain && !ends_import(&each);  // not a migration
+    return is_assignment && !intersect_ranges(each.slots, initial->slots).empty();
   });
-  if (!are_others_reassigned) return {};
+  if (!is_gone_with_slot || !are_others_reassigned) return {};
   return c.match("A recovery leaves out a slot",
                  "{} is gone. Some of its slots are assigned to another node, but {slot} is not.",
                  c.mention_id(initial->id));
 }
 
+OptionalMatch match_replica_as_owner(const Candidate& c) {
+  const protocol::NodeLine* const listed = c.find_listed_owner();
+  if (listed == nullptr || !listed->replica) return {};
+  // The entry may be the mere effect of a lost slot or an open import. The model shows their cause.
+  if (c.is_model() && (c.peer.empty() || c.is_importing(c.after))) return {};
+  return match_replica_with_slots(c, *listed);
+}
+
+OptionalMatch match_open_import(const Candidate& c) {
+  if (!is_in_peers_cluster(c) || !lists_other_owner(c) || !c.is_importing(c.after)) return {};
+  std::string start = describe_unassignment(c);
+  if (!start.empty()) {
+    start += ". ";
+  } else if (is_promotion(c.find_prior_claim(c.peer))) {
+    start = c.format("{peer} takes over, but ");
+  }
+  return c.match({"An unfinished migration leaves a node importing", kCampaign},
+                 "{}{node} is still importing {slot}, so it ignores the claim of {peer}.", start);
+}
+
 // Says why `c.node` lists `rival` as the owner, or why the owner's epoch is low. May return "".
 std::string describe_weak_claim(const Candidate& c, const std::string& rival) {
-  const Change* const update = c.find_last_for_slot(c.node, Kind::owner_update);
+  const Change* const update = c.find_prior_for_slot(c.node, Kind::owner_update);
   if (has_reason(update, Reason::command))
     return c.format("{Command} tells {node} {}that {} owns the slot, but {peer} ends up with it. ",
-                    is_claimed(update->peer_view, c.damage.slot) ? "" : "too early ",
-                    mention(update->peer));
+                    is_claimed(update->peer_view, c.slot()) ? "" : "too early ",
+                    mention(update->new_owner()));
   if (has_reason(update, Reason::replication))
     return c.format("{node} applies a replicated SETSLOT NODE {}, but {peer} keeps the slot. ",
                     rival);
-  const Change* const claim = c.find_claim(c.peer);
+  const Change* const claim = c.find_prior_claim(c.peer);
   return is_promotion(claim) ? "" : describe_missing_bump(c, claim);
 }
 
 }  // namespace
 
-OptionalMatch match_wrong_owner(const Candidate& c) {
+OptionalMatch match_blocked_view(const Candidate& c) {
   if (auto match = match_tied_claims(c)) return match;
-  if (auto match = match_unassigned_slot(c)) return match;
-  // In the model, a later match explains a slot without an owner, or one that is being imported.
-  const bool has_better_reason = c.is_model() && (c.peer.empty() || c.is_importing(c.after));
-  const protocol::NodeLine* const listed = c.find_listed_owner();
-  if (listed && listed->replica && !has_better_reason) return match_replica_with_slots(c, *listed);
-  const bool has_left_cluster = c.after->nodes.size() == 1;
-  if (has_left_cluster || !is_in_peers_cluster(c)) return {};
-  if (!c.find_listed_peer()) return match_unknown_owner(c);
-  if (!lists_other_owner(c) || !c.is_importing(c.after)) return {};
-  std::string start;
-  if (is_promotion(c.find_claim(c.peer))) start = c.format("{peer} takes over, but ");
-  if (const std::string text = describe_unassignment(c); !text.empty()) start = text + ". ";
-  return c.match({"An unfinished migration leaves a node importing", kCampaign},
-                 "{}{node} is still importing {slot}, so it ignores the claim of {peer}.", start);
+  if (auto match = match_never_assigned(c)) return match;
+  if (auto match = match_incomplete_recovery(c)) return match;
+  if (auto match = match_replica_as_owner(c)) return match;
+  if (c.after->nodes.size() == 1) return {};  // The node has left the cluster.
+  if (auto match = match_forgotten_owner(c)) return match;
+  return match_open_import(c);
 }
 
 OptionalMatch match_outranked_owner(const Candidate& c) {
@@ -132,12 +138,15 @@ OptionalMatch match_outranked_owner(const Candidate& c) {
 
 OptionalMatch match_forgotten_owner(const Candidate& c) {
   if (!is_in_peers_cluster(c) || c.find_listed_peer()) return {};
-  return match_unknown_owner(c);
+  return c.match(
+      {"A forgotten node owns slots", kCampaign},
+      "{node} has forgotten or never met {peer}, the owner of {slot}, and ignores its messages.");
 }
 
 OptionalMatch match_late_claim(const Candidate& c) {
   constexpr Mechanism kLateClaim{"A claim does not reach a node"};
-  if (!c.find_listed_peer()) return match_unknown_owner(c);
+  if (!c.is_model()) return {};  // On binaries, it is unknown which messages have arrived.
+  if (auto match = match_forgotten_owner(c)) return match;
   if (!lists_other_owner(c)) return {};
   if (const std::string text = describe_unassignment(c); !text.empty())
     return c.match(kLateClaim, "{}, before the claim of {peer} arrives.", text);
@@ -159,24 +168,29 @@ OptionalMatch match_old_address(const Candidate& c) {
                  "{peer} has a new address, which {node} has not learned.");
 }
 
-OptionalMatch match_topology_reply(const Candidate& c) {
+// Three flaws of a view make these replies wrong: its own old address, a replica with slots, and
+// two masters in one shard.
+OptionalMatch match_wrong_topology_reply(const Candidate& c) {
   if (c.violation->kind == properties::Violation::Kind::old_address)
     return c.match({"A node keeps announcing its old address", kCampaign},
                    "{node} restarts at a new address, and reads the old one from nodes.conf.");
-  const protocol::NodeLine *const owner = c.find_listed_owner(), *const peer = c.find_listed_peer();
-  if (owner && owner->replica) return match_replica_with_slots(c, *owner);
   for (const protocol::NodeLine& line : c.after->nodes) {
     if (line.replica && !line.slots.empty()) return match_replica_with_slots(c, line);
   }
-  const bool are_two_masters = owner && peer && owner != peer && owner->master && peer->master;
-  if (!are_two_masters || owner->shard_id.empty() || owner->shard_id != peer->shard_id) return {};
-  return c.match({"CLUSTER SHARDS omits slots", kCampaign},
-                 "In the view of {node}, the masters {} and {peer} have the same shard ID. The "
-                 "reply has the slots of only one.",
-                 c.mention_id(owner->id));
+  for (const protocol::NodeLine& owner : c.after->nodes) {
+    if (!owner.master || owner.slots.empty() || owner.shard_id.empty()) continue;
+    for (const protocol::NodeLine& other : c.after->nodes) {
+      if (!other.master || other.id == owner.id || other.shard_id != owner.shard_id) continue;
+      return c.match({"CLUSTER SHARDS omits slots", kCampaign},
+                     "In the view of {node}, the masters {} and {} have the same shard ID. The "
+                     "reply has the slots of only one.",
+                     c.mention_id(owner.id), c.mention_id(other.id));
+    }
+  }
+  return {};
 }
 
-OptionalMatch match_failure_flag(const Candidate& c) {
+OptionalMatch match_missing_fail_flag(const Candidate& c) {
   if (c.violation->kind != properties::Violation::Kind::undetected_failure) return {};
   if (c.violation->nodes != std::vector{c.peer, c.node}) return {};  // {dead node, observer}
   const protocol::NodeLine* const peer = c.find_listed_peer();

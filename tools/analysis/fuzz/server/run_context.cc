@@ -104,7 +104,7 @@ void RunContext::observe() {
   timeline.update();
   while (recorded_changes_ < timeline.changes().size()) {
     const Change& change = timeline.changes()[recorded_changes_++];
-    if (change.kind == Change::Kind::start) update_id(change.node);  // its ID may be new
+    if (change.kind == Change::Kind::restart) update_id(change.node);  // its ID may be new
     if (change.kind == Change::Kind::gain || change.kind == Change::Kind::promotion) {
       observe_terminating_nodes();  // one of them may have gained slots, and so keys to lose
     }

@@ -11,12 +11,13 @@
 namespace slotlab::fuzz::server {
 
 Cause find_server_cause(const cause::History& history, const properties::Violation& violation) {
-  const cause::Explanation explanation = cause::explain(history, violation);
-  if (!explanation.mechanism) return {};
-  Cause found{resolve_mentions(explanation.text), explanation.mechanism->name};  // plain node names
-  const int entry = explanation.mechanism->entry;  // where it is documented; 0: nowhere
-  if (entry == cause::kCampaign) found.entry = "docs/campaign.md";
-  if (entry > 0) found.entry = fmt::format("docs/findings.md, finding {}", entry);
+  const cause::OptionalMatch explanation = cause::explain(history, violation);
+  if (!explanation) return {};
+  Cause found{resolve_mentions(explanation->text),
+              explanation->mechanism.name};  // plain node names
+  const cause::DocEntry& entry = explanation->mechanism.entry;
+  found.entry = entry.page;
+  if (entry.finding) found.entry += fmt::format(", finding {}", *entry.finding);
   std::set<std::string> edited;  // the nodes whose nodes.conf the script has changed
   for (const cause::Change& change : history.changes()) {
     if (change.kind == cause::Change::Kind::edit) edited.insert(change.node);

@@ -1,6 +1,6 @@
 // After each event, update() reads the new log lines and the nodes.conf (the view) of each server
 // that has run. The view shows what has changed, and the log shows why. For example, "Failover
-// election won" sets Node::promotion, which compare_views() uses once the view shows a master.
+// election won" sets Server::evidence, which compare_views() uses once the view shows a master.
 #include "tools/analysis/fuzz/server/timeline.h"
 
 #include <algorithm>
@@ -25,15 +25,15 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
       handshake_timeout_(sim::milliseconds(std::max(scenario.servers.node_timeout_ms, 1000U))) {
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const std::string& name = spec.name.value;
-    // Shards and clusters are numbered by `next_group_`. The nodes that start joined are cluster 0.
+    // The nodes that start joined are cluster 0.
     Node& node = nodes_.emplace_back(
-        Node{.name = name, .shard = next_group_++, .cluster = spec.joined ? 0 : next_group_++});
+        Node{.name = name, .shard = make_group_id(), .cluster = spec.joined ? 0 : make_group_id()});
     servers_.push_back({.host = cluster.host(name),
                         .log_offset = cluster.log(name).size(),
                         .component = node.cluster});
     update_address(node);
     if (const cause::SharedView view = read_view(node)) set_view(node, view);
-    names_[cluster.initial_id(name)] = name;
+    names_by_id_[cluster.initial_id(name)] = name;
   }
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const scenario::NodeSpec& master =
@@ -101,13 +101,14 @@ void Timeline::update(Node& node) {
 void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
   Node& node = *find_mutable_node(name);
   if (is_power_loss) {
-    node.reason = Change::Reason::power_loss;  // for the changes that compare_views() finds
+    get_server(node).evidence.reason =
+        Change::Reason::power_loss;  // for the changes that compare_views() finds
   } else {
     get_server(node).is_being_edited = true;  // a peer that the edit adds is no accidental merge
     add(node, {.kind = Change::Kind::edit});
   }
   compare_views(node);
-  node.reason.reset();
+  get_server(node).evidence.reason.reset();
   get_server(node).is_being_edited = false;
 }
 
@@ -123,8 +124,10 @@ void Timeline::record_other_databases(const std::string& key) {
       const auto value = cluster_.query(node.name, {"GET", key});
       cluster_.query(node.name, {"SELECT", "0"});
       if (!value || value->type != protocol::Reply::Type::bulk) continue;
-      add(node,
-          {.kind = Change::Kind::other_database, .keys = {key}, .args = {database, value->text}});
+      add(node, {.kind = Change::Kind::other_database,
+                 .lost_keys = {key},
+                 .database = database,
+                 .value = value->text});
     }
   }
 }
@@ -183,7 +186,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
   Server& server = get_server(node);
   const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
   const auto add_line = [&](Change::Kind kind, protocol::Epoch epoch = 0) {
-    add(node, {.kind = kind, .epoch = epoch, .text = std::string(line)});
+    add(node, {.kind = kind, .election_epoch = epoch, .log_line = std::string(line)});
   };
   if (has("Ready to accept connections")) {
     server.failover = election;  // the default: an automatic failover
@@ -191,7 +194,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     update_address(node);
     record_start(node);
   } else if (has("sync: Finished with success") || has("Successful partial resync")) {
-    node.sync = Change::Sync::done;
+    node.sync = cause::Sync::done;
     add(node, {.kind = has("partial") ? Change::Kind::partial_sync : Change::Kind::full_sync});
     observe_keys(node, protocol::kEverySlot);  // a sync may change any key
   } else if (has("failover") && has(" request accepted")) {
@@ -205,13 +208,13 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     server.has_candidacy = true;
     add_line(Change::Kind::candidacy);
   } else if (has("Failover election won")) {
-    node.promotion = server.has_candidacy ? server.failover : old_votes;
+    server.evidence.failover = server.has_candidacy ? server.failover : old_votes;
   } else if (has("Taking over the ")) {
-    node.promotion = takeover;
+    server.evidence.failover = takeover;
   } else if (has("configEpoch collision")) {
-    node.has_collision = true;
+    server.evidence.has_collision = true;
   } else if (has("is ready to takeover slots") || has("completed successfully. This node")) {
-    node.has_atomic_import = true;
+    server.evidence.has_atomic_import = true;
   } else if (has("New slot import job created")) {
     add(node, {.kind = Change::Kind::atomic_import});
   } else if (has("successfully received slot snapshot")) {
@@ -226,7 +229,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     add_line(Change::Kind::vote,
              read_number<protocol::Epoch>(line.substr(line.rfind(' ') + 1)).value_or(0));
   } else if (has("Clear my importing source")) {
-    add_line(Change::Kind::unprompted_claim);
+    add_line(Change::Kind::claim_by_heartbeat);
   } else if (has("as failing (quorum") || has("Sending MEET") || has("Ignore stale message") ||
              has("Address updated for node") || has("User requested shutdown")) {
     add_line(Change::Kind::log_line);  // shown in the trace
@@ -258,18 +261,21 @@ void Timeline::compare_views(Node& node) {
   Server& server = get_server(node);
   const protocol::NodeLine &old = before->myself(), &myself = view->myself();
   if (old.id != myself.id) {
-    if (view->nodes.size() == 1) node.cluster = server.component = next_group_++;  // it is alone
+    if (view->nodes.size() == 1) node.cluster = server.component = make_group_id();  // it is alone
     server.has_new_id = true;
     return record_new_id(node, before, cluster::name_old_identity(node.name));
   }
   // A promotion ends the failover. After a takeover, the node keeps the votes of its last election.
   if (old.replica && myself.master) {
     server.failover = Change::Reason::election;
-    if (node.promotion != Change::Reason::takeover) server.has_candidacy = false;
+    if (server.evidence.failover != Change::Reason::takeover) server.has_candidacy = false;
   }
   if (old.master && !myself.master_id.empty()) server.has_candidacy = false;  // demoted
   add_merges(node, before);
-  record_differences(node, before);
+  const cause::Evidence evidence = std::exchange(server.evidence, {});
+  const bool shows_failover = myself.master && (old.replica || old.epoch != myself.epoch);
+  if (!shows_failover) server.evidence.failover = evidence.failover;  // for a later view
+  record_differences(node, before, evidence);
 }
 
 std::optional<std::set<std::string>> Timeline::read_keys(const Node& node,

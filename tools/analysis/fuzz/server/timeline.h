@@ -60,12 +60,14 @@ class Timeline : public cause::History {
     // Equal for nodes that have met. Node::cluster is also equal if they were only asked to meet.
     unsigned component = 0;
     Change::Reason failover = Change::Reason::election;  // the kind of failover that it has begun
-    bool has_candidacy = false;    // it has begun an election since its last start or role change
-    bool is_being_edited = false;  // an edit of its files is being recorded
-    bool has_new_id = false;       // its node ID has changed during the run
+    cause::Evidence evidence = {};  // from its log, for the next change of its view
+    bool has_candidacy = false;     // it has begun an election since its last start or role change
+    bool is_being_edited = false;   // an edit of its files is being recorded
+    bool has_new_id = false;        // its node ID has changed during the run
   };
 
   sim::Instant now() const override { return cluster_.now(); }
+  bool is_fix_running() const override { return running_fixes_ > 0; }
   std::optional<std::set<std::string>> read_keys(const Node& node,
                                                  const std::vector<std::string>& keys) override;
   void catch_up(Node& node) override;  // reads the changes that update() has put off
@@ -88,6 +90,7 @@ class Timeline : public cause::History {
   cluster::ProcessCluster& cluster_;
   const std::vector<std::string>& keys_;
   std::vector<Server> servers_;  // in the order of nodes()
+  unsigned running_fixes_ = 0;   // of redis-cli --cluster fix
   // The nodes of each meeting, by the text of the MEET or the name of the tool.
   std::multimap<std::string, std::vector<std::string>> meetings_;
   // When a node last replaced a view that listed an address, by node and address.

@@ -432,3 +432,10 @@ check: {always: [no-key-loss]}
 """
     (finding,) = slotlab.json("check", write_file(text), status=1)["findings"]
     assert "B crashes" in finding["cause"] and "not synced" not in finding["cause"]
+
+
+def test_cause_names_the_migration_of_a_slot_inside_a_range(slotlab, write_file):
+    text = (ROOT / "scenarios/atomic/cancelled-after-the-grant.yaml").read_text()
+    text = text.replace("[3300,", "[3299-3301,").replace("3300 3300", "3299 3301")
+    report = slotlab.output("check", write_file(text))
+    assert "In an atomic migration from A to B" in flatten(report)

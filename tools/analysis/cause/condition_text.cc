@@ -25,6 +25,17 @@ struct StartedMigration {
   std::optional<std::size_t> op = {};  // nullopt if the slot is open from the start
 };
 
+// Whether a command has `slot` as a lone number, as in SETSLOT, or in a range "FIRST LAST".
+bool names_slot(const protocol::Args& words, protocol::Slot slot) {
+  for (std::size_t i = 0; i + 1 < words.size(); ++i) {
+    const auto first = read_number<protocol::Slot>(words[i]);
+    if (!first) continue;
+    const protocol::Slot last = read_number<protocol::Slot>(words[++i]).value_or(*first);
+    if (*first <= slot && slot <= last) return true;
+  }
+  return false;
+}
+
 // Returns the migration of `slot` to which the command at `position` belongs.
 std::optional<StartedMigration> parse_migration_command(const RunHistory& history,
                                                         std::size_t position,
@@ -33,8 +44,7 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   const auto op = history.find_operator(position), node = history.find_node(label.to);
   if (!op || !node || history.is_fix(*op)) return std::nullopt;  // redis-cli --cluster fix
   const protocol::Args& words = history.event(position).commands.front();
-  const std::string slot_number = std::to_string(history.roles().slots.range(slot).first);
-  if (std::ranges::count(words, slot_number) == 0) return std::nullopt;
+  if (!names_slot(words, history.roles().slots.range(slot).first)) return std::nullopt;
   const std::string command = history.command_name(position), operand(words.back());
   const std::string owner = history.name(history.state(position - 1, *node).config.owner[slot]);
   const std::string& receiver = label.to;

@@ -439,3 +439,11 @@ def test_cause_names_the_migration_of_a_slot_inside_a_range(slotlab, write_file)
     text = text.replace("[3300,", "[3299-3301,").replace("3300 3300", "3299 3301")
     report = slotlab.output("check", write_file(text))
     assert "In an atomic migration from A to B" in flatten(report)
+
+
+def test_cause_follows_the_key_if_another_slot_is_migrating(slotlab, write_file):
+    text = (ROOT / "scenarios/findings/reshard-with-old-replica.yaml").read_text()
+    text = text.replace("[7,", "[6, 7,").replace("  B1:", "  C: {slots: [anchor]}\n  B1:")
+    step = "    - {step: other, to: A, send: CLUSTER SETSLOT 6 MIGRATING C}\n"
+    report = slotlab.output("check", write_file(text.replace("  steps:\n", "  steps:\n" + step)))
+    assert "MIGRATE moves the key to B1." in flatten(report)

@@ -172,12 +172,12 @@ std::string describe_deletion_context(const Candidate& c) {
   if (c.reason == Reason::atomic && is_last_deletion(c))
     return c.format("{node} abandons its import and deletes its copy.");
   // In a migrating slot, MIGRATE deletes the key. That is routine, unless its target is demoted.
-  if (!c.is_migrating(c.after)) return {};
-  const std::string& target = myself.migrating.front().id;
-  const bool is_target_demoted = c.find_later([&](const Change& each) {
-    return each.kind == Kind::follow && each.after->myself().id == target;
+  const auto target = std::ranges::find(myself.migrating, c.slot(), &protocol::OpenSlot::slot);
+  if (target == myself.migrating.end()) return {};
+  const bool is_demoted = c.find_later([&](const Change& each) {
+    return each.kind == Kind::follow && each.after->myself().id == target->id;
   });
-  return is_target_demoted ? c.format("MIGRATE moves the key to {}.", c.mention_id(target)) : "";
+  return is_demoted ? c.format("MIGRATE moves the key to {}.", c.mention_id(target->id)) : "";
 }
 
 // `c.node` acknowledges a write, although `c.peer` claims the slot.

@@ -447,3 +447,8 @@ def test_cause_follows_the_key_if_another_slot_is_migrating(slotlab, write_file)
     step = "    - {step: other, to: A, send: CLUSTER SETSLOT 6 MIGRATING C}\n"
     report = slotlab.output("check", write_file(text.replace("  steps:\n", "  steps:\n" + step)))
     assert "MIGRATE moves the key to B1." in flatten(report)
+
+
+def test_table_does_not_describe_replication_as_gossip(slotlab):
+    report = slotlab.output("check", "scenarios/reports/replica-keeps-the-importing-mark.yaml")
+    assert "sync D1 and D receive from each" in flatten(report)

@@ -222,12 +222,11 @@ class RunTableBuilder {
     if (!is_same_kind || !is_new_receiver || is_decisive) add_row(position, kind, "");
     if (std::ranges::count(senders_, event.label.from) == 0) senders_.push_back(event.label.from);
     receivers_.push_back(event.label.to);
-    table_.rows.back().event =
-        fmt::format("{} {}{} from {}", join_with_and(receivers_), is_gossip ? "hear" : "receive",
-                    receivers_.size() == 1 ? "s" : "", join_with_and(senders_));
-    if (receivers_.size() > 1 && std::ranges::is_permutation(receivers_, senders_)) {
-      table_.rows.back().event = join_with_and(receivers_) + " hear from each other";
-    }
+    const bool is_mutual =
+        receivers_.size() > 1 && std::ranges::is_permutation(receivers_, senders_);
+    table_.rows.back().event = fmt::format(
+        "{} {}{} from {}", join_with_and(receivers_), is_gossip ? "hear" : "receive",
+        receivers_.size() == 1 ? "s" : "", is_mutual ? "each other" : join_with_and(senders_));
     update_row(position);
   }
 

@@ -195,7 +195,8 @@ OptionalMatch match_concurrent_imports(const Candidate& c) {
   const bool yields = c.kind == Kind::release && !c.peer.empty();
   return c.match({"Two migrations move the same slot", finding(15)},
                  "Both {} and {} import {slot}. One gets the keys, and the other the slot.{}",
-                 first->node, second->node, yields ? " " + describe_release(c) : "");
+                 mention(first->node), mention(second->node),
+                 yields ? " " + describe_release(c) : "");
 }
 
 // `c.peer` completes an import too early, or after `c.node` has imported the same slot.

@@ -47,7 +47,7 @@ OptionalMatch match_blocked_view(const Candidate& c);     // For example, it is 
 OptionalMatch match_outranked_owner(const Candidate& c);  // It lists a node with a greater epoch.
 OptionalMatch match_forgotten_owner(const Candidate& c);  // It does not know the owner.
 OptionalMatch match_late_claim(const Candidate& c);       // The claim has not reached it.
-// What else is wrong in that view. `c.peer` is any node that it lists.
+// What else is wrong in that view. `c.peer`, if used, is any node that it lists.
 OptionalMatch match_old_address(const Candidate& c);
 OptionalMatch match_wrong_topology_reply(const Candidate& c);  // to CLUSTER SLOTS or SHARDS
 OptionalMatch match_missing_fail_flag(const Candidate& c);
@@ -79,7 +79,7 @@ inline bool is_after(const Change* change, const Change* other) {
 }
 
 // For a release, in which `c.node` gives up the slot to `c.peer` (claims.cc).
-const Change* find_newer_claim_of_peer(const Candidate& c);  // than that of the node; or null
+const Change* find_newer_claim_of_peer(const Candidate& c);  // null if the node's is newer
 bool writes_after_claim_of_peer(const Candidate& c);  // The node then acknowledges the lost write.
 bool peer_ever_claims(const Candidate& c);
 bool has_peer_lost_slot(const Candidate& c);  // It has given it up, or is down and never replaced.

@@ -67,7 +67,6 @@ std::string describe_discard(const Candidate& c) {
   return c.format("{node} becomes a replica of {} and discards its own data.", mention(master));
 }
 
-// `c.node` deletes the lost key.
 OptionalMatch match_deletion(const Candidate& c) {
   constexpr Mechanism kLastCopy{"The last copy of a key is deleted"};
   if (is_demoted_master(c))

@@ -114,8 +114,7 @@ std::string name_old_master(const Candidate& c, const std::string& name) {
 
 // Says how the destination took the slot, or returns "".
 std::string describe_import(const Candidate& c, const Change& gain) {
-  // That the destination got no new epoch matters only if the source still claims the slot, and
-  // has itself got none since.
+  // The destination's missing bump matters only against a source that has not bumped since either.
   const bool bump_matters = c.peer_claims_now() && !is_after(c.find_prior_bump(c.peer), &gain);
   const std::string missing_bump = bump_matters ? describe_missing_bump(c, &gain) : "";
   // In the model, the cause already begins with "In a migration from A to B".

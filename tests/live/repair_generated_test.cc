@@ -62,7 +62,7 @@ Names break_cluster(const scenario::Scenario& scenario, const scenario::Compiled
   sim::Random random = context.make_random("stop");
   const std::uint64_t last = random.between(2, 3 * scenario::script_steps(scenario).size());
   std::uint64_t events = 0;
-  context.on_step = context.on_fault = [&] { ++events; };
+  context.on_script_step = context.on_fault = [&] { ++events; };
   fuzz::server::ScriptRunner script(context);
   script.start();
   context.advance(sim::seconds(200), [&] { return events >= last || script.is_idle(); });
@@ -263,7 +263,7 @@ void repair_import_from_lost_source(const Names& new_keys) {
   ProcessCluster cluster(setup, {.binaries = binaries});
   {
     fuzz::server::RunContext context(scenario, compiled, cluster, {});
-    context.on_step = context.on_fault = [] {};
+    context.on_script_step = context.on_fault = [] {};
     fuzz::server::ScriptRunner script(context);
     script.start();
     context.advance(sim::seconds(60), [&] { return script.is_idle(); });

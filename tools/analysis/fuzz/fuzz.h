@@ -66,7 +66,7 @@ FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
 
 // Generates `count` scenarios with concurrent cluster operations, the i-th from the seed
 // options.seed + i. Each gets options.runs runs without faults and, if these pass, as many with one
-// fault. Returns one finding for each violated property and mechanism (the kind of cause): first
+// fault. Returns one finding for each mechanism (the kind of cause), or else property: first
 // those that need no fault, then those that need one.
 // REQUIRES: options.property is unset, and `dialect` is known.
 FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t count,

@@ -43,48 +43,42 @@ std::vector<ProcedureKind> list_supported_kinds(const protocol::Dialect& dialect
 
 // Generates the procedures of one scenario in order. A procedure that waits for its predecessor
 // migrates a slot from its latest owner; a concurrent one migrates it from its initial owner.
-class ScenarioGenerator {
- public:
-  ScenarioGenerator(sim::Random& random, const protocol::Dialect& dialect)
-      : random_(random), kinds_(list_supported_kinds(dialect)) {}
-
-  GeneratedProcedure next_procedure(bool is_first) {
-    const std::size_t used_slots = initial_owners_.size();
-    GeneratedProcedure procedure{
-        .kind = server::sample(random_, kinds_), .slot_index = used_slots, .from = {}, .to = {}};
-    procedure.waits_for_previous = !is_first && random_.bernoulli(1, 3);
+std::vector<GeneratedProcedure> generate_procedures(sim::Random& random,
+                                                    const protocol::Dialect& dialect) {
+  std::vector<GeneratedProcedure> procedures(random.bernoulli(1, 4) ? 3 : 2);
+  std::vector<std::string> initial_owners, final_owners;  // Indexed like kTaggedSlots.
+  for (GeneratedProcedure& procedure : procedures) {
+    const std::size_t used_slots = initial_owners.size();
+    procedure.kind = server::sample(random, list_supported_kinds(dialect));
+    procedure.slot_index = used_slots;
+    procedure.waits_for_previous = &procedure != &procedures.front() && random.bernoulli(1, 3);
     if (!migrates_slot(procedure.kind)) {
-      procedure.from = server::sample(random_, kMasters);
+      procedure.from = server::sample(random, kMasters);
       procedure.to = procedure.from + "1";  // The replica of A is A1.
-      return procedure;
+      continue;
     }
     // Reuse slots often: real tools pick the lowest slots of the source, so they tend to collide.
     // `fix` needs a slot of its own, which starts half migrated.
     const bool reuse_slot =
-        used_slots > 0 && procedure.kind != ProcedureKind::fix && random_.bernoulli(1, 3);
+        used_slots > 0 && procedure.kind != ProcedureKind::fix && random.bernoulli(1, 3);
     if (reuse_slot) {
-      procedure.slot_index = random_.below(used_slots);
+      procedure.slot_index = random.below(used_slots);
     } else {
-      initial_owners_.push_back(server::sample(random_, kMasters));
-      final_owners_.push_back(initial_owners_.back());
+      initial_owners.push_back(server::sample(random, kMasters));
+      final_owners.push_back(initial_owners.back());
     }
-    const auto& owners = procedure.waits_for_previous ? final_owners_ : initial_owners_;
+    const auto& owners = procedure.waits_for_previous ? final_owners : initial_owners;
     procedure.from = owners[procedure.slot_index];
     std::vector<std::string> others = kMasters;
     std::erase(others, procedure.from);
     if (procedure.from != kNewMaster) others.emplace_back(kNewMaster);
-    procedure.to = server::sample(random_, others);
+    procedure.to = server::sample(random, others);
     const bool is_undone = procedure.kind == ProcedureKind::aborted_migration ||
                            procedure.kind == ProcedureKind::cancelled_atomic_migration;
-    if (!is_undone) final_owners_[procedure.slot_index] = procedure.to;
-    return procedure;
+    if (!is_undone) final_owners[procedure.slot_index] = procedure.to;
   }
-
- private:
-  sim::Random& random_;
-  std::vector<ProcedureKind> kinds_;
-  std::vector<std::string> initial_owners_, final_owners_;  // Indexed like kTaggedSlots.
-};
+  return procedures;
+}
 
 // Valkey starts and cancels an atomic migration at the source, Redis at the destination.
 oper::Plan make_atomic_plan(const GeneratedProcedure& procedure, const std::string& dialect) {
@@ -199,7 +193,7 @@ void add_nodes(const GeneratedScenario& generated, scenario::Scenario& scenario)
   bool needs_new_master = false;
   for (const GeneratedProcedure& procedure : generated.procedures) {
     if (!migrates_slot(procedure.kind)) master_by_replica[procedure.to] = procedure.from;
-    if (procedure.from == kNewMaster || procedure.to == kNewMaster) needs_new_master = true;
+    if (procedure.to == kNewMaster) needs_new_master = true;
   }
   for (const auto& [replica, master] : master_by_replica) {
     add_node(generated, replica, scenario).replica_of.emplace().value = master;
@@ -255,10 +249,7 @@ GeneratedScenario generate_scenario(std::uint64_t seed, const std::string& diale
   for (std::size_t i = 2; i > 0; --i) {  // Fisher-Yates shuffle of the three epochs.
     std::swap(generated.epochs[i], generated.epochs[random.below(i + 1)]);
   }
-  ScenarioGenerator generator(random, *protocol::find_dialect(dialect));
-  const std::size_t count = random.bernoulli(1, 4) ? 3 : 2;
-  for (std::size_t i = 0; i < count; ++i)
-    generated.procedures.push_back(generator.next_procedure(/*is_first=*/i == 0));
+  generated.procedures = generate_procedures(random, *protocol::find_dialect(dialect));
   generated.has_client = random.bernoulli(1, 3);
   if (with_fault) {
     using enum sim::FaultKind;

@@ -34,7 +34,7 @@ struct GeneratedProcedure {
 struct GeneratedScenario {
   std::string dialect;
   std::array<protocol::Epoch, 3> epochs = {1, 2, 3};  // Config epochs of A, B and C.
-  std::vector<GeneratedProcedure> procedures;         // One to three.
+  std::vector<GeneratedProcedure> procedures;         // At most three.
   bool has_client = false;  // A client reads and writes a key in the first migrated slot.
   std::optional<sim::FaultKind> fault;  // Injected at most once, at any target.
 };

@@ -205,7 +205,7 @@ std::string format_search_extent(const fuzz::FuzzResult& result) {
   return text + wrap_text("Assumes:  ", join_assumptions(result.assumptions));
 }
 
-Json sample_to_json(const FuzzOptions& options, const fuzz::FuzzResult& result) {
+Json fuzz_result_to_json(const FuzzOptions& options, const fuzz::FuzzResult& result) {
   const fuzz::RunStatistics& counts = result.statistics;
   return {{"target", value_or_null(options.file)},
           {"title", result.title},
@@ -228,7 +228,7 @@ Report run_model_fuzz(const FuzzOptions& options) {
   Report report{.format = "slotlab-fuzz/4",
                 .status = result.status,
                 .assumptions = result.assumptions,
-                .details = sample_to_json(options, result)};
+                .details = fuzz_result_to_json(options, result)};
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
   std::vector<std::string> checks;  // the JUnit cases
   for (const fuzz::Finding& finding : result.findings) {
@@ -315,7 +315,7 @@ fuzz::server::CampaignResult run_server_campaign(const FuzzOptions& options,
   const AnalysisContext context = progress.make_context();
   const bool wants_particular_runs = options.seed || options.stop_at;
   if (!options.file || wants_particular_runs) return fuzz::server::fuzz_servers(campaign, context);
-  // A failure in the first part skips the second, so runs that the user has asked for come first.
+  // A failing replay of the model's counterexample skips the random runs, so --runs puts it last.
   const bool is_replay_first = !options.runs;
   return fuzz::server::fuzz_with_counterexample(campaign, is_replay_first, context);
 }

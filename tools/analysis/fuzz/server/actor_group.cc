@@ -55,8 +55,8 @@ void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol
     const bool is_lost = member.replies_to_drop > 0 || context_.is_partitioned(member.name, name);
     if (member.replies_to_drop > 0) --member.replies_to_drop;
     if (is_lost) {
-      context_.record({sim::EventKind::drop_reply, member.name, name},
-                      member.name + " does not receive this reply");
+      context_.trace({sim::EventKind::drop_reply, member.name, name},
+                     member.name + " does not receive this reply");
     }
     on_reply(is_lost ? std::nullopt : reply);
     after_reply_();

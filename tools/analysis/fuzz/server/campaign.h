@@ -10,6 +10,7 @@
 
 #include "models/scenario/assumptions.h"
 #include "tools/analysis/context.h"
+#include "tools/analysis/fuzz/server/generator.h"
 #include "tools/analysis/fuzz/server/run.h"
 
 namespace slotlab::fuzz::server {
@@ -26,6 +27,14 @@ struct CampaignOptions {
   std::optional<Breakpoint> breakpoint = {};  // in the run of `seed`
   unsigned threads = 1;                       // ignored under MPI
   sim::Budget budget = {};                    // its time limit does not apply to shrinking
+
+  bool is_from_file() const { return scenario.has_value(); }
+  scenario::Scenario make_scenario(std::uint64_t run_seed) const {
+    return scenario ? *scenario : generate_scenario(run_seed, binaries);
+  }
+  RunRequest make_request(std::uint64_t run_seed) const {
+    return {.seed = run_seed, .seeks_transient_violations = fail_on == sim::Severity::transient};
+  }
 };
 
 struct Occurrences {
@@ -38,7 +47,7 @@ struct Occurrences {
 };
 
 struct Finding {
-  Signature signature;
+  Signature signature;  // identifies the failure across runs and builds
   // Here `seed` names the run that was shrunk. `runs` is 0 for a replayed model counterexample.
   Occurrences occurrences;
   // The size of the scenario before and after shrinking.
@@ -68,10 +77,12 @@ struct CampaignResult {
   // A sentence on the replay of the model's counterexample (counterexample.h), or "". Untrusted.
   std::string counterexample;
   std::uint64_t runs = 0;
+  std::uint64_t runs_without_verdict = 0;  // neither complete nor with a violation
+  std::set<Goal> achieved;                 // by any run
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind
   std::map<std::string, Occurrences> unchecked;     // checks without a result, by the reason
-  std::map<std::string, Occurrences> errors;  // see RunOutcome; only for a scenario from a file
+  std::map<std::string, Occurrences> errors;        // the failed steps of a scenario from a file
   std::vector<std::string> checks;
   std::vector<scenario::Assumption> assumptions;
 };

@@ -1,25 +1,38 @@
+// To learn what a command has written, the digests of its keys are compared before and after it.
+// A key's register then holds the values that the final read may return.
 #include "tools/analysis/fuzz/server/direct_writes.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "models/properties/violation_kinds.h"
 #include "models/scenario/script.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
+#include "tools/analysis/fuzz/server/timeline.h"
 #include "tools/cluster/workload/workload.h"
 
 namespace slotlab::fuzz::server {
 namespace {
 
 using properties::kNoLostWrites;
+using SetValues = std::map<std::string, std::string>;  // by key
 
 constexpr std::int64_t kNoTtl = -1, kNoSuchKey = -2;             // replies to PTTL
 constexpr std::int64_t kMaxTtlMs = std::int64_t{1} << 50;        // fits in a sim::Instant
 constexpr sim::Duration kTtlTolerance = sim::milliseconds(100);  // servers round and cache the time
+const std::set<std::string> kFieldExpiryCommands = {"HEXPIRE",    "HEXPIREAT", "HPEXPIRE",
+                                                    "HPEXPIREAT", "HGETEX",    "HSETEX"};
 
-sim::Duration parse_ttl(const protocol::Reply& ttl) {
-  return sim::milliseconds(
-      static_cast<std::uint64_t>(std::clamp<std::int64_t>(ttl.number, 0, kMaxTtlMs)));
+std::optional<sim::Instant> parse_expiry(const protocol::Reply& ttl, sim::Instant now) {
+  if (ttl.number == kNoTtl) return std::nullopt;
+  const auto ms = std::clamp<std::int64_t>(ttl.number, 0, kMaxTtlMs);
+  return now + sim::milliseconds(static_cast<std::uint64_t>(ms));
+}
+
+// A TTL must not appear, vanish or shrink. It may grow, since MIGRATE sends it as a duration.
+bool is_valid_expiry(std::optional<sim::Instant> found, std::optional<sim::Instant> expected) {
+  return found && expected ? *found + kTtlTolerance >= *expected : found == expected;
 }
 
 bool may_write_any_key(const protocol::Args& args) {
@@ -27,10 +40,50 @@ bool may_write_any_key(const protocol::Args& args) {
   return command == "EXEC" || command.starts_with("EVAL") || command.starts_with("FCALL");
 }
 
-// Whether the command explains why a key has left the node. If not, it may have been migrated.
 bool may_delete_key(const protocol::Args& args) {
   const std::string command = to_upper(args[0]);
   return command == "DEL" || command == "UNLINK" || command == "GETDEL" || may_write_any_key(args);
+}
+
+// Reads from a node that owns or imports the slot.
+cluster::Exchange read_on(cluster::Cluster& cluster, const std::string& node,
+                          const protocol::Args& args) {
+  cluster.query(node, {"ASKING"});
+  return {node, args, cluster.query(node, args)};
+}
+
+// Returns the replies of the nodes that serve a read of one key: its owners, and the importing node
+// if an owner replies ASK. Takes no time.
+std::vector<cluster::Exchange> read_as_client(cluster::Cluster& cluster,
+                                              const protocol::Args& args) {
+  const bool has_migrated = std::ranges::any_of(cluster.endpoints(), [&](const auto& node) {
+    const cluster::Exchange read{node.name, args, cluster.query(node.name, args)};
+    return read.redirection() && read.redirection()->is_ask;
+  });
+  std::vector<cluster::Exchange> reads;
+  for (const cluster::Endpoint& node : cluster.endpoints()) {
+    if (has_migrated) cluster.query(node.name, {"ASKING"});
+    const cluster::Exchange read{node.name, args, cluster.query(node.name, args)};
+    if (read.succeeded()) reads.push_back(read);
+  }
+  return reads;
+}
+
+// Returns the values of each MSET and each SET without options. With `verifies`, omits those that a
+// GET does not find: they have gone to another database, or a later command has replaced them.
+SetValues list_set_values(cluster::Cluster& cluster, const std::string& node,
+                          const std::vector<protocol::Args>& commands, bool verifies) {
+  SetValues values;
+  for (const protocol::Args& args : commands) {
+    const bool is_plain_set = is_call_of(args, "SET") && args.size() == 3;
+    if (!is_plain_set && !is_call_of(args, "MSET")) continue;
+    for (std::size_t i = 1; i + 1 < args.size(); i += 2) {
+      const std::string &key = args[i], &value = args[i + 1];
+      if (!verifies || read_on(cluster, node, {"GET", key}).reply == protocol::Reply::bulk(value))
+        values[key] = value;
+    }
+  }
+  return values;
 }
 
 }  // namespace
@@ -44,14 +97,14 @@ DirectWrites::DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& 
   for (const auto& entry : values.registers) {
     if (!client_keys_.contains(entry.first)) initial_keys_.insert(entry.first);
   }
-  known_keys_ = initial_keys_;
+  for (const std::string& key : initial_keys_) keys_[key] = {};
 }
 
 DirectWrites::Digests DirectWrites::read_digests(const std::string& node,
                                                  const protocol::Args& args) const {
   if (!scenario::may_write_keys(args[0])) return {};
   std::vector<std::string> keys(args.begin() + 1, args.end());  // any argument may be a key
-  if (may_write_any_key(args)) keys.insert(keys.end(), known_keys_.begin(), known_keys_.end());
+  if (may_write_any_key(args)) std::ranges::copy(std::views::keys(keys_), std::back_inserter(keys));
   std::erase_if(keys, [&](const std::string& key) { return client_keys_.contains(key); });
   const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node, keys);
   Digests digests;
@@ -61,40 +114,18 @@ DirectWrites::Digests DirectWrites::read_digests(const std::string& node,
   return digests;
 }
 
-// Reads from a node that owns or imports the slot.
-cluster::Exchange DirectWrites::read_on(const std::string& node, const protocol::Args& args) const {
-  cluster_.query(node, {"ASKING"});
-  return {node, args, cluster_.query(node, args)};
-}
-
-// Returns the replies of the nodes that serve a read of one key: its owners, and the importing node
-// if an owner replies ASK. Takes no time.
-std::vector<cluster::Exchange> DirectWrites::read_as_client(const protocol::Args& args) const {
-  const bool has_migrated = std::ranges::any_of(cluster_.endpoints(), [&](const auto& node) {
-    const cluster::Exchange read{node.name, args, cluster_.query(node.name, args)};
-    return read.redirection() && read.redirection()->is_ask;
-  });
-  std::vector<cluster::Exchange> reads;
-  for (const cluster::Endpoint& node : cluster_.endpoints()) {
-    if (has_migrated) cluster_.query(node.name, {"ASKING"});
-    const cluster::Exchange read{node.name, args, cluster_.query(node.name, args)};
-    if (read.succeeded()) reads.push_back(read);
-  }
-  return reads;
-}
-
-// Checks the value that a write on `node` would replace.
+// Checks the value that a write on `node` would replace. That write is not yet pending.
 cluster::Judgement DirectWrites::check_value(const std::string& node, const std::string& key) {
   const cluster::Judgement unknown{
       .unchecked = {{kNoLostWrites, "the value of " + printable(key) + " before a write"}}};
   const bool is_any_value_valid =
       values_.registers.at(key).possible_values().contains(cluster::kKeyExists);
-  const std::vector<cluster::Exchange> reads = read_as_client({"EXISTS", key});
+  const std::vector<cluster::Exchange> reads = read_as_client(cluster_, {"EXISTS", key});
   if (reads.empty()) return unknown;
   const auto own = std::ranges::find(reads, node, &cluster::Exchange::node);
   const cluster::Exchange& exists = own != reads.end() ? *own : reads.front();
   if (is_any_value_valid && exists.reply->number == 1) return {};
-  const cluster::Exchange get = read_on(exists.node, {"GET", key});
+  const cluster::Exchange get = read_on(cluster_, exists.node, {"GET", key});
   if (!get.succeeded()) return unknown;
   history_.record_reply(get);  // a wrong value is rated by the last read of its key
   const auto violation = values_.check_read(key, *get.reply, /*is_final=*/false);
@@ -103,15 +134,11 @@ cluster::Judgement DirectWrites::check_value(const std::string& node, const std:
   return {.violations = {*violation}};
 }
 
-// A TTL must not appear, vanish or shrink. It may grow, since MIGRATE sends it as a duration.
 void DirectWrites::check_ttl(const std::string& key) {
-  if (pending_writes_[key] > 0 || unknown_ttls_.contains(key)) return;
-  const bool expects_ttl = expiries_.contains(key);
-  for (const auto& [node, args, ttl] : read_as_client({"PTTL", key})) {
-    if (ttl->number == kNoSuchKey || (ttl->number == kNoTtl && !expects_ttl)) continue;
-    const bool is_comparable = expects_ttl && ttl->number != kNoTtl;
-    if (is_comparable && cluster_.now() + parse_ttl(*ttl) + kTtlTolerance >= expiries_.at(key))
-      continue;
+  if (pending_writes_[key] > 0 || keys_.at(key).is_ttl_unknown) return;
+  for (const auto& [node, args, ttl] : read_as_client(cluster_, {"PTTL", key})) {
+    if (ttl->number == kNoSuchKey) continue;  // the check of its value finds a missing key
+    if (is_valid_expiry(parse_expiry(*ttl, cluster_.now()), keys_.at(key).expiry)) continue;
     if (history_.was_disrupted()) {  // History cannot tell whether a fault excuses an older TTL
       judgement_.unchecked.emplace(kNoLostWrites, "the changed TTL of " + printable(key));
       continue;
@@ -125,103 +152,12 @@ void DirectWrites::check_ttl(const std::string& key) {
   }
 }
 
-void DirectWrites::note_unchecked_databases(const std::string& node) {
-  const std::optional<protocol::Reply> reply = cluster_.query(node, {"INFO", "keyspace"});
-  if (!reply) return;
-  for (const std::string_view line : split(reply->text, '\n')) {  // "db1:keys=2,..."
-    if (!line.starts_with("db") || line.starts_with("db0:")) continue;
-    judgement_.unchecked.emplace(kNoLostWrites, "the keys outside database 0");
-  }
-}
-
-// From now on, the key must be absent, until a write is recorded.
-void DirectWrites::reset_key(const std::string& key) {
-  values_.registers[key] = client::Register();
-  known_keys_.insert(key);
-  unknown_values_.erase(key);
-  expiries_.erase(key);
-  unknown_ttls_.erase(key);
-  expiring_hashes_.erase(key);
-  replaced_.insert(key);
-}
-
-void DirectWrites::record_values(const cluster::Exchange& exchange, bool needs_proof,
-                                 Digests& changed) {
-  const protocol::Args& args = exchange.args;
-  const std::string command = to_upper(args[0]);
-  const bool is_plain_set = command == "SET" && args.size() == 3;
-  if (!is_plain_set && command != "MSET") return;
-  if (exchange.reply && exchange.reply->is_error()) return;
-  for (std::size_t i = 1; i + 1 < args.size(); i += 2) {
-    const std::string &key = args[i], &value = args[i + 1];
-    if (client_keys_.contains(key)) continue;
-    if (needs_proof && read_on(exchange.node, {"GET", key}).reply != protocol::Reply::bulk(value))
-      continue;
-    changed.erase(key);
-    if (exchange.reply) {  // only the new value is valid from now on
-      reset_key(key);
-      written_.push_back(key);
-    }
-    // Without a reply, a key that is being checked may have its old or its new value.
-    if (values_.registers.contains(key))
-      cluster::record_write(values_.registers[key], value, exchange.reply);
-  }
-}
-
-// Records that a command other than SET or MSET has deleted or changed a key, or may have.
-void DirectWrites::record_change(const cluster::Exchange& exchange, const std::string& key,
-                                 bool exists) {
-  if (exchange.reply && exists) known_keys_.insert(key);
-  if (!known_keys_.contains(key)) return;
-  if (exchange.reply && !exists) {
-    const std::vector<cluster::Exchange> reads = read_as_client({"EXISTS", key});
-    const bool is_served =
-        std::ranges::any_of(reads, [](const auto& read) { return read.reply->number == 1; });
-    const bool may_have_migrated = (is_served || reads.empty()) && !may_delete_key(exchange.args);
-    if (!may_have_migrated) {
-      // The key stays required if it is an initial one, or if only a second copy was deleted.
-      if (!initial_keys_.contains(key) && !is_served) reset_key(key);
-      return;
-    }
-  }
-  replaced_.insert(key);
-  values_.registers.erase(key);  // the value is unknown, but the key must still exist
-  if (exchange.reply) values_.registers.try_emplace(key, cluster::kKeyExists);
-  if (exchange.reply && !unknown_values_.contains(key)) written_.push_back(key);
-  if (initial_keys_.contains(key)) values_.ttl_suspects.insert(key);  // must end without a TTL
-  unknown_values_[key] = to_upper(exchange.args[0]);
-}
-
-// A digest does not show the length of a TTL, so this follows every command that may have set one.
-void DirectWrites::update_expiry(const cluster::Exchange& exchange, const std::string& key,
-                                 bool exists) {
-  static const std::set<std::string> kFieldExpiries = {"HEXPIRE",    "HEXPIREAT", "HPEXPIRE",
-                                                       "HPEXPIREAT", "HGETEX",    "HSETEX"};
-  if (kFieldExpiries.contains(to_upper(exchange.args[0]))) expiring_hashes_.insert(key);
-  if (!exists && may_delete_key(exchange.args)) return;
-  // Prefer the copy that clients see: the key may have migrated since the command.
-  std::vector<cluster::Exchange> reads = read_as_client({"PTTL", key});
-  if (reads.empty()) unknown_ttls_.insert(key);
-  std::erase_if(reads, [](const auto& read) { return read.reply->number == kNoSuchKey; });
-  if (reads.empty() && !exists) return;
-  const auto ttl = reads.size() == 1 ? reads.front() : read_on(exchange.node, {"PTTL", key});
-  if (!ttl.succeeded()) return;
-  unknown_ttls_.erase(key);
-  expiries_[key] = cluster_.now() + parse_ttl(*ttl.reply);
-  if (ttl.reply->number == kNoTtl) expiries_.erase(key);
-}
-
-bool DirectWrites::may_have_expired(const std::string& key) const {
-  const bool is_due = expiries_.contains(key) && expiries_.at(key) <= cluster_.now();
-  return is_due || expiring_hashes_.contains(key);
-}
-
 DirectWrites::KeysBefore DirectWrites::record_request(const std::string& node,
                                                       const protocol::Args& args) {
-  KeysBefore before{.digests = read_digests(node, args), .judgements = {}};
+  KeysBefore before{.digests = read_digests(node, args), .value_checks = {}};
   for (const auto& [key, digest] : before.digests) {
     if (values_.registers.contains(key) && !may_have_expired(key)) {
-      before.judgements[key] = check_value(node, key);
+      before.value_checks[key] = check_value(node, key);
       check_ttl(key);
     }
     ++pending_writes_[key];
@@ -229,7 +165,7 @@ DirectWrites::KeysBefore DirectWrites::record_request(const std::string& node,
   return before;
 }
 
-void DirectWrites::end_request(const KeysBefore& before) {
+void DirectWrites::forget_request(const KeysBefore& before) {
   for (const auto& [key, digest] : before.digests) --pending_writes_[key];
 }
 
@@ -237,58 +173,148 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
                                                     std::uint32_t connection,
                                                     const KeysBefore& before) {
   const auto& [node, args, reply] = exchange;
-  end_request(before);
-  note_unchecked_databases(node);
+  forget_request(before);
+  if (!list_other_databases(cluster_, node).empty())
+    judgement_.unchecked.emplace(kNoLostWrites, "the keys outside database 0");
   Session& session = sessions_[{node, connection}];
-  if (equals_ignore_case(args[0], "SELECT")) session.has_selected = true;
+  if (is_call_of(args, "SELECT")) session.has_selected = true;
   if (reply && reply->text == "QUEUED") {
     session.queued.push_back(args);
-    known_keys_.insert(args.begin() + 1, args.end());
+    for (const auto& [key, digest] : before.digests) keys_.try_emplace(key);  // EXEC may write it
     return {};
   }
-  const std::vector<protocol::Args> queued = std::exchange(session.queued, {});
+  std::vector<std::string> written;
+  if (reply) {
+    written = record_answered(exchange, session, before);
+  } else {
+    record_unanswered(exchange, session, before);
+  }
+  session.queued.clear();
+  return written;
+}
+
+std::vector<std::string> DirectWrites::record_answered(const cluster::Exchange& exchange,
+                                                       const Session& session,
+                                                       const KeysBefore& before) {
+  const auto& [node, args, reply] = exchange;
   // A refused command has written nothing, but a Lua script may fail after a write.
-  if (reply && reply->is_error() && !may_write_any_key(args)) return {};
-  // Keep the keys whose digest has changed. Without a reply, keep all: the command may still run.
+  if (reply->is_error() && !may_write_any_key(args)) return {};
   const Digests after = read_digests(node, args);
-  Digests changed = after;
-  std::erase_if(changed, [&](const auto& entry) {
-    const auto old = before.digests.find(entry.first);
-    return exchange.reply && (old == before.digests.end() || old->second == entry.second);
-  });
-  record_values(exchange, /*needs_proof=*/session.has_selected, changed);
-  // Verify the values of a transaction, because a later command in it may have replaced them.
-  if (equals_ignore_case(args[0], "EXEC") && reply && reply->items.size() == queued.size()) {
-    for (std::size_t i = 0; i < queued.size(); ++i) {
-      record_values({node, queued[i], reply->items[i]}, /*needs_proof=*/true, changed);
-    }
-  }
-  for (const auto& [key, digest] : changed) record_change(exchange, key, !digest.empty());
+  const bool is_transaction =
+      is_call_of(args, "EXEC") && reply->items.size() == session.queued.size();
+  const SetValues set = is_transaction
+                            ? list_set_values(cluster_, node, session.queued, /*verifies=*/true)
+                            : list_set_values(cluster_, node, {args}, session.has_selected);
+  std::vector<std::string> written;
   for (const auto& [key, digest] : after) {
-    const bool may_set_ttl = unknown_values_.contains(key) || !queued.empty();
-    if (may_set_ttl) update_expiry(exchange, key, !digest.empty());
+    const Effect effect =
+        set.contains(key) ? Effect::set : find_effect(args, key, before.digests, after);
+    if (effect == Effect::set) {
+      keys_[key] = {};
+      values_.registers[key] = client::Register(set.at(key));
+      written.push_back(key);
+    } else if (effect == Effect::deleted) {
+      keys_[key] = {};
+      values_.registers[key] = client::Register(std::nullopt);
+    } else if (effect == Effect::modified) {
+      // Only the key's existence is checked, so only its first modification must survive.
+      if (keys_[key].modified_by.empty()) written.push_back(key);
+      mark_value_unknown(key, args[0]);
+      values_.registers[key] = client::Register(cluster::kKeyExists);
+    }
+    // The final read cannot show a loss before this write, so the earlier check counts instead.
+    if (effect != Effect::none && before.value_checks.contains(key))
+      judgement_.merge(before.value_checks.at(key));
+    update_expiry(exchange, session, key, /*is_on_node=*/!digest.empty());
   }
-  // The check before the write counts only if the final read can no longer show the old value.
-  for (const auto& [key, found] : before.judgements) {
-    const bool may_hide_loss = !reply && !found.violations.empty();
-    if (replaced_.contains(key) || may_hide_loss) judgement_.merge(found);
+  return written;
+}
+
+// A command without a reply may have executed, or may still do so.
+void DirectWrites::record_unanswered(const cluster::Exchange& exchange, const Session& session,
+                                     const KeysBefore& before) {
+  const SetValues set =
+      list_set_values(cluster_, exchange.node, {exchange.args}, session.has_selected);
+  for (const auto& [key, digest] : read_digests(exchange.node, exchange.args)) {
+    if (!keys_.contains(key)) continue;
+    if (!set.contains(key)) {
+      mark_value_unknown(key, exchange.args[0]);
+      values_.registers.erase(key);  // it may even be gone, so finish() reports it as unchecked
+    } else if (values_.registers.contains(key)) {  // both the old and the new value are valid
+      cluster::record_write(values_.registers[key], set.at(key), /*reply=*/std::nullopt);
+    }
+    update_expiry(exchange, session, key, /*is_on_node=*/!digest.empty());
   }
-  replaced_.clear();
-  return std::exchange(written_, {});
+  // An earlier check counts if the key gets no final read, or if it has found a wrong value, which
+  // the command may overwrite.
+  for (const auto& [key, check] : before.value_checks) {
+    if (!set.contains(key) || !check.violations.empty()) judgement_.merge(check);
+  }
+}
+
+// Infers from the node's digests what a command other than SET or MSET has done to a key.
+DirectWrites::Effect DirectWrites::find_effect(const protocol::Args& args, const std::string& key,
+                                               const Digests& before, const Digests& after) const {
+  if (!before.contains(key)) return Effect::none;  // a concurrent command has added it to keys_
+  if (before.at(key) == after.at(key)) return Effect::none;
+  if (!after.at(key).empty()) return Effect::modified;
+  if (!keys_.contains(key)) return Effect::none;
+  // The key has left the node. Either the command has deleted it, or it has been migrated since.
+  const std::vector<cluster::Exchange> reads = read_as_client(cluster_, {"EXISTS", key});
+  const bool exists_elsewhere =
+      std::ranges::any_of(reads, [](const auto& read) { return read.reply->number == 1; });
+  const bool may_have_migrated = exists_elsewhere || reads.empty();
+  if (may_have_migrated && !may_delete_key(args)) return Effect::modified;
+  // The key stays required if only a second copy was deleted, or if it is an initial one.
+  return exists_elsewhere || initial_keys_.contains(key) ? Effect::none : Effect::deleted;
+}
+
+void DirectWrites::mark_value_unknown(const std::string& key, const std::string& command) {
+  keys_[key].modified_by = to_upper(command);
+  if (initial_keys_.contains(key)) values_.ttl_suspects.insert(key);  // it must end without a TTL
+}
+
+// Reads the TTL that a command has left on a key, because a digest does not show its length.
+void DirectWrites::update_expiry(const cluster::Exchange& exchange, const Session& session,
+                                 const std::string& key, bool is_on_node) {
+  if (!keys_.contains(key) || (!is_on_node && may_delete_key(exchange.args))) return;
+  KeyState& state = keys_.at(key);
+  // A known value stems from a plain SET and has no TTL, unless the same transaction has added one.
+  if (state.modified_by.empty() && session.queued.empty()) return;
+  if (kFieldExpiryCommands.contains(to_upper(exchange.args[0]))) state.has_field_ttls = true;
+  std::vector<cluster::Exchange> copies = read_as_client(cluster_, {"PTTL", key});
+  const bool is_slot_served = !copies.empty();
+  std::erase_if(copies, [](const auto& read) { return read.reply->number == kNoSuchKey; });
+  // The key may have migrated since the command, so the copy that clients see is preferred. If they
+  // see several, or miss the one on the command's node, that node decides.
+  const bool is_ambiguous = copies.size() > 1 || (copies.empty() && is_on_node);
+  if (is_ambiguous) copies = {read_on(cluster_, exchange.node, {"PTTL", key})};
+  if (!copies.empty() && copies.front().succeeded()) {
+    state.expiry = parse_expiry(*copies.front().reply, cluster_.now());
+    state.is_ttl_unknown = false;
+  } else if (!is_slot_served) {
+    state.is_ttl_unknown = true;
+  }
+}
+
+bool DirectWrites::may_have_expired(const std::string& key) const {
+  if (!keys_.contains(key)) return false;
+  const KeyState& state = keys_.at(key);
+  return state.has_field_ttls || (state.expiry && *state.expiry <= cluster_.now());
 }
 
 cluster::Judgement DirectWrites::finish() {
-  pending_writes_.clear();  // commands to nodes outside the cluster never get record_reply()
-  for (const std::string& key : known_keys_) {
-    if (client_keys_.contains(key) || !values_.registers.contains(key)) continue;
-    check_ttl(key);
-    const bool is_unreadable = expiries_.contains(key) && read_as_client({"PTTL", key}).empty();
-    if (is_unreadable || unknown_ttls_.contains(key))
-      judgement_.unchecked.emplace(kNoLostWrites, "the TTL of " + printable(key));
-  }
-  for (const auto& [key, command] : unknown_values_) {
-    if (values_.registers.contains(key)) continue;
-    judgement_.unchecked.emplace(kNoLostWrites, printable(key + " after an unanswered " + command));
+  pending_writes_.clear();  // a command that never ends must not suppress the last check_ttl()
+  for (const auto& [key, state] : keys_) {
+    if (values_.registers.contains(key)) {
+      check_ttl(key);
+      const bool is_unreadable = state.expiry && read_as_client(cluster_, {"PTTL", key}).empty();
+      if (is_unreadable || state.is_ttl_unknown)
+        judgement_.unchecked.emplace(kNoLostWrites, "the TTL of " + printable(key));
+    } else if (!state.modified_by.empty()) {
+      judgement_.unchecked.emplace(kNoLostWrites,
+                                   printable(key + " after an unanswered " + state.modified_by));
+    }
   }
   return judgement_;
 }

@@ -44,14 +44,14 @@ std::size_t find_similar_text(std::string_view text, std::string_view pattern) {
 
 }  // namespace
 
-std::string select_excerpt(const std::string& text, const oper::Condition& condition) {
+std::optional<std::string> find_excerpt(const std::string& text, const oper::Condition& condition) {
   constexpr std::size_t kContextBytes = 60;
   if (condition.tests_view()) {  // `text` is a reply to CLUSTER NODES
     const std::string lines = select_view_lines(text, condition);
-    return lines.empty() ? text : lines;
+    return lines.empty() ? std::nullopt : std::optional(lines);
   }
   const std::size_t position = find_similar_text(text, condition.text);
-  if (position == text.npos || condition.text.empty()) return text;
+  if (position == text.npos || condition.text.empty()) return std::nullopt;
   const std::size_t previous_newline = text.substr(0, position).rfind('\n');
   const std::size_t line_start = previous_newline == text.npos ? 0 : previous_newline + 1;
   const std::string up_to_line_end = text.substr(0, text.find_first_of("\r\n", position));

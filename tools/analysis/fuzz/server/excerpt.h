@@ -9,8 +9,8 @@
 namespace slotlab::fuzz::server {
 
 // Returns the lines of CLUSTER NODES that the condition tests, or the line that is most similar to
-// its text, or else all of `text`. Node IDs must have been replaced by names.
-std::string select_excerpt(const std::string& text, const oper::Condition& condition);
+// its text, if there is one. Node IDs must have been replaced by names.
+std::optional<std::string> find_excerpt(const std::string& text, const oper::Condition& condition);
 
 // Returns true if `line` contains `pattern`, in which '*' stands for any characters.
 bool contains_pattern(std::string_view line, std::string_view pattern);

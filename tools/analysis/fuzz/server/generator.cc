@@ -112,7 +112,7 @@ class ScriptGenerator {
     const std::vector<Maker> makers = sample_makers();
     const std::uint64_t long_waits_in_8 = random_.between(1, 4);
     scenario::Script script;
-    if (scenario_.node(kForeignMaster) != nullptr) {  // a merge counts only if both claim a slot
+    if (scenario_.node(kForeignMaster) != nullptr) {  // let both clusters claim slot 0
       script.steps.push_back(
           {make_send({kForeignMaster}, {"CLUSTER", "ADDSLOTS", oper::slot_arg(0)})});
     }
@@ -219,7 +219,8 @@ class ScriptGenerator {
   scenario::MigrateAction sample_migration() {
     const protocol::Slot slot = protocol::key_slot(sample(random_, tags_));
     // Sometimes retry the previous destination, because that migration may have failed.
-    if (owners_[slot] != destination_ || random_.bernoulli(3, 4)) {
+    const bool retries = owners_[slot] == destination_ && !random_.bernoulli(3, 4);
+    if (!retries) {
       source_ = owners_[slot];
       owners_[slot] = destination_ = sample_other_shard(source_);
     }
@@ -305,7 +306,7 @@ class ScriptGenerator {
   }
   sim::Fault sample_network_fault(sim::FaultKind kind) {
     sim::Fault fault{.kind = kind, .actor = sample_node(), .peer = sample_node()};
-    if (fault.peer == fault.actor) fault.peer.clear();
+    if (fault.peer == fault.actor) fault.peer.clear();  // stands for all peers
     fault.one_way = kind != sim::FaultKind::reset && random_.bernoulli(1, 4);
     return fault;
   }

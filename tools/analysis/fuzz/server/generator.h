@@ -12,7 +12,7 @@
 
 namespace slotlab::fuzz::server {
 
-// The seeds of a group (see run.h) differ only in the script. Every step runs in the background and
+// Each 32 consecutive seeds differ only in the script. Every step runs in the background and
 // includes its own recovery, so any subset of the steps is a valid test.
 scenario::Scenario generate_scenario(std::uint64_t seed, const cluster::ServerBinaries& binaries);
 

@@ -52,10 +52,6 @@ std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scen
   return rules;
 }
 
-std::string make_fault_goal(const scenario::FaultSpec& rule) {
-  return "injected the " + scenario::format_fault_name(rule);
-}
-
 RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
     : context_(context), actors_(actors) {
   std::map<std::string, unsigned> rules_by_name;  // gives rules of equal name separate streams
@@ -108,7 +104,7 @@ void RandomFaults::schedule(sim::Duration delay, std::function<void()> task) {
 
 void RandomFaults::trigger(Injection& injection) {
   if (std::exchange(injection.triggered, true)) return;
-  // The fault follows at once, within a round trip or so, or within a node timeout.
+  // The fault follows at once (a limit of 0), within a round trip or so, or within a node timeout.
   const sim::Duration limit =
       sample<sim::Duration>(injection.random, {{}, sim::milliseconds(1), context_.node_timeout()});
   schedule(sample_duration(injection.random, sim::microseconds(20), limit),
@@ -157,7 +153,7 @@ bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
   }
   if (fault.kind != sim::FaultKind::abort || !member.actor->can_abort()) return false;
   member.actor->abort();
-  context_.record({sim::EventKind::abort, fault.actor}, "abort " + fault.actor);
+  context_.trace({sim::EventKind::abort, fault.actor}, "abort " + fault.actor);
   actors_.update();
   return true;
 }
@@ -173,8 +169,8 @@ void RandomFaults::inject(Injection& injection) {
   for (const sim::Fault& fault : choose_faults(injection)) {
     const bool is_injected = targets_actor ? inject_into_actor(fault) : context_.inject(fault);
     if (!is_injected) continue;
-    context_.outcome.covered.insert(make_fault_goal(rule));
-    ++context_.outcome.operations[scenario::fault_keyword(fault)];
+    context_.outcome.achieved.insert({Goal::fault_injected, scenario::format_fault_name(rule)});
+    context_.outcome.operations.emplace_back(scenario::fault_keyword(fault));
     if (targets_actor) continue;  // an abort or a lost reply has no recovery
     if (rule.recovers) {
       schedule(duration, [this, fault] { context_.recover(fault); });

@@ -10,8 +10,6 @@ namespace slotlab::fuzz::server {
 
 // Returns the scenario's faults, including the aborts that `may-abort` permits.
 std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scenario);
-// Returns the name of the coverage goal that a run reaches when it injects a fault of `rule`.
-std::string make_fault_goal(const scenario::FaultSpec& rule);
 
 class RandomFaults {
  public:

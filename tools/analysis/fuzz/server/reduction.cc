@@ -11,18 +11,15 @@ namespace {
 // With at most this many removable operations, the costly passes (other seeds, pairs) are skipped.
 constexpr std::size_t kSmallReduction = 4;
 
-class Reducer {
- public:
-  using Predicate = std::function<bool(const scenario::Scenario&, std::uint64_t)>;
-
-  Reducer(const scenario::Scenario& scenario, std::uint64_t seed, const ReductionOptions& options,
-          const Predicate& fails)
-      : scenario_(scenario),
-        fails_(fails),
-        fixed_(options.keeps_script ? scenario::script_steps(scenario).size() : 0),
-        options_(options),
-        earlier_work_(options.count_work()),
-        best_(make_identity_reduction(scenario, seed)) {}
+struct Reducer {
+  const scenario::Scenario& original;
+  const ReductionOptions& options;
+  const FailureTest& fails;
+  Reduction best;
+  // The number of leading operations that must remain.
+  const std::size_t fixed = options.keeps_script ? scenario::script_steps(original).size() : 0;
+  const std::uint64_t earlier_work = options.count_work();
+  std::uint64_t runs = 0;
 
   Reduction reduce() {
     for (std::size_t length = removable() / 2; length > 1; length /= 2) remove_chunks(length);
@@ -35,14 +32,13 @@ class Reducer {
       has_progress = remove_chunks(1, /*changes_seed=*/true) || remove_pair();
     }
     shorten_waits();
-    return best_;
+    return best;
   }
 
- private:
-  std::size_t removable() const { return best_.operations.size() - fixed_; }
+  std::size_t removable() const { return best.operations.size() - fixed; }
 
   bool has_budget() const {
-    return runs_ < options_.max_runs && options_.count_work() - earlier_work_ < options_.max_work;
+    return runs < options.max_runs && options.count_work() - earlier_work < options.max_work;
   }
 
   // Adds the wait of the removed operation to the next one, so later steps keep their start times.
@@ -56,17 +52,17 @@ class Reducer {
 
   bool adopt_if_failing(const Reduction& candidate) {
     if (!has_budget()) return false;
-    ++runs_;
-    if (!fails_(apply_reduction(scenario_, candidate), candidate.seed)) return false;
-    best_ = candidate;
+    ++runs;
+    if (!fails(apply_reduction(original, candidate), candidate.seed)) return false;
+    best = candidate;
     return true;
   }
 
   // Tries the seeds that share the started servers (the group) and the latency range (the profile).
   void try_other_seeds(Reduction candidate) {
-    const std::uint64_t group_start = best_.seed / kSeedsPerGroup * kSeedsPerGroup;
+    const std::uint64_t group_start = best.seed / kSeedsPerGroup * kSeedsPerGroup;
     for (auto offset = kProfilesPerGroup; offset < kSeedsPerGroup; offset += kProfilesPerGroup) {
-      candidate.seed = group_start + (best_.seed + offset) % kSeedsPerGroup;
+      candidate.seed = group_start + (best.seed + offset) % kSeedsPerGroup;
       if (adopt_if_failing(candidate)) return;
     }
   }
@@ -75,8 +71,8 @@ class Reducer {
   bool remove_chunks(std::size_t length, bool changes_seed = false) {
     const std::size_t before = removable();
     for (std::size_t end = before; end >= length; end -= length) {
-      Reduction candidate = best_;
-      for (std::size_t i = 0; i < length; ++i) remove_operation(candidate, fixed_ + end - length);
+      Reduction candidate = best;
+      for (std::size_t i = 0; i < length; ++i) remove_operation(candidate, fixed + end - length);
       if (changes_seed) {
         try_other_seeds(candidate);
       } else {
@@ -88,18 +84,18 @@ class Reducer {
 
   // Long waits make all later candidates expensive, and are rarely needed.
   void shorten_waits() {
-    for (std::size_t i = fixed_; i < best_.operations.size(); ++i) {
-      if (best_.operations[i].after <= sim::seconds(1)) continue;
-      Reduction candidate = best_;
+    for (std::size_t i = fixed; i < best.operations.size(); ++i) {
+      if (best.operations[i].after <= sim::seconds(1)) continue;
+      Reduction candidate = best;
       candidate.operations[i].after = sim::milliseconds(200);
       adopt_if_failing(candidate);
     }
   }
 
   bool remove_pair() {
-    for (std::size_t second = fixed_ + 1; second < best_.operations.size(); ++second) {
-      for (std::size_t first = fixed_; first < second && has_budget(); ++first) {
-        Reduction candidate = best_;
+    for (std::size_t second = fixed + 1; second < best.operations.size(); ++second) {
+      for (std::size_t first = fixed; first < second && has_budget(); ++first) {
+        Reduction candidate = best;
         remove_operation(candidate, second);
         remove_operation(candidate, first);
         if (adopt_if_failing(candidate)) return true;
@@ -107,14 +103,6 @@ class Reducer {
     }
     return false;
   }
-
-  const scenario::Scenario& scenario_;
-  const Predicate& fails_;
-  std::size_t fixed_;  // the number of leading operations that must remain
-  const ReductionOptions& options_;
-  const std::uint64_t earlier_work_;  // the value of count_work() before this reduction
-  std::uint64_t runs_ = 0;
-  Reduction best_;
 };
 
 }  // namespace
@@ -149,8 +137,8 @@ scenario::Scenario apply_reduction(scenario::Scenario scenario, const Reduction&
 }
 
 Reduction reduce_scenario(const scenario::Scenario& scenario, std::uint64_t seed,
-                          const ReductionOptions& options, const Reducer::Predicate& fails) {
-  return Reducer(scenario, seed, options, fails).reduce();
+                          const ReductionOptions& options, const FailureTest& fails) {
+  return Reducer{scenario, options, fails, make_identity_reduction(scenario, seed)}.reduce();
 }
 
 }  // namespace slotlab::fuzz::server

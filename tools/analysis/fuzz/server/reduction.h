@@ -18,7 +18,7 @@ struct Reduction {
   std::uint64_t seed = 0;
   std::vector<Operation> operations;  // those that remain, in order
 
-  auto members() { return std::tie(seed, operations); }
+  auto members() { return std::tie(seed, operations); }  // for serialization
 };
 
 // Returns the reduction that removes nothing.
@@ -35,11 +35,11 @@ struct ReductionOptions {
   std::uint64_t max_work = UINT64_MAX;
 };
 
+using FailureTest = std::function<bool(const scenario::Scenario&, std::uint64_t seed)>;
 // Returns a reduction for which `fails` holds, possibly with another seed that has the same latency
 // profile (see kProfilesPerGroup in run.h).
 // REQUIRES: fails(scenario, seed).
-Reduction reduce_scenario(
-    const scenario::Scenario& scenario, std::uint64_t seed, const ReductionOptions& options,
-    const std::function<bool(const scenario::Scenario&, std::uint64_t)>& fails);
+Reduction reduce_scenario(const scenario::Scenario& scenario, std::uint64_t seed,
+                          const ReductionOptions& options, const FailureTest& fails);
 
 }  // namespace slotlab::fuzz::server

@@ -35,8 +35,8 @@ struct Breakpoint {
 
 struct RunRequest {
   std::uint64_t seed = 1;
-  // Evaluate invariants after each step of every run. Otherwise only one seed per group does.
-  bool samples_every_run = false;
+  // Evaluate state-ok and the invariants after each step. Otherwise one seed per group samples.
+  bool seeks_transient_violations = false;
   bool records = false;                       // fill RunOutcome::events and logs
   std::optional<sim::Duration> horizon = {};  // abandon the run after this time
   // Speeds up shrinking: wait only briefly for a recovery, so a slow one seems permanent.
@@ -44,33 +44,44 @@ struct RunRequest {
   std::optional<Breakpoint> breakpoint = {};  // REQUIRES: `records`
 };
 
+// A coverage goal: something that at least one run must achieve for a search to pass.
+struct Goal {
+  enum Kind : std::uint8_t {
+    script_completed,
+    any_step_completed,
+    step_completed,
+    step_well_formed,  // it may fail, but not with a syntax error
+    migration_completed,
+    operator_finished,
+    slot_moved,    // by an operator's step that an `if` may skip
+    nodes_joined,  // by an operator's MEET
+    fault_injected,
+    check_evaluated,
+    state_reached,  // one in which a `sometimes` property holds
+  };
+  Kind kind = script_completed;
+  std::string subject = {};  // the name of the step, kind of migration, operator, fault or check
+
+  auto operator<=>(const Goal&) const = default;
+  auto members() { return std::tie(kind, subject); }  // for serialization
+};
+
+// The two kinds of migration, in Goal::subject and RunOutcome::operations.
+inline constexpr const char *kManualMigration = "migration", *kAtomicMigration = "atomic-migration";
+inline std::string name_step(std::size_t index) { return "step " + std::to_string(index + 1); }
+
 struct RunOutcome {
   std::vector<RunViolation> violations;  // no two are alike
   std::set<std::string> unchecked;       // the checks without a result, each with the reason
-  std::set<std::string> covered;         // a subset of list_coverage_goals()
-  std::map<std::string, std::uint64_t> operations;  // the number started, by kind
-  sim::Duration duration;                           // virtual time
+  std::set<Goal> achieved;
+  std::vector<std::string> operations;  // the kind of each one that has started
+  sim::Duration duration;               // virtual time
   std::vector<sim::TraceEvent> events;
   std::map<std::string, std::string> logs;  // by node
   std::set<std::string> errors;  // where the script or an operator has failed, with the reply
-  std::map<std::size_t, std::string> ignored_errors;  // errors that do not stop the script, by step
-  bool has_final_state = false;                       // the final state was reached and checked
+  std::vector<std::string> ignored_errors;  // by step, one that did not stop the script, or ""
+  bool is_complete = false;  // the final state was checked, and every `leads-to` has a verdict
 };
-
-// Returns the coverage goals: phrases such as "completed the script", each of which some run must
-// achieve for a search to pass. The steps of a generated scenario need not succeed.
-std::vector<std::string> list_coverage_goals(const scenario::Scenario& scenario, bool is_generated);
-// Describes a `sometimes` property that no run has reached, or that one has reached although the
-// scenario expects it to be unreachable in `dialect`. Returns "" if `covered` shows neither.
-std::string describe_unexpected_goal(const scenario::Scenario& scenario, const std::string& dialect,
-                                     const std::set<std::string>& covered);
-// The phrases of the coverage goals. `index` is the 0-based position of a script step.
-inline constexpr const char* kAnyStepGoal = "completed any step of the script";
-std::string make_check_goal(const std::string& check);
-std::string make_reachability_goal(const std::string& property);
-std::string make_step_goal(std::size_t index);
-std::string make_syntax_goal(std::size_t index);  // the step may fail, but not with a syntax error
-std::string make_operation_goal(const std::string& kind);
 
 // The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.
 class Runner {

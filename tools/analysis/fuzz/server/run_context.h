@@ -1,5 +1,8 @@
 // The state of one run on server binaries. Its script, operators, clients and random faults all act
-// on the servers through this class, so that the monitor, the timeline and the trace miss nothing.
+// on the servers through RunContext, so that these three miss nothing:
+//   the monitor    decides whether the properties hold
+//   the timeline   has the changes of roles, owners and keys, which explain a violation
+//   the trace      has the events that the user is shown, in RunOutcome::events
 #pragma once
 
 #include <functional>
@@ -16,6 +19,26 @@
 #include "tools/cluster/workload/workload.h"
 
 namespace slotlab::fuzz::server {
+
+// A slot that was open on `node` when a tool (`redis-cli --cluster`) reported success.
+struct LeftOpenSlot {
+  std::string node;
+  protocol::Slot slot = 0;
+  std::string tool;  // "step 2 (--cluster rebalance)"
+  std::string last_output;
+};
+
+// Who is responsible if a slot is still migrating or importing at the end.
+struct OpenSlotBlame {
+  protocol::SlotRanges excused;  // their migration was cut short
+  std::vector<LeftOpenSlot> left_by_tools;
+  std::map<protocol::Slot, sim::Instant> last_setslot;  // by the script or an operator
+
+  void record_setslot(protocol::Slot slot, sim::Instant now) {  // its sender takes over from a tool
+    last_setslot[slot] = now;
+    std::erase_if(left_by_tools, [&](const LeftOpenSlot& open) { return open.slot == slot; });
+  }
+};
 
 class RunContext {
  public:
@@ -34,10 +57,10 @@ class RunContext {
   // Runs the event loop until `time` has elapsed, `until` holds, or must_stop() is true.
   void advance(sim::Duration time, const std::function<bool()>& until = {});
 
-  // Sends a command and records it. The reply is passed to observe_reply(), then to `on_reply`.
+  // Sends a command, and passes it and its reply to the monitor, the timeline and the trace.
   void call(const std::string& caller, const std::string& node, const protocol::Args& args,
             std::uint32_t connection, cluster::ReplyHandler on_reply);
-  // Passes a reply to the monitor, reports any violation, and records an acknowledged write.
+  // For a client that does not use call(): passes a reply to the monitor and the timeline.
   void observe_reply(const cluster::Exchange& exchange);
 
   // Injects a fault or a recovery. Returns false if it is impossible in the current state. A
@@ -45,24 +68,19 @@ class RunContext {
   bool inject(const sim::Fault& fault);
   void recover(sim::Fault fault);
   const std::vector<sim::Fault>& active_faults() const { return active_faults_; }
+  std::optional<sim::Instant> last_fault() const { return last_fault_; }  // or recovery
   bool is_partitioned(const std::string& a, const std::string& b) const;  // in either direction
 
   // Sends SIGTERM, or returns false if the node is down. Call record_exit() once it has exited.
   bool terminate(const std::string& node);
   void record_exit(const std::string& node);
-  // As ProcessCluster::move_node(), but returns false if that is impossible.
-  bool move_node(const std::string& node, const std::string& former_holder);
-  void delete_files(const std::string& node, scenario::DeletedFiles files);  // REQUIRES: it is down
 
-  // Updates the timeline, and records its new changes.
-  void observe();
-  // A foreign node is one outside the tested cluster. Writes to it are not tracked, so
-  // this marks no-lost-writes as unchecked if one has joined with such keys.
-  void note_merged_keys();
-  // Adds the causes of the violations. REQUIRES: the run has ended.
-  void explain_violations();
-  void record(sim::EventId id, const std::string& label);  // if request.records, adds an event
-  void report(RunViolation violation);  // adds it, unless it is skipped or like an earlier one
+  void update_timeline();                                 // also adds its new changes to the trace
+  void trace(sim::EventId id, const std::string& label);  // only if request.records
+  void add_violation(RunViolation violation);  // unless it is skipped or like an earlier one
+  // Writes to a node outside the tested cluster are not tracked. Returns the nodes that have stored
+  // keys in that way, and have joined the cluster since.
+  std::set<std::string> list_members_with_untracked_keys();
   // Replaces node IDs and addresses with names, and makes the text one short printable line.
   std::string summarize(const std::string& text) const;
 
@@ -71,45 +89,41 @@ class RunContext {
   cluster::ProcessCluster& cluster;
   const RunRequest request;
   cluster::EventLoop loop;
-  cluster::Monitor monitor;  // decides whether the properties hold
-  Timeline timeline;         // records the changes that explain a violation
-  DirectWrites direct_writes;
-  oper::Binding binding;  // the current ID and address of each node name
+  cluster::Monitor monitor;
+  Timeline timeline;
+  DirectWrites direct_writes;  // tells the monitor what the commands of call() have written
+  oper::Binding binding;       // the current ID and address of each node name
   std::list<cluster::Workload> workloads;
+  OpenSlotBlame open_slots;
   RunOutcome outcome;
 
-  std::function<void()> on_step;   // an operator's or client's command, or a script step, ended
-  std::function<void()> on_fault;  // reachability may have changed
-
-  // A slot that was open when a tool (`redis-cli --cluster`) exited with status 0. The tool is
-  // blamed if it stays open, unless `setslot_times` or `last_fault` shows another possible cause.
-  struct LeftOpenSlot {
-    std::string node;
-    protocol::Slot slot = 0;
-    std::string tool;  // "step 2 (--cluster rebalance)"
-    std::string last_output = {};
-  };
-  std::vector<LeftOpenSlot> left_open;     // a later SETSLOT removes the entries of its slot
-  protocol::SlotRanges interrupted_slots;  // may stay open, as their migration was cut short
-  std::map<protocol::Slot, sim::Instant> setslot_times;  // when call() last sent a SETSLOT
-  std::optional<sim::Instant> last_fault;                // the time of the last fault or recovery
+  std::function<void()> on_script_step;  // a step of the script has ended
+  std::function<void()> on_fault;        // reachability may have changed
 
  private:
-  std::int64_t count_keys(const std::string& node);  // 0 if it does not reply
-  bool is_member(const std::string& node);           // false while it is outside the tested cluster
-  void observe_foreign_write(const std::string& node, std::int64_t count_before, bool has_reply);
-  void observe_command(const std::string& node, const protocol::Args& args);
-  void observe_option(const std::string& name, const std::string& value);
-  void update_id(const std::string& node);
-  void observe_terminating_nodes();
-  bool apply(const sim::Fault& fault);  // inject() for one peer, without recording an event
+  struct NodeBefore {  // the receiver of a command, at the time when that is sent
+    DirectWrites::KeysBefore keys;
+    std::int64_t key_count = 0;  // only if it may be outside the tested cluster
+    bool was_up = false;
+  };
+
+  NodeBefore before_send(const std::string& node, const protocol::Args& args);
+  void after_reply(const cluster::Exchange& exchange, const NodeBefore& before);
+  void track_writes(const cluster::Exchange& exchange, std::uint32_t connection,
+                    const NodeBefore& before);
+  bool is_member(const std::string& node);  // false while it is outside the tested cluster
+  void update_node_timeout(const std::string& option, const std::string& value);
+  void update_id(const std::string& node);  // in `binding`
+  void report_pending_shutdowns();          // to the monitor
+  bool apply(const sim::Fault& fault);      // inject() for one peer, without recording an event
 
   sim::Instant start_;
   sim::Duration node_timeout_;
   std::vector<sim::Fault> active_faults_;
-  std::set<std::string> terminating_;      // the nodes that got SIGTERM and have not exited
-  std::set<std::string> foreign_writers_;  // the nodes of other clusters that have stored a key
-  std::size_t recorded_changes_ = 0;
+  std::optional<sim::Instant> last_fault_;
+  std::set<std::string> terminating_;  // the nodes that got SIGTERM and have not exited
+  std::set<std::string> nodes_with_untracked_keys_;
+  std::size_t traced_changes_ = 0;  // how many of the timeline's changes are in the trace
 };
 
 }  // namespace slotlab::fuzz::server

@@ -5,10 +5,15 @@
 
 #include <set>
 
+#include "models/properties/violation_kinds.h"
+#include "sim/base/printable.h"
+#include "sim/time/time_text.h"
 #include "tools/analysis/cause/cause.h"
 #include "tools/analysis/cause/mention.h"
+#include "tools/analysis/fuzz/server/run_context.h"
 
 namespace slotlab::fuzz::server {
+namespace {
 
 Cause find_server_cause(const cause::History& history, const properties::Violation& violation) {
   const cause::OptionalMatch explanation = cause::explain(history, violation);
@@ -28,14 +33,36 @@ Cause find_server_cause(const cause::History& history, const properties::Violati
   return found;
 }
 
-std::string describe_failure(const RunViolation& violation, bool is_from_file) {
-  // The defect is, for example, the text of a failed assertion. Most violations have none.
-  std::vector<std::string> parts = {format_defect(violation), violation.cause.signature};
-  if (is_from_file && !violation.other_checks.empty()) {
-    parts.push_back(fmt::format("also violates {}", fmt::join(violation.other_checks, ", ")));
+// Sets the cause if a slot has no owner because the script has shut that node down.
+void blame_shut_down_owner(RunContext& context, RunViolation& violation) {
+  if (violation.row() != properties::kSlotHasOwner || !violation.slots) return;
+  for (const Timeline::Node& node : context.timeline.nodes()) {
+    const bool is_owner = cause::is_claimed(node.view, violation.slots->first);
+    if (!is_owner || !context.monitor.history().is_shut_down(node.name)) continue;
+    violation.cause = {"The script shuts down " + node.name + ", which still has slots.",
+                       "An owner is shut down"};
+    return;
   }
-  std::erase(parts, "");
-  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+}  // namespace
+
+void explain_violations(RunContext& context) {
+  context.update_timeline();
+  Timeline& timeline = context.timeline;
+  for (RunViolation& violation : context.outcome.violations) {
+    if (!violation.key.empty()) timeline.record_other_databases(violation.key);  // a possible cause
+    violation.cause = find_server_cause(timeline, violation);
+    if (violation.cause.text.empty()) blame_shut_down_owner(context, violation);
+    violation.cause.text = printable(context.binding.replace_ids_with_names(violation.cause.text));
+    if (violation.kind != RunViolation::Kind::lost_element) continue;
+    const std::string& element = violation.values[0];  // a workload's write, which no event shows
+    if (const auto write = timeline.find_write(violation.key, element)) {
+      context.trace({sim::EventKind::step, "workload"},
+                    fmt::format("{} lacks write {}, which {} acknowledged at {}", violation.key,
+                                element, write->node, sim::to_text(write->time)));
+    }
+  }
 }
 
 std::string format_cause(const Cause& cause) {

@@ -9,18 +9,15 @@
 #include "models/properties/names.h"
 #include "models/properties/violation_text.h"
 
-namespace slotlab::cause {
-class History;
-}
-
 namespace slotlab::fuzz::server {
 
-// The mechanism that led to a violation. All members are empty if it is unknown.
+// The mechanism that led to a violation. If it is unknown, `signature` is empty.
 struct Cause {
   std::string text = {};       // one or two sentences about this run
   std::string signature = {};  // the same for all runs with this mechanism, on any build
   std::string entry = {};      // "docs/findings.md, finding 2"; empty if it is undocumented
-  auto members() { return std::tie(text, signature, entry); }
+  bool is_documented() const { return !entry.empty(); }
+  auto members() { return std::tie(text, signature, entry); }  // for serialization
 };
 
 struct RunViolation : properties::Violation {
@@ -45,7 +42,7 @@ struct RunViolation : properties::Violation {
 struct Signature {
   std::string check;
   sim::Severity severity = sim::Severity::permanent;
-  std::string detail;                   // see describe_failure()
+  std::string detail;                   // such as the cause, or a failed assertion
   std::vector<std::string> operations;  // sorted
 
   // Returns true if `other` is the same violation, with at least these kinds of operation.
@@ -57,14 +54,8 @@ struct Signature {
   auto members() { return std::tie(check, severity, detail, operations); }
 };
 
-// Returns an empty cause if no known sequence of changes leads to the violation.
-// REQUIRES: the run has ended, and `history` has recorded it.
-Cause find_server_cause(const cause::History& history, const properties::Violation& violation);
-
-// Returns the text that identifies a violation across runs and builds, or "" if nothing does. If
-// the scenario is from a file rather than generated, the text includes `other_checks`, so that a
-// known loss of a slot does not hide a new loss of a key.
-std::string describe_failure(const RunViolation& violation, bool is_from_file);
+class RunContext;
+void explain_violations(RunContext& context);  // sets their causes, once the run has ended
 
 // Returns the text of a cause for a report, with its entry in the documentation.
 std::string format_cause(const Cause& cause);

@@ -7,12 +7,19 @@
 #include <set>
 
 #include "models/properties/names.h"
+#include "models/scenario/default_checks.h"
+#include "models/scenario/fault_syntax.h"
+#include "models/scenario/involvement.h"
 #include "models/scenario/requests.h"
 #include "models/scenario/server_options.h"
-#include "tools/cluster/process/process_cluster.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/procedure_goals.h"
+#include "tools/analysis/fuzz/server/random_faults.h"
 
 namespace slotlab::fuzz::server {
 namespace {
+
+constexpr std::uint64_t kMaxFailedMigrations = 20;
 
 void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::Assumption>& list) {
   list.push_back(
@@ -44,28 +51,6 @@ void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::
   }
 }
 
-}  // namespace
-
-std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated) {
-  const std::vector<std::string> defaults =
-      properties::list_default_checks(properties::kServerFuzz);
-  std::set<std::string> checks(defaults.begin(), defaults.end());
-  for (const scenario::CheckSpec& check : scenario.checks) checks.insert(check.name());
-  for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
-    const auto* send = std::get_if<scenario::SendAction>(&step.action);
-    const bool is_log = std::holds_alternative<scenario::LogAction>(step.action);
-    if (is_log || (send != nullptr && send->assertion)) checks.insert(properties::kScriptAssertion);
-    if (is_generated || std::holds_alternative<scenario::CliAction>(step.action)) {
-      checks.insert(properties::kNoOpenSlots);  // a tool must close the slots that it opens
-    }
-    if (is_generated || std::holds_alternative<scenario::WorkloadAction>(step.action)) {
-      checks.insert(properties::kWorkloadValues);
-    }
-  }
-  for (const std::string& check : scenario.skipped_checks) checks.erase(check);
-  return {checks.begin(), checks.end()};
-}
-
 std::string describe_unhonoured(const scenario::Scenario& scenario) {
   using enum scenario::Feature;
   const scenario::Feature honoured[] = {server_options, binaries, clients, power_loss};
@@ -74,6 +59,122 @@ std::string describe_unhonoured(const scenario::Scenario& scenario) {
   const std::vector<std::string> ignored = scenario::list_unhonoured(scenario, honoured, faults);
   if (ignored.empty()) return "";
   return fmt::format("runs on binaries ignore the scenario's {}", fmt::join(ignored, ", "));
+}
+
+std::string describe_goal(const Goal& goal) {
+  static const std::map<Goal::Kind, const char*> kPhrases = {
+      {Goal::script_completed, "completed the script"},
+      {Goal::any_step_completed, "completed any step of the script"},
+      {Goal::step_completed, "completed {}"},
+      {Goal::step_well_formed, "sent a valid command in {}"},
+      {Goal::migration_completed, "completed a step of kind {}"},
+      {Goal::operator_finished, "finished the steps of {}"},
+      {Goal::slot_moved, "moved the slot in step {}"},
+      {Goal::nodes_joined, "joined the nodes in step {}"},
+      {Goal::fault_injected, "injected the {}"},
+      {Goal::check_evaluated, "evaluated {}"},
+      {Goal::state_reached, "reached the goal '{}'"}};
+  return fmt::format(fmt::runtime(kPhrases.at(goal.kind)), goal.subject);
+}
+
+// Returns the goals that apply to both generated and hand-written scenarios.
+std::vector<Goal> list_common_goals(const scenario::Scenario& scenario) {
+  std::vector<Goal> goals;
+  if (scenario.script) goals.push_back({Goal::script_completed});
+  // As in `check`, a scenario of the model that names its own properties is judged only by these.
+  const bool requires_effects = scenario.script || scenario::has_default_checks(scenario);
+  for (const scenario::OperatorSpec& spec : scenario.operators) {
+    goals.push_back({Goal::operator_finished, spec.name.value});
+    for (const oper::Step& step : spec.steps) {
+      if (const auto goal = find_effect_goal(step); goal && requires_effects)
+        goals.push_back(*goal);
+    }
+  }
+  for (const scenario::FaultSpec& rule : list_fault_rules(scenario))
+    goals.push_back({Goal::fault_injected, scenario::format_fault_name(rule)});
+  for (const auto& check : scenario.checks) goals.push_back({Goal::check_evaluated, check.name()});
+  for (const std::string& check : properties::list_default_checks(properties::kServerFuzz))
+    goals.push_back({Goal::check_evaluated, check});
+  return goals;
+}
+
+// Only the first missed goal is reported, so the steps that must succeed come first.
+void add_script_goals(const std::vector<scenario::ScriptStep>& steps, std::vector<Goal>& goals) {
+  bool only_sleeps = true;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (!steps[i].ignores_errors) goals.push_back({Goal::step_completed, name_step(i)});
+    if (!std::holds_alternative<scenario::SleepAction>(steps[i].action)) only_sleeps = false;
+  }
+  if (!only_sleeps) goals.push_back({Goal::any_step_completed});
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (steps[i].ignores_errors) goals.push_back({Goal::step_well_formed, name_step(i)});
+  }
+  goals.push_back({Goal::check_evaluated, properties::kWorkloadValues});
+}
+
+// Some run must reach each `sometimes` property, and none may if the scenario calls it unreachable.
+std::string find_reachability_gap(const scenario::Scenario& scenario, const std::string& dialect,
+                                  const std::set<Goal>& achieved) {
+  for (const scenario::CheckSpec& check : scenario.checks) {
+    if (check.modality != sim::Modality::sometimes) continue;
+    const Goal goal{Goal::state_reached, check.name()};
+    const bool is_wanted =
+        find_expectation(scenario, check, dialect) != scenario::Expectation::unreachable;
+    if (achieved.contains(goal) == is_wanted) continue;
+    if (is_wanted) return "no run " + describe_goal(goal);
+    return "a run " + describe_goal(goal) + ", which should be unreachable";
+  }
+  return "";
+}
+
+}  // namespace
+
+std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is_generated) {
+  const std::vector<std::string> defaults =
+      properties::list_default_checks(properties::kServerFuzz);
+  std::set<std::string> checks(defaults.begin(), defaults.end());
+  for (const scenario::CheckSpec& check : scenario.checks) checks.insert(check.name());
+  if (is_generated) checks.insert({properties::kNoOpenSlots, properties::kWorkloadValues});
+  for (const scenario::ScriptStep& step : scenario::script_steps(scenario)) {
+    const auto* send = std::get_if<scenario::SendAction>(&step.action);
+    const bool is_log = std::holds_alternative<scenario::LogAction>(step.action);
+    if (is_log || (send != nullptr && send->assertion)) checks.insert(properties::kScriptAssertion);
+    if (std::holds_alternative<scenario::CliAction>(step.action)) {
+      checks.insert(properties::kNoOpenSlots);  // a tool must close the slots that it opens
+    }
+    if (std::holds_alternative<scenario::WorkloadAction>(step.action)) {
+      checks.insert(properties::kWorkloadValues);
+    }
+  }
+  for (const std::string& check : scenario.skipped_checks) checks.erase(check);
+  return {checks.begin(), checks.end()};
+}
+
+std::optional<Goal> find_effect_goal(const oper::Step& step) {
+  if (!find_conditional_destination(step).empty()) return Goal{Goal::slot_moved, step.label.value};
+  if (!step.send || scenario::find_command_action(*step.send) != "MEET") return std::nullopt;
+  return Goal{Goal::nodes_joined, step.label.value};
+}
+
+std::string find_coverage_gap(const CampaignOptions& options, const CampaignResult& result) {
+  const scenario::Scenario scenario = options.make_scenario(options.seed);
+  std::vector<Goal> goals = list_common_goals(scenario);
+  if (options.is_from_file()) {
+    if (std::string ignored = describe_unhonoured(scenario); !ignored.empty()) return ignored;
+    add_script_goals(scenario::script_steps(scenario), goals);
+  } else {  // a generated step may fail, but not every migration of a kind
+    for (const char* kind : {kAtomicMigration, kManualMigration}) {
+      if (result.operations.contains(kind) && result.operations.at(kind) >= kMaxFailedMigrations)
+        goals.push_back({Goal::migration_completed, kind});
+    }
+  }
+  for (const Goal& goal : goals) {
+    if (!result.achieved.contains(goal)) return "no run " + describe_goal(goal);
+  }
+  if (!options.is_from_file()) return "";
+  if (const std::uint64_t runs = result.runs_without_verdict; runs > 0)
+    return format_count(runs, "run") + " did not reach the final state or a verdict";
+  return find_reachability_gap(scenario, options.binaries.at("").dialect, result.achieved);
 }
 
 std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& options) {

@@ -11,6 +11,9 @@
 namespace slotlab::fuzz::server {
 namespace {
 
+using Test = oper::Condition::Test;
+using Patterns = std::vector<std::string>;
+
 constexpr sim::Duration kAssertionInterval = sim::milliseconds(50);
 constexpr sim::Duration kLogPollInterval = sim::milliseconds(1);
 constexpr std::size_t kMaxLogBytes = std::size_t{4} << 20;  // a longer log may be truncated
@@ -26,164 +29,40 @@ std::string classify_command(const oper::Command& command) {
   if (name == "meet" || name == "forget" || name == "replicate" || name == "reset") {
     return "membership";
   }
+  // CLUSTER CANCELSLOTMIGRATIONS in Valkey, or CLUSTER MIGRATION CANCEL in Redis
   const bool cancels = to_lower(command.command_text.value).find("cancel") != std::string::npos;
   return cancels ? "cancel" : "command";
 }
 
-// Whether "<A.old.id>", the ID of A before a reset, remains unexpanded because A has had only one.
-bool lacks_old_id(const std::string& expanded) { return contains_any(expanded, {".old.id>"}); }
-
-}  // namespace
-
-void ScriptRunner::execute(Task& task, const scenario::SendAction& send) {
-  count(classify_command(send.command));
-  task.open_parts = send.nodes.size();  // one call of finish_part() per node
-  for (const std::string& node : send.nodes) send_to(task, send, node);
+// Splits "to A.old!" into "to", " ", "A.old" and "!". A.old names A before it got a new ID.
+std::vector<std::string> split_into_tokens(const RunContext& context, std::string text) {
+  std::vector<std::string> tokens;
+  while (!text.empty()) {
+    std::string word(text.begin(), std::ranges::find_if_not(text, is_name_character));
+    if (context.is_node(word) && text.starts_with(word + ".old")) word += ".old";
+    tokens.push_back(word.empty() ? text.substr(0, 1) : word);
+    text.erase(0, tokens.back().size());
+  }
+  return tokens;
 }
 
-void ScriptRunner::send_to(Task& task, const scenario::SendAction& send, const std::string& node) {
-  protocol::Args args = context_.binding.resolve(send.command.args);
-  for (std::string& arg : args) {
-    arg = expand_placeholders(arg);
-    if (lacks_old_id(arg)) return skip(task, kNoOldId);
-  }
-  const auto on_result = [this, &task, &send, node, args](const auto& reply) {
-    if (reply && !reply->is_error()) note_accepted_command(task, node, args);
-    on_reply(task, send, node, reply);
-  };
-  context_.call(task.name, node, args, task.connection, on_result);
+// Whether the script's `text` refers to A.old although A still has its first ID.
+bool lacks_old_id(const RunContext& context, const std::string& text) {
+  return std::ranges::any_of(split_into_tokens(context, text), [&](const std::string& token) {
+    return token.ends_with(".old") && context.binding.nodes.by_name(token) == protocol::kNoNode;
+  });
 }
 
-// Tests the step's assertion, if any, and repeats the command until it holds or `within` is over.
-void ScriptRunner::on_reply(Task& task, const scenario::SendAction& send, const std::string& node,
-                            const std::optional<protocol::Reply>& reply) {
-  using Status = oper::StepResult::Status;
-  oper::StepResult result;  // by default, that of a missing reply
-  if (reply) {
-    result = {reply->is_error() ? Status::error : Status::ok,
-              context_.binding.replace_ids_with_names(oper::flatten_reply(*reply))};
-  }
-  const std::string outcome = node + (reply ? " replied " + result.text : " did not reply");
-  oper::record_reported_epoch(result.text, epochs_);  // ignores all but CLUSTER NODES
-  // One accepted command shows that the script has done something, even if its step then fails.
-  if (result.status == Status::ok) context_.outcome.covered.insert(kAnyStepGoal);
-  if (!send.assertion) return finish_part(task, result.status == Status::ok ? "" : outcome);
-  oper::Condition condition = *send.assertion;
-  condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
-  using Test = oper::Condition::Test;
-  bool matches = oper::matches(result, condition, epochs_);
-  // A search for the name A would also find A1 and A.old, so search the raw reply for IDs instead.
-  if (reply && (condition.test == Test::contains || condition.test == Test::lacks)) {
-    const std::vector<std::string> patterns = list_patterns(send.assertion->text);
-    if (patterns.empty()) return skip(task, kNoOldId);
-    const bool is_found = contains_any(oper::flatten_reply(*reply), patterns);
-    matches = condition.test == Test::contains ? is_found : !is_found;
-  }
-  // A redirection or a rejected command would satisfy any negative condition.
-  const bool is_vacuous = result.status == Status::error &&
-                          (condition.test == Test::lacks || condition.test == Test::is_not);
-  if (matches && !is_vacuous) return finish_part(task);
-  if (context_.cluster.now() < task.start + send.within) {
-    return context_.loop.schedule(kAssertionInterval,
-                                  [this, &task, &send, node] { send_to(task, send, node); });
-  }
-  if (matches) return finish_part(task, outcome);  // an error reply fails only the step
-  const std::string assertion = fmt::format("{}: {}", send.command.command_text.value,
-                                            oper::format_condition(*send.assertion));
-  const std::string excerpt = node + " replied " + select_excerpt(result.text, condition);
-  fail_assertion(task, assertion, context_.summarize(reply ? excerpt : outcome));
-}
-
-void ScriptRunner::execute(Task& task, const scenario::LogAction& log) {
-  if (list_patterns(log.assertion.text).empty()) return skip(task, kNoOldId);  // as in "B.old"
-  for (const std::string& node : log.nodes) {
-    const bool expects_absence = log.assertion.test == oper::Condition::Test::lacks;
-    if (expects_absence && context_.monitor.has_incomplete_log(node)) {
-      return skip(task, fmt::format("the log level of {} may hide the line", node));
-    }
-  }
-  task.open_parts = log.nodes.size();  // one call of finish_part() per node
-  for (const std::string& node : log.nodes) {
-    const std::size_t start = log_positions_.at(log.since).at(node);
-    search_log(task, log, node, start, start);
-  }
-}
-
-// The assertion `contains` polls for up to `log.within`, and `lacks` is decided at once.
-void ScriptRunner::search_log(Task& task, const scenario::LogAction& log, const std::string& node,
-                              std::size_t start, std::size_t next) {
-  const std::string& text = context_.cluster.log(node);
-  if (text.size() >= kMaxLogBytes) return skip(task, "the log of " + node + " exceeds 4 MiB");
-  const auto read = [&](std::size_t from, std::size_t to) {
-    return context_.binding.replace_ids_with_names(text.substr(from, to - from));
-  };
-  oper::Condition condition = log.assertion;
-  condition.text = context_.binding.replace_ids_with_names(expand_placeholders(condition.text));
-  const std::vector<std::string> patterns = list_patterns(log.assertion.text);
-  std::optional<std::string> match;
-  while (!match) {
-    const std::size_t end = text.find('\n', next);
-    if (end == text.npos) break;
-    const std::string_view line = std::string_view(text).substr(next, end - next);
-    const auto is_found = [&](const std::string& each) { return contains_pattern(line, each); };
-    if (std::ranges::any_of(patterns, is_found)) match = read(next, end);
-    next = end + 1;
-  }
-  const bool expects_match = condition.test == oper::Condition::Test::contains;
-  if (!match && !expects_match) return finish_part(task);
-  if (match && expects_match) {
-    // A later step whose `since` names this step, counting from 1, searches after this line.
-    log_positions_[task.index + 1][node] = next;
-    record(task, fmt::format("finds in the log of {}: {}", node, context_.summarize(*match)));
-    return finish_part(task);
-  }
-  if (context_.cluster.now() < task.start + log.within) {
-    return context_.loop.schedule(kLogPollInterval, [this, &task, &log, node, start, next] {
-      search_log(task, log, node, start, next);
-    });
-  }
-  std::string outcome = node + " logged no such line";
-  const std::string lines = read(std::min(start, text.size()), text.size());
-  if (match) {
-    outcome = node + " logged " + context_.summarize(*match);
-  } else if (const std::string similar = select_excerpt(lines, condition); similar != lines) {
-    outcome += "; the most similar is " + context_.summarize(similar);
-  }
-  fail_assertion(task, "log: " + oper::format_condition(log.assertion), outcome);
-}
-
-std::map<std::string, std::size_t> ScriptRunner::measure_logs() const {
-  std::map<std::string, std::size_t> sizes;
-  for (const cluster::Endpoint& node : context_.cluster.endpoints()) {
-    sizes[node.name] = context_.cluster.log(node.name).size();
-  }
-  return sizes;
-}
-
-void ScriptRunner::fail_assertion(Task& task, const std::string& assertion,
-                                  const std::string& outcome) {
-  context_.report({{.property = properties::kScriptAssertion,
-                    .kind = properties::Violation::Kind::failed_assertion,
-                    .values = {task.name, assertion, outcome}}});
-  finish_part(task, "its assertion failed");
-}
-
-std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) const {
-  const std::string literal = expand_placeholders(text);
-  if (lacks_old_id(literal)) return {};
+// A script names nodes, but a server prints IDs or addresses. For "to B", this returns "to ID",
+// "to IP:PORT", "to IP PORT" and "to B".
+Patterns list_patterns(const Step& step, const std::string& text) {
   constexpr std::size_t kMaxPatterns = 256;  // beyond this, a name expands only to its ID
-  const protocol::Directory& nodes = context_.binding.nodes;
-  std::vector<std::string> patterns = {""};
-  // A token is a word, "NODE.old" or one other character. Each of its forms extends every pattern.
-  for (std::string rest = literal; !rest.empty();) {
-    std::string token(rest.begin(), std::ranges::find_if_not(rest, is_name_character));
-    const bool is_old_name = rest.starts_with(token + ".old") && context_.is_node(token);
-    if (is_old_name) token += ".old";
-    if (token.empty()) token = rest.substr(0, 1);
-    rest.erase(0, token.size());
+  const std::string literal = step.expand_placeholders(text);
+  const protocol::Directory& nodes = step.context.binding.nodes;
+  Patterns patterns = {""};
+  for (const std::string& token : split_into_tokens(step.context, literal)) {
     const protocol::NodeId node = nodes.by_name(token);
     const bool is_name = node != protocol::kNoNode;
-    if (is_old_name && !is_name) return {};
     std::vector<std::string> forms = {is_name ? nodes[node].id : token};
     const bool is_whole_text = token == literal;  // `contains B` asks for the node, not its address
     if (is_name && !is_whole_text && patterns.size() < kMaxPatterns) {
@@ -196,6 +75,146 @@ std::vector<std::string> ScriptRunner::list_patterns(const std::string& text) co
   }
   patterns.push_back(literal);  // a word may only look like a node's name
   return patterns;
+}
+
+// Returns the condition as it applies to a text in which node names have replaced the IDs.
+oper::Condition use_node_names(const Step& step, oper::Condition condition) {
+  const std::string expanded = step.expand_placeholders(condition.text);
+  condition.text = step.context.binding.replace_ids_with_names(expanded);
+  return condition;
+}
+
+void fail_assertion(Step& step, const std::string& assertion, const std::string& outcome) {
+  step.context.add_violation({{.property = properties::kScriptAssertion,
+                               .kind = properties::Violation::Kind::failed_assertion,
+                               .values = {step.name, assertion, outcome}}});
+  step.fail("its assertion failed");
+}
+
+// The part of a `send` step for one node. Callbacks hold a copy of it.
+struct CommandPart {
+  Step& step;
+  const scenario::SendAction& action;
+  std::string node;
+  RunContext& context = step.context;
+
+  void send() const {
+    protocol::Args args = context.binding.resolve(action.command.args);
+    for (std::string& arg : args) {
+      const bool has_old_id_placeholder = contains_any(arg, {".old.id>"});
+      if (has_old_id_placeholder && lacks_old_id(context, arg))
+        return step.fail_without_effect(kNoOldId);
+      arg = step.expand_placeholders(arg);
+    }
+    context.call(step.name, node, args, step.connection, [*this, args](const auto& reply) {
+      if (reply && !reply->is_error()) {
+        step.script.effects.expect_effect_of(step, node, args);
+        context.outcome.achieved.insert({Goal::any_step_completed});  // even if other parts fail
+      }
+      on_reply(reply);
+    });
+  }
+
+  void on_reply(const std::optional<protocol::Reply>& reply) const {
+    using enum oper::StepResult::Status;
+    const std::string raw = reply ? oper::flatten_reply(*reply) : "";
+    oper::StepResult result;  // by default, that of a missing reply
+    if (reply)
+      result = {reply->is_error() ? error : ok, context.binding.replace_ids_with_names(raw)};
+    oper::record_reported_epoch(result.text, step.script.epochs);  // ignores all but CLUSTER NODES
+    const std::string outcome = node + (reply ? " replied " + result.text : " did not reply");
+    if (!action.assertion) return result.status == ok ? step.succeed() : step.fail(outcome, raw);
+
+    const oper::Condition condition = use_node_names(step, *action.assertion);
+    const Test test = condition.test;
+    const bool is_search = reply && (test == Test::contains || test == Test::lacks);
+    if (is_search && lacks_old_id(context, action.assertion->text))
+      return step.fail_without_effect(kNoOldId);
+    const bool holds =
+        is_search ? test_search(raw) : oper::matches(result, condition, step.script.epochs);
+    // An error reply satisfies any negative condition. That is neither a success nor a violation.
+    const bool holds_vacuously =
+        holds && result.status == error && (test == Test::lacks || test == Test::is_not);
+    if (holds && !holds_vacuously) return step.succeed();
+    if (context.cluster.now() < step.start + action.within)
+      return context.loop.schedule(kAssertionInterval, [*this] { send(); });
+    if (holds_vacuously) return step.fail(outcome, raw);
+
+    const std::string assertion =
+        action.command.command_text.value + ": " + oper::format_condition(*action.assertion);
+    const std::string excerpt = find_excerpt(result.text, condition).value_or(result.text);
+    fail_assertion(step, assertion,
+                   context.summarize(reply ? node + " replied " + excerpt : outcome));
+  }
+
+  // Tests `contains` or `lacks`. It searches for IDs, because the name A would also match A1.
+  bool test_search(const std::string& raw_reply) const {
+    const bool is_found = contains_any(raw_reply, list_patterns(step, action.assertion->text));
+    return action.assertion->test == Test::contains ? is_found : !is_found;
+  }
+};
+
+// The part of a `log` step for one node. Callbacks hold a copy of it.
+struct LogPart {
+  Step& step;
+  const scenario::LogAction& action;
+  std::string node;
+  RunContext& context = step.context;
+  std::size_t first_byte = step.script.log_positions.at(action.since).at(node);
+  std::size_t next_unread_byte = first_byte;
+
+  // Reads complete lines until one has the assertion's text, and returns that.
+  std::optional<std::string> read_until_match(const std::string& log) {
+    const Patterns patterns = list_patterns(step, action.assertion.text);
+    for (std::size_t end; (end = log.find('\n', next_unread_byte)) != log.npos;) {
+      const std::string line = log.substr(next_unread_byte, end - next_unread_byte);
+      next_unread_byte = end + 1;
+      if (std::ranges::any_of(patterns, std::bind_front(contains_pattern, line))) return line;
+    }
+    return std::nullopt;
+  }
+
+  void search() {
+    const std::string& log = context.cluster.log(node);
+    if (log.size() >= kMaxLogBytes)
+      return step.fail_without_effect("the log of " + node + " exceeds 4 MiB");
+    const std::optional<std::string> match = read_until_match(log);
+    const std::string assertion = "log: " + oper::format_condition(action.assertion);
+    if (action.assertion.test == Test::lacks) {  // it cannot have `within`
+      if (!match) return step.succeed();
+      return fail_assertion(step, assertion, node + " logged " + context.summarize(*match));
+    }
+    if (match) {
+      step.script.log_positions[step.index + 1][node] = next_unread_byte;  // for a later `since`
+      step.trace(fmt::format("finds in the log of {}: {}", node, context.summarize(*match)));
+      return step.succeed();
+    }
+    if (context.cluster.now() < step.start + action.within)
+      return context.loop.schedule(kLogPollInterval, [*this]() mutable { search(); });
+    const std::string searched =
+        context.binding.replace_ids_with_names(log.substr(std::min(first_byte, log.size())));
+    const auto similar = find_excerpt(searched, use_node_names(step, action.assertion));
+    const std::string hint = similar ? "; the most similar is " + context.summarize(*similar) : "";
+    fail_assertion(step, assertion, node + " logged no such line" + hint);
+  }
+};
+
+}  // namespace
+
+void execute(Step& step, const scenario::SendAction& send) {
+  step.count_operation(classify_command(send.command));
+  step.unfinished_parts = send.nodes.size();
+  for (const std::string& node : send.nodes) CommandPart{step, send, node}.send();
+}
+
+void execute(Step& step, const scenario::LogAction& log) {
+  if (lacks_old_id(step.context, log.assertion.text)) return step.fail_without_effect(kNoOldId);
+  for (const std::string& node : log.nodes) {
+    if (log.assertion.test == Test::lacks && step.context.monitor.has_incomplete_log(node))
+      return step.fail_without_effect(fmt::format("the log level of {} may hide the line", node));
+  }
+  step.unfinished_parts = log.nodes.size();
+  for (const std::string& node : log.nodes) LogPart{step, log, node}.search();
 }
 
 }  // namespace slotlab::fuzz::server

@@ -1,10 +1,5 @@
-// A server replies OK to some commands before they have any effect. At the end of a run, the step
-// that sent such a command fails unless the effect has occurred:
-//   CLUSTER FAILOVER                                    the node was promoted
-//   CLUSTER MEET ip port                                the node has learned of that peer
-//   CLUSTER MIGRATESLOTS SLOTSRANGE slot ... (Valkey)   a node has gained the slot
-//   CLUSTER MIGRATION IMPORT slot ... (Redis)           likewise
-//   CLUSTER SETSLOT slot NODE id                        the shard of that node owns the slot
+#include "tools/analysis/fuzz/server/script_effects.h"
+
 #include <fmt/format.h>
 
 #include "sim/base/printable.h"
@@ -12,128 +7,151 @@
 #include "tools/analysis/fuzz/server/script_runner.h"
 
 namespace slotlab::fuzz::server {
+namespace {
 
 constexpr sim::Duration kMigrationPollInterval = sim::milliseconds(200);
 constexpr sim::Duration kManualFailoverTimeout = sim::seconds(5);  // CLUSTER_MF_TIMEOUT
 constexpr sim::Duration kOperationTimeout = sim::seconds(70);
 
-void ScriptRunner::note_accepted_command(const Task& task, const std::string& node,
-                                         const protocol::Args& args) {
-  if (is_call_of(args, "CLUSTER FAILOVER")) operations_.push_back({&task, node});
-  if (is_call_of(args, "CLUSTER MEET", /*min_operands=*/2) && !node.empty())
-    meetings_.push_back({&task, node, args});  // no `node`: `--cluster call` sent it to all
-  if (is_call_of(args, "CLUSTER MIGRATESLOTS", 2) ||
-      is_call_of(args, "CLUSTER MIGRATION IMPORT", 1)) {
-    if (const auto slot = protocol::parse_slot(args[3])) operations_.push_back({&task, node, slot});
-  }
-  const auto slot =
-      is_call_of(args, "CLUSTER SETSLOT", 2) ? protocol::parse_slot(args[2]) : std::nullopt;
-  if (!slot) return;
-  // A script that takes over an interrupted migration must close the slot.
-  context_.interrupted_slots = subtract_ranges(context_.interrupted_slots, {{*slot, *slot}});
-  if (args.size() < 5 || !equals_ignore_case(args[3], "NODE")) return;
-  if (const auto* named = context_.timeline.find_node(context_.timeline.find_name(args[4])))
-    assignments_[*slot] = {&task, named->shard};
-}
-
-void ScriptRunner::await_operations() {
-  const sim::Instant deadline = context_.cluster.now() + kOperationTimeout;
-  for (const Operation& operation : operations_) {
-    const scenario::ScriptStep& step = steps_[operation.task->index];
-    if (step.background && step.ignores_errors) continue;  // nothing depends on its end
-    while (!context_.must_stop() && is_pending(operation)) {
-      if (context_.cluster.now() >= deadline) {
-        context_.outcome.covered.erase(kScriptGoal);  // schedule_step() added it at the end
-        break;
-      }
-      context_.advance(kMigrationPollInterval);
-    }
-  }
-}
-
-bool ScriptRunner::is_pending(const Operation& operation) const {
-  if (has_taken_effect(operation)) return false;
-  if (operation.slot) return find_migration(*operation.slot, "running").has_value();
-  return context_.cluster.now() < operation.task->start + kManualFailoverTimeout;
-}
-
-void ScriptRunner::check_effects() {
-  for (const auto& [slot, assignment] : assignments_) check_assignment(slot, assignment);
-  for (const auto& [task, node, args] : meetings_) {
-    if (!context_.timeline.has_met(node, args, task->start))
-      note_error(*task, "MEET was accepted, but joined no node to " + node);
-  }
-  for (const Operation& operation : operations_) {
-    const auto& [task, node, slot] = operation;
-    if (has_taken_effect(operation)) {
-      if (slot) context_.outcome.covered.insert(make_operation_goal("atomic-migration"));
-      continue;
-    }
-    std::string error = "the failover was accepted, but did not happen";  // unless it has a slot
-    if (slot) {
-      // A cancellation is no failure. Valkey and Redis spell the state differently.
-      if (find_migration(*slot, "cancelled") || find_migration(*slot, "canceled")) continue;
-      error = "the migration was accepted, but did not complete" +
-              find_migration(*slot, "failed").value_or("");
-    }
-    for (const Change& change : context_.timeline.changes()) {
-      if (change.kind != Change::Kind::logged_error || change.time < task->start) continue;
-      error += "; " + printable(context_.binding.replace_ids_with_names(describe_change(change)));
-      break;  // the first error that any server has logged since is a hint at the reason
-    }
-    note_error(*task, error);
-  }
-}
-
-bool ScriptRunner::has_taken_effect(const Operation& operation) const {
-  return std::ranges::any_of(context_.timeline.changes(), [&](const Change& change) {
-    if (change.time < operation.task->start) return false;
-    if (operation.slot)
-      return change.kind == Change::Kind::gain && contains_slot(change.slots, *operation.slot);
-    return change.kind == Change::Kind::promotion &&
-           (operation.node.empty() || change.node == operation.node);
+bool was_promoted_since(const Step& step, const std::optional<std::string>& node) {  // unset: any
+  return std::ranges::any_of(step.context.timeline.changes(), [&](const Change& change) {
+    return change.time >= step.start && change.kind == Change::Kind::promotion &&
+           (!node || change.node == *node);
   });
 }
 
-void ScriptRunner::check_assignment(protocol::Slot slot, const Assignment& assignment) {
-  const auto is_later_move = [&](const Change& change) {
-    return change.time >= assignment.task->start && change.kind == Change::Kind::gain &&
-           change.shard != assignment.shard && contains_slot(change.slots, slot);
+bool has_moved_since(const Step& step, protocol::Slot slot) {
+  return std::ranges::any_of(step.context.timeline.changes(), [&](const Change& change) {
+    return change.time >= step.start && change.kind == Change::Kind::gain &&
+           contains_slot(change.slots, slot);
+  });
+}
+
+using MigrationJobs = std::vector<std::pair<std::string, protocol::Reply>>;  // each with its node
+
+// Returns each node's entry for the newest atomic migration of the slot, if that is in `state`.
+MigrationJobs list_jobs(RunContext& context, protocol::Slot slot, const char* state) {
+  const oper::Condition condition{oper::Condition::Test::migration, state, slot};
+  const auto has_state = [&](const protocol::Reply& jobs) {  // tests the slot's first job in `jobs`
+    return oper::matches({oper::StepResult::Status::ok, oper::flatten_reply(jobs)}, condition);
   };
-  if (std::ranges::any_of(context_.timeline.changes(), is_later_move)) return;
+  MigrationJobs found;
+  for (const std::string& node : context.scenario.node_names()) {
+    protocol::Args query = {"CLUSTER", "MIGRATION", "STATUS", "ALL"};
+    if (context.cluster.binary(node).product == "valkey") query = {"CLUSTER", "GETSLOTMIGRATIONS"};
+    const auto jobs = context.cluster.query(node, query);  // the newest comes first
+    if (!jobs || !has_state(*jobs)) continue;
+    const auto job = std::ranges::find_if(jobs->items, has_state);
+    if (job != jobs->items.end()) found.emplace_back(node, *job);
+  }
+  return found;
+}
+
+// The first error that any server has logged since the step began is a hint at why it has failed.
+std::string describe_logged_error(const Step& step) {
+  for (const Change& change : step.context.timeline.changes()) {
+    if (change.kind != Change::Kind::logged_error || change.time < step.start) continue;
+    return "; " + printable(step.context.binding.replace_ids_with_names(describe_change(change)));
+  }
+  return "";
+}
+
+void check_migration(const Step& step, protocol::Slot slot) {
+  if (has_moved_since(step, slot)) {
+    step.context.outcome.achieved.insert({Goal::migration_completed, kAtomicMigration});
+    return;
+  }
+  for (const char* state : {"cancelled", "canceled"}) {         // Valkey's spelling, and Redis's
+    if (!list_jobs(step.context, slot, state).empty()) return;  // a cancellation is no failure
+  }
+  std::string error = "the migration was accepted, but did not complete";
+  for (const auto& [node, job] : list_jobs(step.context, slot, "failed")) {
+    for (const char* field : {"message", "last_error"}) {  // Valkey's name, and Redis's
+      const std::string& text = cluster::find_map_value(job, field).text;
+      if (!text.empty()) error += "; " + node + " reports: " + step.context.summarize(text);
+    }
+  }
+  step.report_failure(error + describe_logged_error(step));
+}
+
+// Fails the step if a shard other than `shard` owns the slot, unless it has moved there since.
+void check_assignment(const Step& step, protocol::Slot slot, unsigned shard) {
+  const auto is_later_move = [&](const Change& change) {
+    return change.time >= step.start && change.kind == Change::Kind::gain &&
+           change.shard != shard && contains_slot(change.slots, slot);
+  };
+  if (std::ranges::any_of(step.context.timeline.changes(), is_later_move)) return;
   std::string owner;
-  for (const Timeline::Node* node : context_.timeline.list_running()) {
+  for (const Timeline::Node* node : step.context.timeline.list_running()) {
     if (!cause::is_claimed(node->view, slot)) continue;
-    if (node->shard == assignment.shard) return;
+    if (node->shard == shard) return;
     owner = node->name;
   }
   if (owner.empty()) return;  // slot-has-owner reports that
-  note_error(*assignment.task,
-             fmt::format("SETSLOT NODE was accepted, but {} still owns slot {}", owner, slot));
+  step.report_failure(
+      fmt::format("SETSLOT NODE was accepted, but {} still owns slot {}", owner, slot));
 }
 
-std::optional<std::string> ScriptRunner::find_migration(protocol::Slot slot,
-                                                        const char* state) const {
-  const auto has_state = [&](const protocol::Reply& reply) {
-    return oper::matches({oper::StepResult::Status::ok, oper::flatten_reply(reply)},
-                         {oper::Condition::Test::migration, state, slot});
-  };
-  std::optional<std::string> errors;
-  for (const std::string& node : context_.scenario.node_names()) {
-    protocol::Args query = {"CLUSTER", "MIGRATION", "STATUS", "ALL"};
-    if (context_.cluster.binary(node).product == "valkey") query = {"CLUSTER", "GETSLOTMIGRATIONS"};
-    const auto reply = context_.cluster.query(node, query);
-    if (!reply || !has_state(*reply)) continue;
-    if (!errors) errors = "";
-    const auto job = std::ranges::find_if(reply->items, has_state);
-    if (job == reply->items.end()) continue;
-    for (const char* field : {"message", "last_error"}) {  // Valkey's name, and Redis's
-      const std::string& value = cluster::find_map_value(*job, field).text;
-      if (!value.empty())
-        *errors += fmt::format("; {} reports: {}", node, context_.summarize(value));
-    }
+// Returns the slot that follows the words of `command` in `args`, if `args` begins with them.
+std::optional<protocol::Slot> parse_slot_after(const protocol::Args& args, const char* command) {
+  if (!is_call_of(args, command, /*min_operands=*/1)) return std::nullopt;
+  return protocol::parse_slot(args[split(command, ' ').size()]);
+}
+
+}  // namespace
+
+void ScriptEffects::expect_effect_of(const Step& step, const std::optional<std::string>& node,
+                                     const protocol::Args& args) {
+  if (is_call_of(args, "CLUSTER FAILOVER")) failovers_.emplace_back(&step, node);
+  if (is_call_of(args, "CLUSTER MEET", 2) && node) meetings_.emplace_back(&step, *node, args);
+  for (const char* command : {"CLUSTER MIGRATESLOTS SLOTSRANGE", "CLUSTER MIGRATION IMPORT"}) {
+    if (const auto slot = parse_slot_after(args, command)) expect_migration(step, *slot);
   }
-  return errors;
+  const std::optional<protocol::Slot> slot = parse_slot_after(args, "CLUSTER SETSLOT");
+  if (!slot || args.size() < 4) return;
+  // An interrupted migration excuses an open slot, but not once the script has taken the slot over.
+  context_.open_slots.excused = subtract_ranges(context_.open_slots.excused, {{*slot, *slot}});
+  if (args.size() < 5 || !equals_ignore_case(args[3], "NODE")) return;
+  if (const auto* named = context_.timeline.find_node(context_.timeline.find_name(args[4])))
+    assignments_[*slot] = {&step, named->shard};
+}
+
+bool ScriptEffects::has_pending_effect() const {
+  const auto is_optional = [](const auto& spec) { return spec.background && spec.ignores_errors; };
+  for (const auto& [step, node] : failovers_) {
+    if (is_optional(step->spec) || was_promoted_since(*step, node)) continue;
+    if (context_.cluster.now() < step->start + kManualFailoverTimeout) return true;
+  }
+  for (const auto& [step, slot] : migrations_) {
+    if (is_optional(step->spec) || has_moved_since(*step, slot)) continue;
+    if (!list_jobs(context_, slot, "running").empty()) return true;
+  }
+  return false;
+}
+
+void ScriptEffects::await() {
+  const sim::Instant deadline = context_.cluster.now() + kOperationTimeout;
+  while (!context_.must_stop() && has_pending_effect()) {
+    if (context_.cluster.now() >= deadline) {
+      context_.outcome.achieved.erase({Goal::script_completed});
+      return;
+    }
+    context_.advance(kMigrationPollInterval);
+  }
+}
+
+void ScriptEffects::check() const {
+  for (const auto& [slot, last] : assignments_) check_assignment(*last.step, slot, last.shard);
+  for (const auto& [step, node, args] : meetings_) {
+    if (!context_.timeline.has_met(node, args, step->start))
+      step->report_failure("MEET was accepted, but joined no node to " + node);
+  }
+  for (const auto& [step, node] : failovers_) {
+    if (was_promoted_since(*step, node)) continue;
+    step->report_failure("the failover was accepted, but did not happen" +
+                         describe_logged_error(*step));
+  }
+  for (const auto& [step, slot] : migrations_) check_migration(*step, slot);
 }
 
 }  // namespace slotlab::fuzz::server

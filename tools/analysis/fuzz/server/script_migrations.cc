@@ -94,46 +94,54 @@ oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction
   return {std::move(plan), {}};
 }
 
-}  // namespace
-
-void ScriptRunner::execute(Task& task, const scenario::MigrateAction& migrate) {
-  // Two tools that move the same slot key by key would lose it through no fault of the servers.
-  for (const Task& other : tasks_) {
-    const bool is_migrating = other.procedure && other.open_parts > 0;
-    if (migrate.atomic || !is_migrating) continue;
-    const auto& running = std::get<scenario::MigrateAction>(steps_[other.index].action);
-    if (!running.atomic && running.slots == migrate.slots) {
-      return skip(task, other.name + " is migrating the slot");
-    }
+void end_migration(Step& step, const scenario::MigrateAction& migrate,
+                   const oper::Operator& actor) {
+  const std::string error = actor.format_error();  // a server's reply, or ""
+  if (actor.is_aborted()) {
+    step.fail("a node did not reply");
+  } else if (!error.empty()) {
+    step.fail(error, /*output=*/error);
+  } else {
+    step.succeed();
   }
-  oper::ToolPlan plan = plan_migration(context_, migrate);
-  if (!plan.error.empty()) return skip(task, plan.error);
-  count(migrate.atomic ? "atomic-migration" : "migration");
-  oper::OperatorConfig config;
-  config.binding = context_.binding;
-  auto owned = std::make_unique<oper::Operator>(std::move(plan.steps), std::move(config));
-  const auto on_step = [this, &task, actor = owned.get()] {
-    if (actor->is_running()) return;
-    finish_part(task, actor->is_aborted() ? "a node did not reply" : actor->format_error());
-  };
-  ActorGroup::Members members;
-  members[sim::kNoActor] = {task.name, std::move(owned)};  // it is not one of the scenario's actors
-  // The name of the random stream omits the step number, which shrinking a script changes.
-  const std::string stream = fmt::format("{} {}", migrate.slots.first, migrate.to);
-  task.procedure = std::make_unique<ActorGroup>(
-      context_, std::move(members), context_.make_random(stream), kMaxCommandPause, on_step);
-  task.procedure->update();  // schedules the first command
-}
-
-void ScriptRunner::note_migration_end(const Task& task, const scenario::MigrateAction& migrate) {
-  if (migrate.atomic) {
-    if (task.error.empty()) operations_.push_back({&task, migrate.to, migrate.slots.first});
+  const bool has_succeeded = step.error.empty();
+  if (migrate.atomic) {  // it continues on the servers
+    if (has_succeeded) step.script.effects.expect_migration(step, migrate.slots.first);
     return;
   }
+  step.script.manual_migrations.erase(migrate.slots.first);
   constexpr unsigned kClosingStep = 5;  // SETSLOT NODE on the source
-  const bool has_closed_slot = task.error.empty() && migrate.last_step >= kClosingStep;
-  if (!has_closed_slot) context_.interrupted_slots.push_back(migrate.slots);  // it may stay open
-  if (task.error.empty()) context_.outcome.covered.insert(make_operation_goal("migration"));
+  const bool has_closed_slot = has_succeeded && migrate.last_step >= kClosingStep;
+  if (!has_closed_slot) step.context.open_slots.excused.push_back(migrate.slots);
+  if (has_succeeded)
+    step.context.outcome.achieved.insert({Goal::migration_completed, kManualMigration});
+}
+
+}  // namespace
+
+void execute(Step& step, const scenario::MigrateAction& migrate) {
+  const protocol::Slot slot = migrate.slots.first;
+  // Two tools that move the same slot key by key would lose it through no fault of the servers.
+  std::map<protocol::Slot, std::string>& running = step.script.manual_migrations;
+  if (!migrate.atomic && running.contains(slot))
+    return step.fail_without_effect(running.at(slot) + " is migrating the slot");
+  oper::ToolPlan plan = plan_migration(step.context, migrate);
+  if (!plan.error.empty()) return step.fail_without_effect(plan.error);
+  if (!migrate.atomic) running[slot] = step.name;
+  step.count_operation(migrate.atomic ? kAtomicMigration : kManualMigration);
+  oper::OperatorConfig config;
+  config.binding = step.context.binding;
+  auto owned = std::make_unique<oper::Operator>(std::move(plan.steps), std::move(config));
+  const auto after_reply = [&step, &migrate, actor = owned.get()] {
+    if (!actor->is_running()) end_migration(step, migrate, *actor);
+  };
+  ActorGroup::Members members;
+  members[sim::kNoActor] = {step.name, std::move(owned)};  // it is not one of the scenario's actors
+  // The name of the random stream omits the step number, which shrinking a script changes.
+  const sim::Random random = step.context.make_random(fmt::format("{} {}", slot, migrate.to));
+  step.script.operators.emplace_back(step.context, std::move(members), random, kMaxCommandPause,
+                                     after_reply);
+  step.script.operators.back().update();  // schedules the first command
 }
 
 }  // namespace slotlab::fuzz::server

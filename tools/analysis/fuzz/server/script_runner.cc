@@ -1,5 +1,3 @@
-// Starts the steps of a script in order, and records how each one ends. `outcome.covered` lists the
-// goals that this run has achieved, such as "completed step 3". A pass needs each goal in some run.
 #include "tools/analysis/fuzz/server/script_runner.h"
 
 #include <fmt/format.h>
@@ -11,111 +9,118 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-bool is_syntax_error(const std::string& error) {
-  return contains_any(to_lower(error),
+bool is_syntax_error(const std::string& output) {
+  return contains_any(to_lower(output),
                       {"unknown command", "unknown subcommand", "unknown --cluster", "syntax error",
                        "unrecognized option", "wrong number of arg", "invalid ", "not an integer"});
 }
 
 }  // namespace
 
-ScriptRunner::ScriptRunner(RunContext& context)
-    : context_(context),
-      steps_(scenario::script_steps(context.scenario)),
-      connection_(context.loop.allocate_connection()) {}
-
 void ScriptRunner::start() {
-  log_positions_[0] = measure_logs();  // for `log` steps without `since`
+  context_.outcome.ignored_errors.resize(specs_.size());
+  save_log_positions(0);  // for `log` steps without `since`
   schedule_step(0);
 }
 
 void ScriptRunner::schedule_step(std::size_t index) {
-  if (index == steps_.size()) {
-    context_.outcome.covered.insert(kScriptGoal);
+  if (index == specs_.size()) {
+    context_.outcome.achieved.insert({Goal::script_completed});
     return;
   }
   ++active_steps_;
-  context_.loop.schedule(steps_[index].after, [this, index] { start_step(index); });
+  context_.loop.schedule(specs_[index].after, [this, index] { start_step(index); });
 }
 
 void ScriptRunner::start_step(std::size_t index) {
-  const scenario::ScriptStep& step = steps_[index];
-  tasks_.push_back(
-      {.index = index,
-       .name = fmt::format("step {}", index + 1),
-       .connection = step.background ? context_.loop.allocate_connection() : connection_,
-       .start = context_.cluster.now()});
-  log_positions_[index + 1] = measure_logs();
-  std::visit([&](const auto& action) { execute(tasks_.back(), action); }, step.action);
-  if (step.background) schedule_step(index + 1);
+  const scenario::ScriptStep& spec = specs_[index];
+  const auto connection = spec.background ? context_.loop.allocate_connection() : connection_;
+  const auto on_end = std::bind_front(&ScriptRunner::end_step, this);
+  steps_.push_back({context_, state_, spec, index, connection, on_end});
+  save_log_positions(index + 1);
+  std::visit([&](const auto& action) { execute(steps_.back(), action); }, spec.action);
+  if (spec.background) schedule_step(index + 1);
 }
 
-void ScriptRunner::finish_part(Task& task, const std::string& error) {
-  if (task.error.empty()) task.error = error;
-  if (--task.open_parts > 0) return;
+void ScriptRunner::save_log_positions(std::size_t step_number) {
+  for (const cluster::Endpoint& node : context_.cluster.endpoints())
+    state_.log_positions[step_number][node.name] = context_.cluster.log(node.name).size();
+}
+
+void ScriptRunner::end_step(const Step& step) {
   --active_steps_;
-  context_.on_step();  // lets the run evaluate its invariants
-  const scenario::ScriptStep& step = steps_[task.index];
-  const auto* migrate = std::get_if<scenario::MigrateAction>(&step.action);
-  if (migrate != nullptr && task.procedure) note_migration_end(task, *migrate);
-  std::set<std::string>& covered = context_.outcome.covered;
+  context_.on_script_step();
+  std::set<Goal>& achieved = context_.outcome.achieved;  // a pass needs each goal in some run
   // Even a step that may fail must be well-formed, so that a typo does not pass as its failure.
-  if (!is_syntax_error(task.error)) covered.insert(make_syntax_goal(task.index));
-  if (task.error.empty()) {
-    covered.insert(make_step_goal(task.index));
-    if (!std::holds_alternative<scenario::SleepAction>(step.action)) covered.insert(kAnyStepGoal);
-  } else if (step.ignores_errors || step.background) {
-    note_error(task, context_.summarize(task.error));
+  if (!step.has_syntax_error) achieved.insert({Goal::step_well_formed, step.name});
+  if (step.error.empty()) {
+    achieved.insert({Goal::step_completed, step.name});
+    if (!std::holds_alternative<scenario::SleepAction>(step.spec.action))
+      achieved.insert({Goal::any_step_completed});
+  } else if (step.spec.ignores_errors || step.spec.background) {
+    step.report_failure(context_.summarize(step.error));
   } else {
     has_stopped_ = true;
-    context_.interrupted_slots = protocol::kEverySlot;  // any slot may now stay open
+    context_.open_slots.excused = protocol::kEverySlot;  // any slot may now stay open
     context_.outcome.errors.insert(
-        fmt::format("the script stopped at {}: {}", task.name, context_.summarize(task.error)));
+        fmt::format("the script stopped at {}: {}", step.name, context_.summarize(step.error)));
     return;
   }
-  if (!step.background) schedule_step(task.index + 1);
+  if (!step.spec.background) schedule_step(step.index + 1);
 }
 
-// check_effects() also calls this, for steps that finish_part() has already counted as completed.
-void ScriptRunner::note_error(const Task& task, const std::string& error) {
-  context_.outcome.covered.erase(make_step_goal(task.index));
-  if (steps_[task.index].ignores_errors) {
-    context_.outcome.ignored_errors[task.index] = error;
+void Step::succeed() {
+  if (--unfinished_parts == 0) on_end(*this);
+}
+
+void Step::fail(const std::string& reason, const std::string& output) {
+  if (error.empty()) {
+    error = reason;
+    has_syntax_error = is_syntax_error(output);
+  }
+  if (--unfinished_parts == 0) on_end(*this);
+}
+
+void Step::fail_without_effect(const std::string& reason) {
+  trace("has no effect: " + reason);
+  fail(reason);
+}
+
+void Step::report_failure(const std::string& reason) const {
+  context.outcome.achieved.erase({Goal::step_completed, name});
+  if (spec.ignores_errors) {
+    context.outcome.ignored_errors[index] = reason;
   } else {
-    context_.outcome.errors.insert(task.name + ": " + error);
+    context.outcome.errors.insert(name + ": " + reason);
   }
 }
 
-void ScriptRunner::record(const Task& task, const std::string& text) {
-  context_.record({sim::EventKind::step, task.name}, task.name + " " + text);
+void Step::trace(const std::string& text) const {
+  context.trace({sim::EventKind::step, name}, name + " " + text);
 }
 
-void ScriptRunner::skip(Task& task, const std::string& reason) {
-  record(task, "has no effect: " + reason);
-  finish_part(task, reason);
-}
-
-std::string ScriptRunner::expand_placeholders(std::string text) const {
+std::string Step::expand_placeholders(std::string text) const {
   if (text.find('<') == std::string::npos) return text;
-  for (const auto& [name, value] :
-       protocol::list_node_placeholders(context_.binding.nodes.identities)) {
-    replace_all(text, "<" + name + ">", value);
+  for (const auto& [placeholder, value] :
+       protocol::list_node_placeholders(context.binding.nodes.identities)) {
+    replace_all(text, "<" + placeholder + ">", value);
   }
   return text;
 }
 
-void ScriptRunner::execute(Task& task, const scenario::WorkloadAction& spec) {
-  count("workload");
-  const auto observer = std::bind_front(&RunContext::observe_reply, &context_);
+void execute(Step& step, const scenario::WorkloadAction& spec) {
+  step.count_operation("workload");
+  const auto observer = std::bind_front(&RunContext::observe_reply, &step.context);
   // The duration names the random stream: unlike a number, it survives the removal of other steps.
-  cluster::Workload& workload = context_.workloads.emplace_back(
-      context_.loop, spec, std::to_string(context_.workloads.size() + 1),
-      context_.make_random(fmt::format("workload {}", spec.duration.us)), observer);
-  record(task, "starts a workload");
-  workload.start([this, &task, &workload] {
+  cluster::Workload& workload = step.context.workloads.emplace_back(
+      step.context.loop, spec, std::to_string(step.context.workloads.size() + 1),
+      step.context.make_random(fmt::format("workload {}", spec.duration.us)), observer);
+  step.trace("starts a workload");
+  workload.start([&step, &workload] {
     const std::size_t writes = workload.acknowledged_writes();
-    record(task, fmt::format("ends, acknowledged writes: {}", writes));
-    finish_part(task, writes == 0 ? "no write was acknowledged" : "");
+    step.trace(fmt::format("ends, acknowledged writes: {}", writes));
+    if (writes == 0) return step.fail("no write was acknowledged");
+    step.succeed();
   });
 }
 

@@ -1,6 +1,6 @@
 // After each event, update() reads the new log lines and the nodes.conf (the view) of each server
-// that has run. The view shows what has changed, and the log shows why. For example, "Failover
-// election won" sets Server::evidence, which compare_views() uses once the view shows a master.
+// that has run. The view shows what has changed, and the log shows why. So a line such as "Failover
+// election won" is kept in Server::evidence until the view changes.
 #include "tools/analysis/fuzz/server/timeline.h"
 
 #include <algorithm>
@@ -17,21 +17,30 @@ std::string format_line_address(const protocol::NodeLine& line) {
 
 }  // namespace
 
+std::vector<std::string> list_other_databases(cluster::Cluster& cluster, const std::string& node) {
+  const std::optional<protocol::Reply> reply = cluster.query(node, {"INFO", "keyspace"});
+  if (!reply) return {};
+  std::vector<std::string> databases;
+  for (const std::string_view line : split(reply->text, '\n')) {  // "db1:keys=2,..."
+    if (!line.starts_with("db") || line.starts_with("db0:")) continue;
+    databases.emplace_back(line.substr(2, line.find(':') - 2));
+  }
+  return databases;
+}
+
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
                    const std::vector<std::string>& keys)
     : cluster_(cluster),
       keys_(keys),
       // A handshake gets the node timeout, but at least 1 s. SOURCE: Redis 8.8.0, clusterCron.
-      handshake_timeout_(sim::milliseconds(std::max(scenario.servers.node_timeout_ms, 1000U))) {
+      merges_(nodes_, sim::milliseconds(std::max(scenario.servers.node_timeout_ms, 1000U))) {
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const std::string& name = spec.name.value;
-    // The nodes that start joined are cluster 0.
-    Node& node = nodes_.emplace_back(
-        Node{.name = name, .shard = make_group_id(), .cluster = spec.joined ? 0 : make_group_id()});
+    Node& node = nodes_.emplace_back(Node{.name = name, .shard = make_group_id()});
+    if (!spec.joined) merges_.separate(node);
     servers_.push_back({.host = cluster.host(name),
                         .log_offset = cluster.log(name).size(),
-                        .component = node.cluster});
-    update_address(node);
+                        .address = cluster.endpoint(name).address()});
     if (const cause::SharedView view = read_view(node)) set_view(node, view);
     names_by_id_[cluster.initial_id(name)] = name;
   }
@@ -65,8 +74,8 @@ bool Timeline::has_met(const std::string& node, const protocol::Args& meet,
   const cause::SharedView& view = find_node(node)->view;  // nodes.conf omits pending handshakes
   if (view && std::ranges::count(view->nodes, address, format_line_address) > 0) return true;
   if (cluster_.find_name(address) == node) return true;  // a MEET with itself
-  const auto listed = last_listed_.find({node, address});
-  return listed != last_listed_.end() && listed->second > since;
+  const auto listed = known_until_.find({node, address});
+  return listed != known_until_.end() && listed->second > since;
 }
 
 void Timeline::update() {
@@ -95,31 +104,26 @@ void Timeline::update(Node& node) {
   // so that the log is not behind the nodes.conf that is read next.
   while (read_log(node)) {
   }
-  compare_views(node);
+  record_view_changes(node);
 }
 
-void Timeline::record_file_change(const std::string& name, bool is_power_loss) {
+void Timeline::record_power_loss(const std::string& name) {
   Node& node = *find_mutable_node(name);
-  if (is_power_loss) {
-    get_server(node).evidence.reason =
-        Change::Reason::power_loss;  // for the changes that compare_views() finds
-  } else {
-    get_server(node).is_being_edited = true;  // a peer that the edit adds is no accidental merge
-    add(node, {.kind = Change::Kind::edit});
-  }
-  compare_views(node);
+  get_server(node).evidence.reason = Change::Reason::power_loss;
+  record_view_changes(node);
   get_server(node).evidence.reason.reset();
-  get_server(node).is_being_edited = false;
+}
+
+void Timeline::record_edit(const std::string& name) {
+  Node& node = *find_mutable_node(name);
+  add(node, {.kind = Change::Kind::edit});
+  record_view_changes(node, /*is_edit=*/true);
 }
 
 void Timeline::record_other_databases(const std::string& key) {
   for (const Node& node : nodes_) {
     if (!node.view || !node.view->myself().master) continue;
-    const auto reply = cluster_.query(node.name, {"INFO", "keyspace"});
-    if (!reply) continue;
-    for (const std::string_view line : split(reply->text, '\n')) {  // "db1:keys=2,..."
-      if (!line.starts_with("db") || line.starts_with("db0:")) continue;
-      const std::string database(line.substr(2, line.find(':') - 2));
+    for (const std::string& database : list_other_databases(cluster_, node.name)) {
       cluster_.query(node.name, {"SELECT", database});
       const auto value = cluster_.query(node.name, {"GET", key});
       cluster_.query(node.name, {"SELECT", "0"});
@@ -136,7 +140,7 @@ void Timeline::record_request(const std::string& name, const protocol::Args& arg
   History::record_request(name, args);
   if (!is_call_of(args, "CLUSTER MEET", 2)) return;
   if (const Node* const peer = find_node(cluster_.find_name(args[2] + ":" + args[3]))) {
-    meetings_.insert({name + " " + join_with_spaces(args), {name, peer->name}});
+    merges_.begin_request(name + " " + join_with_spaces(args), {name, peer->name});
   }
 }
 
@@ -145,18 +149,19 @@ void Timeline::record_reply(const std::string& name, const protocol::Args& args,
     record_moved_keys(*find_mutable_node(name), args);
   }
   History::record_reply(name, args);
-  if (!meetings_.empty()) end_meeting(name + " " + join_with_spaces(args), is_error);
+  if (is_call_of(args, "CLUSTER MEET"))
+    merges_.end_request(name + " " + join_with_spaces(args), is_error, now());
 }
 
 void Timeline::record_tool_start(const std::string& tool, const std::string& subcommand,
                                  const std::vector<std::string>& nodes) {
   if (subcommand == "fix") ++running_fixes_;
-  meetings_.emplace(tool, nodes);
+  merges_.begin_request(tool, nodes);
 }
 
 void Timeline::record_tool_end(const std::string& tool, const std::string& subcommand,
                                bool has_sent_meet) {
-  end_meeting(tool, /*is_refused=*/!has_sent_meet);
+  merges_.end_request(tool, /*is_refused=*/!has_sent_meet, now());
   if (subcommand != "fix") return;
   for (Node& node : nodes_) update(node);  // during `fix`, update() may have skipped some
   --running_fixes_;
@@ -165,12 +170,12 @@ void Timeline::record_tool_end(const std::string& tool, const std::string& subco
 bool Timeline::read_log(Node& node) {
   Server& server = get_server(node);
   const std::string_view log = cluster_.simulation().output(server.host);
-  // A query can append to the log, so the lines are copied first.
-  const std::size_t start = std::min(server.log_offset, log.size());  // a long log is truncated
-  const std::size_t end = log.rfind('\n') + 1;
-  server.log_offset = std::max(start, end);
-  if (end <= start) return false;
-  const std::string lines(log.substr(start, end - start));
+  server.log_offset = std::min(server.log_offset, log.size());  // the simulation cuts a huge log
+  const std::string_view unread = log.substr(server.log_offset);
+  const std::size_t last_newline = unread.rfind('\n');
+  if (last_newline == unread.npos) return false;
+  const std::string lines(unread.substr(0, last_newline + 1));  // a copy, as the log may grow
+  server.log_offset += lines.size();
   for (const std::string_view line : split(lines, '\n')) {
     // The message follows the log level, as in "1:M 01 Jan 2026 00:00:00.000 * Ready to accept".
     const std::size_t level = std::min(line.find(" * "), line.find(" # "));
@@ -189,10 +194,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     add(node, {.kind = kind, .election_epoch = epoch, .log_line = std::string(line)});
   };
   if (has("Ready to accept connections")) {
-    server.failover = election;  // the default: an automatic failover
-    server.has_candidacy = false;
-    update_address(node);
-    record_start(node);
+    record_restart(node);
   } else if (has("sync: Finished with success") || has("Successful partial resync")) {
     node.sync = cause::Sync::done;
     add(node, {.kind = has("partial") ? Change::Kind::partial_sync : Change::Kind::full_sync});
@@ -205,10 +207,11 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
   } else if (has("Currently unable to failover: Disconnected")) {
     add(node, {.kind = Change::Kind::stale_data});
   } else if (has("Starting a failover election")) {
-    server.has_candidacy = true;
+    server.has_open_election = true;
     add_line(Change::Kind::candidacy);
   } else if (has("Failover election won")) {
-    server.evidence.failover = server.has_candidacy ? server.failover : old_votes;
+    // A replica can win without starting an election, with the votes left from an earlier one.
+    server.evidence.failover = server.has_open_election ? server.failover : old_votes;
   } else if (has("Taking over the ")) {
     server.evidence.failover = takeover;
   } else if (has("configEpoch collision")) {
@@ -229,11 +232,22 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     add_line(Change::Kind::vote,
              read_number<protocol::Epoch>(line.substr(line.rfind(' ') + 1)).value_or(0));
   } else if (has("Clear my importing source")) {
+    // Valkey ends an import without SETSLOT NODE if the source no longer claims the slot.
     add_line(Change::Kind::claim_by_heartbeat);
   } else if (has("as failing (quorum") || has("Sending MEET") || has("Ignore stale message") ||
              has("Address updated for node") || has("User requested shutdown")) {
     add_line(Change::Kind::log_line);  // shown in the trace
   }
+}
+
+void Timeline::record_restart(Node& node) {
+  Server& server = get_server(node);
+  server.failover = Change::Reason::election;
+  server.has_open_election = false;
+  // An old MEET that had no effect must not excuse a merge that a new address causes.
+  const std::string address = cluster_.endpoint(node.name).address();
+  if (std::exchange(server.address, address) != address) merges_.expire_requests(now());
+  record_start(node);
 }
 
 cause::SharedView Timeline::read_view(Node& node) {
@@ -251,27 +265,31 @@ cause::SharedView Timeline::read_view(Node& node) {
   }
 }
 
-void Timeline::compare_views(Node& node) {
+void Timeline::record_view_changes(Node& node, bool is_edit) {
   const cause::SharedView view = read_view(node);
   if (!view) return;
   const cause::SharedView before = set_view(node, view);
   if (!before) return;  // this is the node's first view
   for (const auto& line : before->nodes)
-    last_listed_[{node.name, format_line_address(line)}] = now();
+    known_until_[{node.name, format_line_address(line)}] = now();
   Server& server = get_server(node);
   const protocol::NodeLine &old = before->myself(), &myself = view->myself();
   if (old.id != myself.id) {
-    if (view->nodes.size() == 1) node.cluster = server.component = make_group_id();  // it is alone
-    server.has_new_id = true;
+    merges_.record_new_id(node);
     return record_new_id(node, before, cluster::name_old_identity(node.name));
   }
-  // A promotion ends the failover. After a takeover, the node keeps the votes of its last election.
-  if (old.replica && myself.master) {
-    server.failover = Change::Reason::election;
-    if (server.evidence.failover != Change::Reason::takeover) server.has_candidacy = false;
+  const bool is_promoted = old.replica && myself.master;
+  const bool is_elected = is_promoted && server.evidence.failover != Change::Reason::takeover;
+  const bool is_demoted = old.master && !myself.master_id.empty();
+  if (is_promoted) server.failover = Change::Reason::election;  // any manual failover is over
+  if (is_elected || is_demoted) server.has_open_election = false;
+  for (const protocol::NodeLine& line : view->nodes) {
+    if (before->find_node(line.id) != nullptr) continue;
+    const Node* const peer = find_node(find_name(line.id));
+    if (peer == nullptr || peer == &node || !peer->view) continue;
+    if (auto merge = merges_.record_new_peer(node, *before, *peer, is_edit))
+      add(node, *merge, before);
   }
-  if (old.master && !myself.master_id.empty()) server.has_candidacy = false;  // demoted
-  add_merges(node, before);
   const cause::Evidence evidence = std::exchange(server.evidence, {});
   const bool shows_failover = myself.master && (old.replica || old.epoch != myself.epoch);
   if (!shows_failover) server.evidence.failover = evidence.failover;  // for a later view

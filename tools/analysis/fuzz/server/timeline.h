@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/analysis/cause/history.h"
+#include "tools/analysis/fuzz/server/timeline_merges.h"
 #include "tools/cluster/monitor/monitor.h"
 #include "tools/cluster/process/process_cluster.h"
 
@@ -20,16 +20,21 @@ namespace slotlab::fuzz::server {
 using cause::Change;
 using cluster::is_call_of;
 
+// Returns the numbers of the databases other than 0 in which the node has keys.
+std::vector<std::string> list_other_databases(cluster::Cluster& cluster, const std::string& node);
+
 class Timeline : public cause::History {
  public:
   // `keys` lists the keys to track, and may grow. `keys` and `cluster` must outlive the timeline.
   Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
            const std::vector<std::string>& keys);
 
-  // Call after every event of the simulation. Cheap if nothing has changed.
+  // Call after every event of the simulation. Cheap if nothing has changed. While
+  // `redis-cli --cluster fix` runs, it reads a node with a long nodes.conf only every 50 ms.
   void update();
   // Call after the files of a node that is down have changed.
-  void record_file_change(const std::string& node, bool is_power_loss);
+  void record_power_loss(const std::string& node);
+  void record_edit(const std::string& node);
   // Records the masters that store `key` in another database than 0. Call when the run has ended.
   void record_other_databases(const std::string& key);
   // Like the functions of the same name in History, but these also record MEET and MIGRATE.
@@ -57,46 +62,34 @@ class Timeline : public cause::History {
     sim::Instant update_time = {};
     std::size_t log_offset = 0;
     std::string config = {}, address = {};  // its nodes.conf and address when last read
-    // Equal for nodes that have met. Node::cluster is also equal if they were only asked to meet.
-    unsigned component = 0;
-    Change::Reason failover = Change::Reason::election;  // the kind of failover that it has begun
-    cause::Evidence evidence = {};  // from its log, for the next change of its view
-    bool has_candidacy = false;     // it has begun an election since its last start or role change
-    bool is_being_edited = false;   // an edit of its files is being recorded
-    bool has_new_id = false;        // its node ID has changed during the run
+    cause::Evidence evidence = {};          // from its log, for the next change of its view
+    // What its log has shown of the failover in progress:
+    Change::Reason failover = Change::Reason::election;  // automatic, or else `manual` or `forced`
+    bool has_open_election = false;
   };
 
   sim::Instant now() const override { return cluster_.now(); }
   bool is_fix_running() const override { return running_fixes_ > 0; }
   std::optional<std::set<std::string>> read_keys(const Node& node,
                                                  const std::vector<std::string>& keys) override;
-  void catch_up(Node& node) override;  // reads the changes that update() has put off
+  void catch_up(Node& node) override;  // reads a node that update() may have skipped
 
   Server& get_server(const Node& node);
   void update(Node& node);
   bool read_log(Node& node);  // false if it has no new line
   void read_log_line(Node& node, std::string_view line);
   cause::SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
-  void compare_views(Node& node);  // reads its nodes.conf, and records how that has changed
+  void record_view_changes(Node& node, bool is_edit = false);  // from its nodes.conf
+  void record_restart(Node& node);
   void record_moved_keys(Node& source, const protocol::Args& migrate);
-
-  // timeline_merges.cc. A meeting is an unanswered MEET, or a running tool that may send one.
-  void join_clusters(const Node& a, const Node& b);  // gives both sides one Node::cluster
-  void update_address(Node& node);
-  void end_meeting(const std::string& request, bool is_refused);
-  bool is_merge_requested(const Node& a, const Node& b);
-  void add_merges(Node& node, const cause::SharedView& before);
 
   cluster::ProcessCluster& cluster_;
   const std::vector<std::string>& keys_;
   std::vector<Server> servers_;  // in the order of nodes()
   unsigned running_fixes_ = 0;   // of redis-cli --cluster fix
-  // The nodes of each meeting, by the text of the MEET or the name of the tool.
-  std::multimap<std::string, std::vector<std::string>> meetings_;
-  // When a node last replaced a view that listed an address, by node and address.
-  std::map<std::pair<std::string, std::string>, sim::Instant> last_listed_;
-  sim::Duration handshake_timeout_;  // how long after a meeting its handshake may still complete
-  sim::Instant last_meeting_ = {};   // when the last meeting ended without being refused
+  MergeDetector merges_;
+  // For has_met(): until when a node knew a peer at an address, by node and address.
+  std::map<std::pair<std::string, std::string>, sim::Instant> known_until_;
 };
 
 }  // namespace slotlab::fuzz::server

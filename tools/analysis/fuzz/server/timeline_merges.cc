@@ -1,10 +1,6 @@
-// Detects that two clusters merge by accident, as when a foreign node takes over a member's old
-// address. An accepted CLUSTER MEET gives both sides the same Node::cluster, so a merge is
-// accidental if a node learns of a peer with a different one. A meeting is a request to merge that
-// is still in progress: an unanswered MEET, or a running `redis-cli --cluster`, which may send one.
-#include <algorithm>
+#include "tools/analysis/fuzz/server/timeline_merges.h"
 
-#include "tools/analysis/fuzz/server/timeline.h"
+#include <algorithm>
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -26,7 +22,7 @@ protocol::SlotRanges list_contested_slots(const properties::LocalView& view,
   protocol::SlotRanges slots;
   for (const protocol::NodeLine& own : view.nodes) {
     for (const protocol::NodeLine& other : peer.nodes) {
-      if (own.slots.empty() || own.id == other.id) continue;
+      if (own.id == other.id) continue;
       std::ranges::copy(intersect_ranges(own.slots, other.slots), std::back_inserter(slots));
     }
   }
@@ -35,68 +31,73 @@ protocol::SlotRanges list_contested_slots(const properties::LocalView& view,
 
 }  // namespace
 
-// Records a merge for each node of another cluster that is new in the view of `node`: always if it
-// was not requested, and otherwise only if the two clusters assign the same slots.
-void Timeline::add_merges(Node& node, const cause::SharedView& before) {
-  for (const protocol::NodeLine& line : node.view->nodes) {
-    if (before->find_node(line.id) != nullptr) continue;
-    const Node* const peer = find_node(find_name(line.id));
-    if (peer == nullptr || peer == &node || !peer->view) continue;
-    const protocol::SlotRanges contested = list_contested_slots(*before, *peer->view);
-    const bool has_conflict = !contested.empty() && !has_common_owner(*before, *peer->view);
-    // Valkey meets a node that has a new ID at a known address. That is harmless, and so counts as
-    // requested, if the node with the new ID knows no slot owners.
-    const bool is_requested = is_merge_requested(node, *peer) ||
-                              (get_server(node).has_new_id && !has_owners(*before)) ||
-                              (get_server(*peer).has_new_id && !has_owners(*peer->view));
-    join_clusters(node, *peer);
-    const unsigned from = get_server(node).component, to = get_server(*peer).component;
-    for (Server& server : servers_) {  // the two sides have now really met
-      if (server.component == from) server.component = to;
-    }
-    if (is_requested && !has_conflict) continue;
-    Change merge{.kind = Change::Kind::merge, .peer = peer->name, .slots = contested};
-    merge.reason = is_requested ? Change::Reason::command : Change::Reason::other;
-    add(node, std::move(merge), before);
-  }
+unsigned MergeDetector::get_cluster(const std::string& node) const {
+  return std::ranges::find(nodes_, node, &Node::name)->cluster;
 }
 
-// Pending meetings count too, because a handshake can end before MEET's reply reaches the operator.
-bool Timeline::is_merge_requested(const Node& a, const Node& b) {
-  const auto get_cluster = [&](const std::string& name) { return find_node(name)->cluster; };
-  for (const auto& [request, names] : meetings_) {
-    const bool has_a = std::ranges::count(names, a.cluster, get_cluster) > 0;
-    const bool has_b = std::ranges::count(names, b.cluster, get_cluster) > 0;
-    if (has_a && has_b) return true;
-  }
-  return a.cluster == b.cluster || get_server(a).is_being_edited;
-}
-
-void Timeline::end_meeting(const std::string& request, bool is_refused) {
-  const auto meeting = meetings_.find(request);
-  if (meeting == meetings_.end()) return;
-  const std::vector<std::string> names = std::move(meetings_.extract(meeting).mapped());
-  if (is_refused) return;
-  for (const std::string& name : names) {
-    join_clusters(*find_node(name), *find_node(names.front()));
-    last_meeting_ = cluster_.now();
-  }
-}
-
-// If the node's address has changed and all handshakes have timed out, forgets the MEETs that had
-// no effect. A merge that the new address causes then does not count as requested.
-void Timeline::update_address(Node& node) {
-  const cluster::Endpoint& endpoint = cluster_.endpoint(node.name);
-  const std::string old = std::exchange(get_server(node).address, endpoint.address());
-  if (old == endpoint.address() || cluster_.now() <= last_meeting_ + handshake_timeout_) return;
-  for (Node& each : nodes_) each.cluster = get_server(each).component;
-}
-
-void Timeline::join_clusters(const Node& a, const Node& b) {
-  const unsigned from = a.cluster, to = b.cluster;
+void MergeDetector::join_clusters(unsigned from, unsigned to) {
   for (Node& node : nodes_) {
     if (node.cluster == from) node.cluster = to;
   }
+}
+
+void MergeDetector::separate(Node& node) {
+  node.cluster = met_groups_[node.name] = ++last_cluster_;
+}
+
+void MergeDetector::record_new_id(Node& node) {
+  nodes_with_new_id_.insert(node.name);
+  if (node.view->nodes.size() == 1) separate(node);  // it has forgotten all peers
+}
+
+void MergeDetector::begin_request(const std::string& id, const std::vector<std::string>& nodes) {
+  if (!nodes.empty()) open_requests_.emplace(id, nodes);
+}
+
+void MergeDetector::end_request(const std::string& id, bool is_refused, sim::Instant now) {
+  const auto request = open_requests_.extract(id);
+  if (!request || is_refused) return;
+  const std::vector<std::string>& nodes = request.mapped();
+  for (const std::string& node : nodes) join_clusters(get_cluster(node), get_cluster(nodes[0]));
+  last_accepted_request_ = now;
+}
+
+void MergeDetector::expire_requests(sim::Instant now) {
+  if (now <= last_accepted_request_ + handshake_timeout_) return;
+  for (Node& node : nodes_) node.cluster = met_groups_[node.name];
+}
+
+// Open requests count too, because a handshake can end before MEET's reply reaches the operator.
+bool MergeDetector::were_asked_to_meet(const Node& a, const Node& b) const {
+  for (const auto& [id, nodes] : open_requests_) {
+    std::set<unsigned> clusters;
+    for (const std::string& node : nodes) clusters.insert(get_cluster(node));
+    if (clusters.contains(a.cluster) && clusters.contains(b.cluster)) return true;
+  }
+  return a.cluster == b.cluster;
+}
+
+std::optional<cause::Change> MergeDetector::record_new_peer(const Node& node,
+                                                            const properties::LocalView& before,
+                                                            const Node& peer, bool is_edit) {
+  // Valkey meets a node that has a new ID at a known address. That is harmless if the node with the
+  // new ID knows no slot owners.
+  const bool is_harmless = (nodes_with_new_id_.contains(node.name) && !has_owners(before)) ||
+                           (nodes_with_new_id_.contains(peer.name) && !has_owners(*peer.view));
+  const bool is_accidental = !is_edit && !is_harmless && !were_asked_to_meet(node, peer);
+
+  join_clusters(node.cluster, peer.cluster);
+  const unsigned old_group = met_groups_[node.name], new_group = met_groups_[peer.name];
+  for (const Node& each : nodes_) {
+    if (met_groups_[each.name] == old_group) met_groups_[each.name] = new_group;
+  }
+
+  const protocol::SlotRanges contested = list_contested_slots(before, *peer.view);
+  const bool has_conflict = !contested.empty() && !has_common_owner(before, *peer.view);
+  if (!is_accidental && !has_conflict) return std::nullopt;
+  cause::Change merge{.kind = cause::Change::Kind::merge, .peer = peer.name, .slots = contested};
+  if (!is_accidental) merge.reason = cause::Change::Reason::command;
+  return merge;
 }
 
 }  // namespace slotlab::fuzz::server

@@ -1,0 +1,216 @@
+// To rate a violation is to set its severity, and its excuse if Redis documents such a loss. A
+// key's register has its reads and writes, from which its valid values follow. `members` is a
+// snapshot of the nodes that belong to the cluster.
+#include "tools/analysis/fuzz/server/participants.h"
+
+#include "models/client/client.h"
+#include "models/properties/clients.h"
+#include "models/properties/violation_kinds.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+using properties::ClusterSnapshot;
+using properties::NodeSnapshot;
+using properties::Violation;
+using sim::Verdict;
+
+// Presents the operators and clients of a run as a state of the model, for its properties.
+class ActorView final : public sim::SystemView {
+ public:
+  ActorView(const RunContext& context, const ActorGroup& actors)
+      : system_(*context.compiled.system), actors_(actors) {
+    for (const cluster::Endpoint& node : context.cluster.endpoints()) {
+      environment_.status.push_back(context.cluster.status(node.name));
+    }
+    environment_.status.resize(system_.spec().actors.size(), sim::Status::up);  // the non-nodes
+    for (const std::string& from : system_.spec().names) {
+      for (const std::string& to : system_.spec().names) {
+        environment_.link_status.push_back(context.is_partitioned(from, to)
+                                               ? sim::LinkStatus::partitioned
+                                               : sim::LinkStatus::open);
+      }
+    }
+  }
+
+  const sim::Actor& actor(sim::ActorId id) const override { return actors_.actor(id); }
+  const sim::Environment& environment() const override { return environment_; }
+  const sim::System& system() const override { return system_; }
+
+ private:
+  const sim::System& system_;
+  const ActorGroup& actors_;
+  sim::Environment environment_;
+};
+
+const client::Clients& get_clients(const properties::ActorRoles& roles, const ActorGroup& actors) {
+  return dynamic_cast<const client::Clients&>(actors.actor(roles.clients));
+}
+
+}  // namespace
+
+RunParticipants::RunParticipants(RunContext& context, const ActorGroup& actors)
+    : context_(context),
+      monitor_(context.monitor),
+      actors_(actors),
+      roles_(*context.compiled.roles) {
+  monitor_.set_participants(*this);
+  for (const std::string& key : scenario::list_client_keys(context.scenario)) {
+    monitor_.values().registers.try_emplace(key);
+  }
+  rate_wrong_reads();  // there are none yet, but this initializes valid_values_
+}
+
+// Returns the slots for which a member has ever listed an owner. With
+// cluster-require-full-coverage, a slot that was never assigned takes the cluster down; in that
+// case, returns all slots.
+cluster::SlotRanges RunParticipants::list_assigned_slots(const ClusterSnapshot& members) const {
+  protocol::SlotRanges never_owned = protocol::kEverySlot;
+  for (const Timeline::Node& node : context_.timeline.nodes()) {
+    if (!cluster::is_member(node.name, members)) continue;
+    never_owned = intersect_ranges(never_owned, node.never_owned);
+  }
+  const protocol::SlotRanges owned = subtract_ranges(protocol::kEverySlot, never_owned);
+  const auto is_ok = [](const NodeSnapshot& node) { return node.view && node.view->state_ok; };
+  const bool is_cluster_down = context_.scenario.servers.require_full_coverage && !owned.empty() &&
+                               std::ranges::none_of(members.nodes, is_ok);
+  return is_cluster_down ? protocol::kEverySlot : owned;
+}
+
+// Returns the slots that must have an owner. A master's anchor is a slot that only serves to give
+// it a vote, so it is exempt once that master is permanently down.
+cluster::SlotRanges RunParticipants::list_slots(const ClusterSnapshot& members) const {
+  if (roles_.slots.count() == 0) return list_assigned_slots(members);  // the scenario names none
+  std::set<sim::ActorId> lost;
+  for (const NodeSnapshot& node : members.nodes) {
+    if (node.status != sim::Status::permanently_down || !context_.is_node(node.name)) continue;
+    lost.insert(roles_.directory[roles_.directory.by_name(node.name)].actor);
+  }
+  std::vector<protocol::SlotRange> slots;
+  for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
+    if (!lost.contains(roles_.anchor_owner[slot])) slots.push_back(roles_.slots.range(slot));
+  }
+  return slots;
+}
+
+// Tells whether the operators' work was interrupted, which may excuse a violation of `property`.
+properties::LossFacts RunParticipants::describe_task(const std::string& property) const {
+  const auto holds = [&](const char* name) {
+    return evaluate(*properties::find_property(name), /*members=*/{}).verdict == Verdict::holds;
+  };
+  const bool has_aborted = holds(properties::kOperatorAborted);
+  if (property != properties::kSlotsMoved)
+    return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
+  // A slot that has not moved is no damage, so even a refused command or any fault excuses it.
+  const bool has_stopped = has_aborted || holds(properties::kCommandRefused);
+  return {.is_unfinished = true, .was_interrupted = has_stopped || context_.last_fault()};
+}
+
+// Any lasting fault but a crash can hold up gossip, so the monitor cannot judge failure flags.
+bool RunParticipants::delays_messages() const {
+  const auto is_crash = [](const sim::Fault& fault) { return fault.kind == sim::FaultKind::crash; };
+  return !std::ranges::all_of(context_.active_faults(), is_crash);
+}
+
+properties::SnapshotResult RunParticipants::evaluate(const properties::PropertyInfo& property,
+                                                     const ClusterSnapshot& members) const {
+  if (property.input != properties::Input::actors) {  // a `sometimes` property of the nodes
+    return properties::evaluate_reachability(property.name, members, roles_);
+  }
+  if (const auto violation = property.find_violation(roles_, ActorView(context_, actors_))) {
+    return {Verdict::violated, *violation};
+  }
+  if (property.describe_approximation != nullptr && roles_.clients != sim::kNoActor) {
+    const std::string approximation =
+        property.describe_approximation(actors_.actor(roles_.clients));
+    if (!approximation.empty()) return {.unknown = approximation};  // the check was inexact
+  }
+  return {Verdict::holds};
+}
+
+void RunParticipants::rate_wrong_reads() {
+  if (roles_.clients == sim::kNoActor) return;
+  std::map<std::string, Violation>& wrong_reads = monitor_.values().wrong_reads;
+  for (const auto& [key, history] : get_clients(roles_, actors_).state().registers) {
+    if (!history.has_invalid_read()) {
+      valid_values_[key] = history.possible_values();  // to rate a later wrong read against
+    } else if (!wrong_reads.contains(key)) {
+      // The clients remember only their first wrong reply, so it stands for later keys too.
+      wrong_reads[key] =
+          evaluate(*properties::find_property(properties::kLinearizable), {}).violation;
+      wrong_reads[key].rate(
+          monitor_.history().rate_wrong_read(key, valid_values_[key], /*is_final=*/false));
+    }
+  }
+}
+
+// Whether a new client still gives up on one of the keys after too many redirections.
+bool RunParticipants::has_redirection_loop() const {
+  for (const auto& entry : monitor_.values().registers) {
+    std::optional<cluster::Exchange> last;
+    cluster::RoutingClient reader(context_.loop, [&](const cluster::Exchange& each) {
+      if (each.reply) last = each;
+    });
+    if (!reader.read({"GET", entry.first}) && last && last->redirection()) return true;
+  }
+  return false;
+}
+
+// Rates the two properties of clients. For any other, returns nullopt, and the monitor rates it.
+std::optional<properties::Rating> RunParticipants::rate(const std::string& property) {
+  if (property == properties::kBoundedRedirects && !has_redirection_loop()) {
+    return properties::classify({.has_recovered = true});
+  }
+  if (property != properties::kLinearizable) return std::nullopt;
+  const std::map<std::string, Violation>& reads = monitor_.values().wrong_reads;
+  const auto worst =
+      std::ranges::max_element(reads, {}, [](const auto& entry) { return entry.second.severity; });
+  if (worst == reads.end()) return properties::Rating{};  // permanent
+  return properties::Rating{worst->second.severity, worst->second.excuse};
+}
+
+// Gives the clients' registers to the monitor, and returns the client for its final reads.
+cluster::RoutingClient& RunParticipants::prepare_reads() {
+  if (reader_) return *reader_;
+  for (const std::string& key : scenario::list_client_keys(context_.scenario)) {
+    const client::Clients& clients = get_clients(roles_, actors_);
+    client::Register& history = monitor_.values().registers[key];
+    history = clients.state().registers.at(key);
+    if (!history.is_violated()) continue;
+    // A history that is not linearizable permits no value at all. Start a new one, in which each
+    // possible final value is a write without a reply, so that the read may return any of them.
+    const std::set<client::RegisterValue> values = properties::list_final_values(clients, key);
+    history = client::Register(*values.begin());
+    for (const auto& value : values) cluster::record_write(history, value, /*reply=*/std::nullopt);
+  }
+  return reader_.emplace(context_.loop, [this](const auto& each) { context_.observe_reply(each); });
+}
+
+// Adds the workloads' wrong values, and the first slot that a tool left open and that still is.
+void RunParticipants::add_own_checks(const ClusterSnapshot& members, cluster::Judgement& result) {
+  for (cluster::Workload& workload : context_.workloads) {
+    cluster::ValueCheck values = workload.check_values();
+    if (values.unreadable_keys > 0)
+      result.unchecked.emplace(properties::kWorkloadValues, "no node serves a key");
+    for (Violation& anomaly : values.anomalies) {
+      if (anomaly.kind == Violation::Kind::lost_element) {
+        const std::string& element = anomaly.values[0];
+        anomaly.rate(monitor_.history().rate_loss(anomaly.key, element, /*is_final=*/true));
+      }
+      result.violations.push_back(anomaly);
+    }
+  }
+  for (const LeftOpenSlot& open : context_.open_slots.left_by_tools) {
+    const auto node = std::ranges::find(members.nodes, open.node, &NodeSnapshot::name);
+    if (node == members.nodes.end()) continue;
+    properties::SnapshotResult found = properties::evaluate_property(
+        properties::kNoOpenSlots, ClusterSnapshot{{*node}}, {{open.slot, open.slot}});
+    if (found.verdict != Verdict::violated) continue;
+    found.violation.kind = Violation::Kind::left_open_by_tool;
+    found.violation.values = {open.tool, open.last_output};
+    result.violations.push_back(found.violation);
+    return;
+  }
+}
+
+}  // namespace slotlab::fuzz::server

@@ -1,0 +1,48 @@
+// A server replies OK to some commands before they have any effect. At the end of a run, the step
+// that sent such a command fails unless the effect has occurred:
+//   CLUSTER FAILOVER                                    the node was promoted
+//   CLUSTER MEET ip port                                the node has learned of that peer
+//   CLUSTER MIGRATESLOTS SLOTSRANGE slot ... (Valkey)   a node has gained the slot
+//   CLUSTER MIGRATION IMPORT slot ... (Redis)           likewise
+//   CLUSTER SETSLOT slot NODE id                        the shard of that node owns the slot
+#pragma once
+
+#include "tools/analysis/fuzz/server/run_context.h"
+
+namespace slotlab::fuzz::server {
+
+struct Step;  // a step of the script that has started
+
+class ScriptEffects {
+ public:
+  explicit ScriptEffects(RunContext& context) : context_(context) {}
+
+  // `node` has accepted the command. It is unset if `--cluster call` sends it to all nodes.
+  void expect_effect_of(const Step& step, const std::optional<std::string>& node,
+                        const protocol::Args& args);
+  void expect_migration(const Step& step, protocol::Slot slot) {
+    migrations_.emplace_back(&step, slot);
+  }
+  void forget_assignments() { assignments_.clear(); }  // those of SETSLOT NODE
+
+  // Advances time until the atomic migrations and manual failovers have ended. If one still runs
+  // after 70 s, the script does not count as completed, so this run cannot make the search pass.
+  void await();
+  void check() const;  // reports a failure of each step whose effect is missing
+
+ private:
+  struct Assignment {
+    const Step* step = nullptr;
+    unsigned shard = 0;  // of the node that SETSLOT NODE names
+  };
+
+  bool has_pending_effect() const;
+
+  RunContext& context_;
+  std::vector<std::pair<const Step*, std::optional<std::string>>> failovers_;  // with the node
+  std::vector<std::pair<const Step*, protocol::Slot>> migrations_;  // with the first slot
+  std::vector<std::tuple<const Step*, std::string, protocol::Args>> meetings_;  // node and MEET
+  std::map<protocol::Slot, Assignment> assignments_;  // the last one of each slot
+};
+
+}  // namespace slotlab::fuzz::server

@@ -470,6 +470,14 @@ def test_ttl_must_survive(run, old, new, end, copy, status):
     assert ["TTL" in each["outcome"] for each in report["findings"]] == [True] * status
 
 
+def test_write_to_another_cluster_does_not_hide_a_lost_ttl(run):
+    cluster = CLUSTER.replace("A1: {replica-of: A}", "X: {joined: false}")
+    writes = send("A", "MIGRATE B b 0 1000 COPY", "EXPIRE b 900")
+    steps = ["{to: X, send: SET b 1, on-error: continue}", OPEN[0], *writes, *CLOSE]
+    (finding,) = run(*steps, *send("B", "PERSIST b"), cluster=cluster, status=1)["findings"]
+    assert "TTL" in finding["outcome"]
+
+
 def test_write_that_races_with_a_migration_raises_no_alarm(slotlab, live_options, write_file):
     steps = [*send("A", "SET b 1"), "{migrate: 3300, to: B, background: true}"]
     for ttl in range(900, 100, -100):

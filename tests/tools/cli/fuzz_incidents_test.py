@@ -426,6 +426,13 @@ def send(node, *commands):
     return [f"{{to: {node}, send: '{each}'}}" for each in commands]
 
 
+@pytest.mark.parametrize("other", ["GET b", "MULTI"])
+def test_other_command_in_a_transaction_does_not_hide_a_lost_write(run, other):
+    steps = send("A", "MIGRATE B b 0 1000 COPY", "MULTI", "SET b x")
+    steps.append(f"{{to: A, send: {other}, on-error: continue}}")
+    assert_lost_write(run, True, *steps, *send("A", "EXEC"))
+
+
 NO_KEYS = "title: t\ncluster: {masters: 3}\n"
 CLOSE = [*send("B", "CLUSTER SETSLOT 3300 NODE B"), "{sleep: 2s}"]
 CLOSE += send("A", "CLUSTER SETSLOT 3300 NODE B")

@@ -189,7 +189,8 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
   } else {
     record_unanswered(exchange, session, before);
   }
-  session.queued.clear();
+  // An error before EXEC, such as that of a nested MULTI, leaves the transaction open.
+  if (!reply || !reply->is_error() || is_call_of(args, "EXEC")) session.queued.clear();
   return written;
 }
 
@@ -200,8 +201,7 @@ std::vector<std::string> DirectWrites::record_answered(const cluster::Exchange& 
   // A refused command has written nothing, but a Lua script may fail after a write.
   if (reply->is_error() && !may_write_any_key(args)) return {};
   const Digests after = read_digests(node, args);
-  const bool is_transaction =
-      is_call_of(args, "EXEC") && reply->items.size() == session.queued.size();
+  const bool is_transaction = is_call_of(args, "EXEC") && !reply->items.empty();
   const SetValues set = is_transaction
                             ? list_set_values(cluster_, node, session.queued, /*verifies=*/true)
                             : list_set_values(cluster_, node, {args}, session.has_selected);

@@ -95,6 +95,11 @@ def test_expected_violation_is_not_left_to_chance(slotlab, fuzz, live_options, t
     assert "Cause:      In a migration" in text
 
 
+def test_trace_of_a_replay_names_a_bounded_search(fuzz, tmp_path):
+    fuzz("findings/step-4-undoes-failover", "--out", tmp_path, status=1)
+    assert "driver: bounded" in (tmp_path / "violation-1.trace").read_text()
+
+
 def test_crash_is_shrunk(fuzz, script, tmp_path):
     steps = ["{migrate: 3300, to: B}", "{pause: C, for: 5ms}", "{to: B, send: DEBUG ASSERT}"]
     (finding,) = fuzz(script(*steps), "--out", tmp_path, status=1)["findings"]

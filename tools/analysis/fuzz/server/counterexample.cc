@@ -54,10 +54,12 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
   });
   const std::string events = format_count(run.actions.size(), "event");
   if (result.status == replay::ReplayStatus::confirmed) {
+    const std::size_t more = actions.size() - run.actions.size();
+    const char* end = more < kMaxContinuedEvents ? " until the cluster is quiescent" : "";
     return {Status::failed,
-            fmt::format("the binary takes the {} of the model's counterexample, and {} more until "
-                        "the cluster is quiescent, without recovering",
-                        events, actions.size() - run.actions.size())};
+            fmt::format("the binary takes the {} of the model's counterexample, and {} more{}, "
+                        "without recovering",
+                        events, more, end)};
   }
   if (result.status == replay::ReplayStatus::inconclusive) {
     return {Status::inconclusive,
@@ -93,8 +95,9 @@ Finding make_model_finding(const scenario::Scenario& scenario, const CheckTarget
                      .signature = finding.signature.detail,
                      .entry = "the scenario expects a violation"};
   }
+  const char* driver = property.found_by == sim::SearchStage::exhaustive ? "exhaustive" : "bounded";
   finding.trace =
-      make_trace(find_run_target(target, checked, index), "exhaustive", *checked.timelines[index]);
+      make_trace(find_run_target(target, checked, index), driver, *checked.timelines[index]);
   finding.trace.property = property.name;
   return finding;
 }

@@ -37,8 +37,7 @@ class MergeDetector {
 
   std::vector<Node>& nodes_;
   sim::Duration handshake_timeout_;
-  std::map<std::string, unsigned>
-      met_groups_;  // by node; equal only for nodes that have really met
+  std::map<std::string, unsigned> met_groups_;  // by node; equal only if they have really met
   std::set<std::string> nodes_with_new_id_;
   std::multimap<std::string, std::vector<std::string>> open_requests_;  // their nodes, by `id`
   sim::Instant last_accepted_request_ = {};

@@ -41,3 +41,10 @@ def test_setting_cannot_add_directives(slotlab, write_file, transcript, server):
     transcript["config"] = {"enable-debug-command": "yes\nloadmodule module.so"}
     path = write_file(json.dumps(transcript), "t.json")
     slotlab.expect_error("must be one line", "compare", path, *server)
+
+
+def test_longer_port_is_not_the_address_of_a_node(slotlab, write_file, transcript):
+    reply = {"type": "bulk", "value": "127.0.0.1:70010 %A"}
+    command = ["PING", "127.0.0.1:70010 127.0.0.1:7001"]
+    transcript["steps"].insert(0, {"at": "A", "cmd": command, "reply": reply})
+    slotlab.expect(0, "SAME", "compare", write_file(json.dumps(transcript), "t.json"))

@@ -12,6 +12,14 @@ namespace {
 
 constexpr std::string_view kIp = "127.0.0.1";
 
+// Like replace_all(), but does not take the port 7001 for the start of 70010.
+void replace_address(std::string& text, const std::string& address, const std::string& name) {
+  for (std::size_t at = text.find(address); at != text.npos; at = text.find(address, at + 1)) {
+    const char next = text[at + address.size()];
+    if (next < '0' || next > '9') text.replace(at, address.size(), name);
+  }
+}
+
 }  // namespace
 
 void NameMap::add(const std::string& name, const std::string& id, std::uint16_t port) {
@@ -57,8 +65,8 @@ std::string NameMap::normalize(std::string text) const {
   for (const Node& node : nodes_) {
     const std::string address = fmt::format("{}:{}", kIp, node.port);
     // CLUSTER NODES appends the bus port, which is the client port plus 10000.
-    replace_all(text, fmt::format("{}@{}", address, node.port + 10000), "%" + node.name);
-    replace_all(text, address, "%" + node.name);
+    replace_address(text, fmt::format("{}@{}", address, node.port + 10000), "%" + node.name);
+    replace_address(text, address, "%" + node.name);
   }
   return text;
 }

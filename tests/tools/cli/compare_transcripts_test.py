@@ -48,3 +48,8 @@ def test_longer_port_is_not_the_address_of_a_node(slotlab, write_file, transcrip
     command = ["PING", "127.0.0.1:70010 127.0.0.1:7001"]
     transcript["steps"].insert(0, {"at": "A", "cmd": command, "reply": reply})
     slotlab.expect(0, "SAME", "compare", write_file(json.dumps(transcript), "t.json"))
+
+
+def test_setting_beyond_the_range_of_the_model_is_an_error(slotlab, write_file, transcript):
+    transcript["config"] = {"cluster-replica-validity-factor": "1001"}
+    slotlab.expect_error("'0' to '1000'", "compare", write_file(json.dumps(transcript), "t.json"))

@@ -51,27 +51,24 @@ void parse_config(const Value& value, Transcript& transcript) {
   if (const auto migrates = settings.find("cluster-allow-replica-migration")) {
     servers.allow_replica_migration = migrates->choice(yes_or_no) == 1;
   }
-  const auto number = [&](const char* name, std::uint32_t min_value, std::uint32_t& destination) {
+  const auto find_number = [&](const char* name, std::uint32_t min,
+                               std::uint32_t max = 3'600'000) -> std::optional<std::uint32_t> {
     const auto setting = settings.find(name);
-    if (!setting) return;
-    const auto parsed = read_number<std::uint32_t>(setting->text());
-    if (!parsed || *parsed < min_value || *parsed > 3'600'000) {
-      setting->expected(fmt::format("'{}' to '3600000'", min_value));
-    }
-    destination = *parsed;
+    if (!setting) return std::nullopt;
+    const auto number = read_number<std::uint32_t>(setting->text());
+    if (!number || *number < min || *number > max)
+      setting->expected(fmt::format("'{}' to '{}'", min, max));
+    return number;
   };
-  number("cluster-node-timeout", 100, servers.node_timeout_ms);
-  number("cluster-slot-migration-write-pause-timeout", 1, servers.write_pause_timeout_ms);
-  // The model has one timeout for the pause of writes. It is twice Valkey's manual failover timeout
-  // if that option is given, and otherwise Redis's option above.
-  std::uint32_t failover_ms = servers.write_pause_timeout_ms / 2, repl_timeout_s = 60;
-  number("cluster-manual-failover-timeout", 1, failover_ms);
-  number("repl-timeout", 1, repl_timeout_s);
-  std::uint32_t validity_factor = 0;  // a scenario allows at most 1000
-  number("cluster-replica-validity-factor", 0, validity_factor);
-  servers.replica_validity_factor = static_cast<std::uint16_t>(std::min(validity_factor, 1000u));
-  servers.write_pause_timeout_ms = 2 * failover_ms;
-  servers.replication_timeout_ms = 1000 * repl_timeout_s;
+  if (const auto ms = find_number("cluster-node-timeout", 100)) servers.node_timeout_ms = *ms;
+  // The model has one timeout for the pause of writes, which Redis and Valkey set differently.
+  if (const auto redis_ms = find_number("cluster-slot-migration-write-pause-timeout", 1))
+    servers.write_pause_timeout_ms = *redis_ms;
+  if (const auto valkey_ms = find_number("cluster-manual-failover-timeout", 1))
+    servers.write_pause_timeout_ms = 2 * *valkey_ms;
+  servers.replication_timeout_ms = 1000 * find_number("repl-timeout", 1).value_or(60);
+  if (const auto factor = find_number("cluster-replica-validity-factor", 0, 1000))
+    servers.replica_validity_factor = static_cast<std::uint16_t>(*factor);
 }
 
 bool is_node_name(const std::string& text) {

@@ -53,3 +53,8 @@ def test_longer_port_is_not_the_address_of_a_node(slotlab, write_file, transcrip
 def test_setting_beyond_the_range_of_the_model_is_an_error(slotlab, write_file, transcript):
     transcript["config"] = {"cluster-replica-validity-factor": "1001"}
     slotlab.expect_error("'0' to '1000'", "compare", write_file(json.dumps(transcript), "t.json"))
+
+
+def test_unknown_wait_for_a_task_is_an_error(slotlab, write_file, transcript):
+    transcript["steps"].insert(0, {"wait": "#T1 at A was canceled", "timeout_s": 1})
+    slotlab.expect_error("was retried", "compare", write_file(json.dumps(transcript), "t.json"))

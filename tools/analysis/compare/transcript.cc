@@ -381,7 +381,7 @@ std::optional<Condition> parse_condition(const std::string& text) {
   if (matches("_ is replica of _")) return make_condition(Kind::is_replica_of, tokens[4]);
   if (matches("_ sees _ fail")) return make_condition(Kind::sees_fail, tokens[2]);
   if (matches("_ sees _ ok")) return make_condition(Kind::sees_ok, tokens[2]);
-  if (matches("_ at _ is _") || matches("_ at _ was _")) {
+  if (matches("_ at _ is _") || matches("_ at _ was retried")) {
     const Kind kind = tokens[3] == "is" ? Kind::task_is : Kind::task_retried;
     return Condition{.kind = kind, .node = tokens[2], .other = tokens[4], .task = tokens[0]};
   }

@@ -58,3 +58,11 @@ def test_setting_beyond_the_range_of_the_model_is_an_error(slotlab, write_file, 
 def test_unknown_wait_for_a_task_is_an_error(slotlab, write_file, transcript):
     transcript["steps"].insert(0, {"wait": "#T1 at A was canceled", "timeout_s": 1})
     slotlab.expect_error("was retried", "compare", write_file(json.dumps(transcript), "t.json"))
+
+
+def test_order_of_the_keys_of_a_fault_does_not_matter(slotlab, write_file):
+    path = ROOT / "tests/data/transcripts/redis-8.6.2/asm-write-pause.json"
+    transcript = json.loads(path.read_text())
+    step = next(step for step in transcript["steps"] if "when" in step)
+    step["pause"] = step.pop("pause")
+    slotlab.expect(0, "SAME", "compare", write_file(json.dumps(transcript), "t.json"))

@@ -257,22 +257,20 @@ ViewStep parse_view_step(const Transcript& transcript, const Value& value) {
 Step::Action parse_fault(const Transcript& transcript, const Value& value) {
   const std::vector<std::string> faults = {"kill", "restart", "pause", "resume"};
   const MapReader keys = value.open_map();  // accepts any key
-  const bool known =
-      std::ranges::any_of(faults, [&](const auto& f) { return keys.find(f).has_value(); });
-  if (!known) value.map({"cmd", "wait", "look", "kill", "restart", "pause", "resume"});  // throws
+  const auto keyword =
+      std::ranges::find_if(faults, [&](const auto& each) { return keys.find(each).has_value(); });
+  if (keyword == faults.end())  // The error lists the most common kinds of step.
+    value.map({"cmd", "wait", "look", "kill", "restart", "pause", "resume"});
   const MapReader map = value.map({"kill", "restart", "pause", "resume", "when"});
   const auto when = map.find("when");
-  if (map.size() != (when ? 2u : 1u) || map.key(0).text == "when") {
-    value.expected("exactly one fault per step");
-  }
-  const std::string& key = map.key(0).text;
-  sim::Fault fault = parse_recorded_fault(key);
-  fault.actor = parse_node_name(transcript, map.item(0));
+  if (map.size() != (when ? 2u : 1u)) value.expected("exactly one fault per step");
+  sim::Fault fault = parse_recorded_fault(*keyword);
+  fault.actor = parse_node_name(transcript, map.require(*keyword));
   if (!when) return fault;
   const std::string text = when->text();
   const auto tokens = split_whitespace(text);
   if (tokens.size() != 4 || tokens[1] != "has" || tokens[2] != "sent" ||
-      tokens[3] != "STREAM-EOF" || key != "pause") {
+      tokens[3] != "STREAM-EOF" || *keyword != "pause") {
     when->expected("'A has sent STREAM-EOF' in a 'pause' step");
   }
   const HandoffStep step{.source = std::string(tokens[0]), .fault = fault};

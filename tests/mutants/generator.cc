@@ -359,7 +359,7 @@ class Generator {
     const replay::Difference& found = result.difference;
     fmt::print(stderr,
                "rejected: {}{} {}: {:.90} in the model, {:.90} on the server\n  at {} of {}\n",
-               result.reason, found.node, found.field, found.model, found.server,
+               result.reason, found.node, found.field.name, found.model, found.server,
                result.label.text(), format_script(script.events));
     return result.event;
   }

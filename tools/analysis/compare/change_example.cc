@@ -1,110 +1,82 @@
-// Prepares each change for the report, after all runs are compared. It gets a name, such as
-// "cluster-setslot/nodes-conf@CHECKSUM", and a short example run with the servers' log lines.
+// Implements describe_changes() of change_finder.h, which prepares the changes for the report.
+// An Occurrence is a mismatch with its run. A symptom is a mismatch without nodes and numbers.
+// The kinds of field are ordered from cause to effect: a reply comes before nodes.conf.
 #include <algorithm>
-#include <functional>
 #include <ranges>
-#include <set>
-#include <tuple>
 
+#include "sim/os/pinned_workers.h"
 #include "tools/analysis/compare/change_finder.h"
-#include "tools/analysis/compare/suite.h"
+#include "tools/analysis/compare/replayed_run.h"
 
 namespace slotlab::compare {
-
-void ChangeFinder::describe_changes() {
-  // How many shorter runs shrinking may execute for the first, second and third change.
-  constexpr std::size_t kShrinkBudgets[] = {200, 40, 40};
-  ClusterCache cache;
-  for (ChangeGroup& group : groups_) select_example(group, cache);
-  for (ChangeGroup& group : groups_) name_change(group, cache);
-  // Unaccepted changes come first. Of those, crashes and known rules are the easiest to understand.
-  std::ranges::stable_sort(groups_, {}, [](const ChangeGroup& group) {
-    const Change& change = group.change;
-    const Mismatch& mismatch = group.example.mismatch;
-    return std::tuple(change.is_accepted, mismatch.subject() != "crash", change.runs == 0,
-                      change.has_other_checksum, !change.rule, mismatch.event == 0,
-                      mismatch.rank());
-  });
-  for (std::size_t i = 0; i < groups_.size(); ++i) {
-    ChangeGroup& group = groups_[i];
-    if (!group.example.run) continue;  // Only the measurement of a rule shows this change.
-    // A recording has no results for a shorter run.
-    if (i < std::size(kShrinkBudgets) && !group.change.is_accepted && !result_.has_recordings()) {
-      context_.on_progress("shrinking " + group.example.run->name);
-      group.example = shrink_example(group.example, kShrinkBudgets[i], cache);
-    }
-    describe_example(group, cache);
-    if (i == 0 && options_.on_stop && result_.new_side.binary) debug_example(group.example, cache);
-  }
-}
+namespace {
 
 // A mismatch before the first event comes from the commands that prepare the run. Another run may
 // show the change more directly, for instance in the reply to such a command.
-void ChangeFinder::select_example(ChangeGroup& group, ClusterCache& cache) const {
-  if (group.example.mismatch.event > 0) return;
-  for (const Occurrence& each : group.primaries()) {  // A lower rank is closer to the cause.
-    if (each.mismatch.rank() >= group.example.mismatch.rank() || !is_repeatable(each, cache))
-      continue;
-    group.example = each;
-    if (!group.change.rule) group.change.kind = each.mismatch.name();
+void select_direct_example(ChangeGroup& group, const SideRunner& runner, ClusterCache& cache) {
+  Change& change = group.change;
+  if (change.example.mismatch.event > 0) return;
+  for (const Occurrence& each : group.primaries()) {
+    const bool is_more_direct = each.mismatch.field.kind < change.example.mismatch.field.kind;
+    if (!is_more_direct || !runner.is_repeatable(*each.run, each.mismatch, cache)) continue;
+    change.example = each;
+    if (!change.rule) change.kind = each.mismatch.name();
   }
 }
 
-// Names the change "KIND@CHECKSUM", or only by its rule unless a run on two binaries shows it. If
-// the user has accepted KIND with a checksum that no change has now, a mismatch that this checksum
-// does not cover becomes the example.
-void ChangeFinder::name_change(ChangeGroup& group, ClusterCache& cache) const {
+// Returns the name for --accept. A known version rule needs no checksum, except between two
+// binaries, where its mismatches may include those of another patch.
+std::string make_change_name(const ChangeGroup& group, const Comparison& sides) {
+  const Change& change = group.change;
+  const bool needs_checksum = !change.rule || (sides.has_two_binaries() && change.runs > 0);
+  return needs_checksum ? change.kind + "@" + group.checksum.format() : change.kind;
+}
+
+// If the user has accepted "KIND@CHECKSUM" and the change has grown since, shows what is new. A
+// checksum includes a Bloom filter of its mismatches for this purpose.
+void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& current_checksums,
+                               const SideRunner& runner, ClusterCache& cache) {
   Change& change = group.change;
-  const std::string prefix = change.kind + "@";
-  const bool is_defined_by_rule = change.rule && (result_.count_binaries() < 2 || change.runs == 0);
-  if (!is_defined_by_rule) change.name = prefix + group.format_checksum();
-  change.is_accepted = options_.accepted.contains(change.name);
-  if (change.is_accepted) return;
-  for (const std::string& accepted : options_.accepted) {
-    const bool names_current_change = std::ranges::any_of(groups_, [&](const ChangeGroup& other) {
-      return accepted == prefix + other.format_checksum();
-    });
-    if (names_current_change || !accepted.starts_with(prefix)) continue;
+  for (const std::string& accepted : runner.options().accepted) {
+    if (!accepted.starts_with(change.kind + "@")) continue;
+    const std::string checksum = accepted.substr(change.kind.size() + 1);
+    if (current_checksums.contains(checksum)) continue;  // It accepts another change of this kind.
     change.has_other_checksum = true;
-    for (const Occurrence& addition : group.list_additions(accepted.substr(prefix.size()))) {
-      if (!is_repeatable(addition, cache)) continue;
-      group.example = addition;
-      change.rule.reset();  // it explains only what was accepted
+    for (const Occurrence& addition : group.checksum.list_additions(checksum)) {
+      if (!runner.is_repeatable(*addition.run, addition.mismatch, cache)) continue;
+      change.example = addition;
+      change.rule.reset();  // It explains only what was accepted.
       return;
     }
   }
 }
 
-// After an interrupt, it is unknown whether a change is one of the accepted ones.
-std::vector<Change> ChangeFinder::list_changes() const {
-  std::vector<Change> changes;
-  if (result_.is_interrupted && !options_.accepted.empty()) return changes;
-  for (const ChangeGroup& group : groups_) {
-    Change& change = changes.emplace_back(group.change);
-    change.mismatch = group.example.mismatch;
-    if (group.example.run) change.run = group.example.run->name;
-  }
-  return changes;
+// Each condition moves a change towards the end of the report, as less urgent or harder to read.
+auto make_report_order(const ChangeGroup& group) {
+  const Change& change = group.change;
+  const Mismatch& mismatch = change.example.mismatch;
+  const bool lacks_example = change.runs == 0, lacks_events = mismatch.event == 0;
+  return std::tuple(change.is_accepted, !mismatch.is_crash(), lacks_example,
+                    change.has_other_checksum, !change.rule, lacks_events, mismatch.field.kind);
 }
 
 // Returns a shorter run with the same symptom. `budget` limits the runs that binaries execute.
-Occurrence ChangeFinder::shrink_example(const Occurrence& example, std::size_t budget,
-                                        ClusterCache& cache) const {
+Occurrence shrink_example(const Occurrence& example, std::size_t budget, const SideRunner& runner,
+                          ClusterCache& cache) {
+  runner.show_progress("shrinking " + example.run->name);
   const Mismatch& original = example.mismatch;
   std::optional<Mismatch> shown;  // by the last candidate that was accepted
   const auto try_candidate = [&](const TestRun& candidate) {
     if (budget == 0) return false;
-    if (result_.count_binaries() > 0) --budget;
-    const RunComparison result =
-        runner_.execute(candidate, options_.seed, SIZE_MAX, cache).compare();
+    if (runner.comparison().count_binaries() > 0) --budget;
+    const RunComparison result = runner.compare(candidate, runner.options().seed, cache);
     const auto same = std::ranges::find_if(result.mismatches, [&](const Mismatch& each) {
       return each.name() == original.name() && each.field == original.field &&
              each.symptom() == original.symptom();
     });
     if (same == result.mismatches.end()) return false;
     // Without one of its waits, a timed run may show a race instead of the change.
-    Repetitions repetitions;
-    if (candidate.is_timed() && !is_repeatable(candidate, *same, repetitions, cache)) return false;
+    if (candidate.is_timed() && !runner.is_repeatable(candidate, *same, cache)) return false;
     shown = *same;
     return true;
   };
@@ -112,51 +84,92 @@ Occurrence ChangeFinder::shrink_example(const Occurrence& example, std::size_t b
   return shown ? Occurrence{shrunk, *shown} : example;
 }
 
-void ChangeFinder::describe_example(ChangeGroup& group, ClusterCache& cache) const {
-  Change& change = group.change;
-  const auto& [run, mismatch] = group.example;
-  const auto [old_record, new_record] = runner_.execute(*run, options_.seed, mismatch.event, cache);
-  const std::vector<RecordedEvent>& events = select_longer_events(old_record, new_record);
+// Executes the example again, up to its mismatch.
+ExampleDetails collect_details(const Occurrence& example, const SideRunner& runner,
+                               ClusterCache& cache) {
+  const auto& [run, mismatch] = example;
+  const auto [old_record, new_record] =
+      runner.execute(*run, runner.options().seed, mismatch.event, cache);
+  ExampleDetails details{.old_log = list_own_log_lines(mismatch, old_record, new_record),
+                         .new_log = list_own_log_lines(mismatch, new_record, old_record)};
+  const auto& events =
+      std::ranges::max(new_record.events, old_record.events, {}, std::ranges::size);
   for (std::size_t i = 0; i < std::min(mismatch.event, events.size()); ++i) {
-    change.events[i + 1] = events[i].text;
+    details.events[i + 1] = events[i].text;
   }
-  for (const std::size_t idle : run->list_idle_events()) {  // commands that change no node
-    if (idle != mismatch.event) change.events.erase(idle);
+  const auto* replayed = dynamic_cast<const ReplayedRun*>(run.get());
+  if (replayed == nullptr) return details;
+  details.trace = replayed->format_trace();
+  for (const std::size_t idle : replayed->list_idle_events()) {  // commands that change no node
+    if (idle != mismatch.event) details.events.erase(idle);
   }
   for (const replay::Intervention& each : new_record.interventions) {  // added by the replay
     // A CONFIG SET only fires a timer that an event already names, so it matters only at the end.
     const bool is_at_mismatch = each.event == mismatch.event && each.node == mismatch.node;
     if (each.is_setting && !is_at_mismatch) continue;
-    if (each.event <= mismatch.event) change.interventions.push_back(each);
+    if (each.event <= mismatch.event) details.interventions.push_back(each);
   }
-  // Lists each other symptom once, last first: the last primary mismatches come from timed runs,
-  // and are the most likely to have another cause than the example.
-  std::set<std::string> symptoms = {mismatch.symptom()};
+  return details;
+}
+
+// Lists each symptom once: in the example, as a variant (another primary mismatch) or as an effect.
+void list_other_symptoms(ChangeGroup& group) {
+  Change& change = group.change;
+  std::set<std::string> listed = {change.example.mismatch.symptom()};
+  // The last ones come from timed runs, and are the most likely to have a cause of their own.
   for (const Occurrence& each : group.primaries() | std::views::reverse) {
-    const bool is_new = symptoms.insert(each.mismatch.symptom()).second;
-    if (is_new) change.variants.emplace_back(each.run->name, each.mismatch);
+    if (listed.insert(each.mismatch.symptom()).second) change.variants.push_back(each);
   }
-  std::ranges::stable_sort(change.effects, {}, [](const auto& effect) {
-    return std::pair(effect.second.subject() != "keys", effect.second.rank());  // keys first
-  });
-  // An effect that is already listed as the example or a variant is not repeated.
   std::erase_if(change.effects,
-                [&](const auto& effect) { return symptoms.contains(effect.second.symptom()); });
-  change.cluster = describe_cluster(*run);
-  change.old_log = list_own_log_lines(mismatch, old_record, new_record);
-  change.new_log = list_own_log_lines(mismatch, new_record, old_record);
-  change.trace = run->format_trace();
+                [&](const Occurrence& each) { return listed.contains(each.mismatch.symptom()); });
+  std::ranges::stable_sort(change.effects, {}, [](const Occurrence& each) {
+    return std::pair(!each.mismatch.is_about_keys(), each.mismatch.field.kind);  // keys first
+  });
 }
 
 // For a debugger: executes the example on the new binary, and stops before the event that differs.
-void ChangeFinder::debug_example(const Occurrence& example, ClusterCache& cache) const {
-  const std::size_t event = std::max<std::size_t>(example.mismatch.event, 1);
-  const Execution execution{.seed = options_.seed,
-                            .pairing = result_.pairing(),
-                            .last_event = event,
-                            .interrupt = options_.interrupt,
-                            .on_stop = std::bind_front(options_.on_stop, event)};
-  example.run->execute(*result_.new_side.binary, execution, cache);
+void debug_example(const Occurrence& example, const SideRunner& runner, ClusterCache& cache) {
+  const CompareOptions& options = runner.options();
+  const std::size_t event = std::max<std::size_t>(example.mismatch.event, 1);  // 0 is the start
+  const RunOptions execution{.seed = options.seed,
+                             .pairing = runner.comparison().pairing(),
+                             .last_event = event,
+                             .interrupt = options.interrupt,
+                             .on_stop = std::bind_front(options.on_stop, event)};
+  example.run->execute(*options.new_side.binary, execution, cache);
+}
+
+}  // namespace
+
+void describe_changes(std::deque<ChangeGroup>& groups, const SideRunner& runner) {
+  // How many shorter runs shrinking may execute for the first, second and third change.
+  constexpr std::size_t kShrinkBudgets[] = {200, 40, 40};
+  const CompareOptions& options = runner.options();
+  std::set<std::string> checksums;
+  for (const ChangeGroup& group : groups) checksums.insert(group.checksum.format());
+  os::run_pinned_workers(1, [&](unsigned) {  // Simulated servers are much faster on one core.
+    ClusterCache cache;
+    for (ChangeGroup& group : groups) {
+      select_direct_example(group, runner, cache);
+      group.change.name = make_change_name(group, runner.comparison());
+      group.change.is_accepted = options.accepted.contains(group.change.name);
+      if (!group.change.is_accepted) select_unaccepted_example(group, checksums, runner, cache);
+    }
+    std::ranges::stable_sort(groups, {}, make_report_order);
+    for (std::size_t i = 0; i < groups.size(); ++i) {
+      Change& change = groups[i].change;
+      if (change.runs == 0) continue;
+      // A recording has no results for a shorter run.
+      const bool can_shrink =
+          i < std::size(kShrinkBudgets) && !runner.comparison().has_recordings();
+      if (can_shrink && !change.is_accepted)
+        change.example = shrink_example(change.example, kShrinkBudgets[i], runner, cache);
+      change.details = collect_details(change.example, runner, cache);
+      list_other_symptoms(groups[i]);
+      if (i == 0 && options.on_stop && options.new_side.binary)
+        debug_example(change.example, runner, cache);
+    }
+  });
 }
 
 }  // namespace slotlab::compare

@@ -1,10 +1,6 @@
-// The mismatches that one change between two server versions has caused, and their checksum.
-// A mismatch is one value in which the versions differ in one run. It is recognized in others by
-//   subject()  the kind of value               "open-slot"
-//   name()     the kind of event, and subject  "cluster-setslot/open-slot"
-//   symptom()  how the value differs           "state of slot: importing from > none"
-// It is "derived" if the value only presents other state, as CLUSTER SHARDS does. A replayed run
-// inspects the nodes after every event; in a timed run, they act on their own between inspections.
+// Collects the mismatches that one change of a server has caused in all runs. A mismatch is a value
+// in which the old and the new server differ; an Occurrence is a mismatch with its run. Its symptom
+// omits nodes and numbers, so that it recurs in other runs: "state of slot: importing from > none".
 #pragma once
 
 #include <cstdint>
@@ -19,9 +15,20 @@
 
 namespace slotlab::compare {
 
-struct Occurrence {
-  TestRunPtr run;
-  Mismatch mismatch;
+// Identifies a change in `--accept KIND@CHECKSUM`. The first 8 hexadecimal digits are a hash of all
+// mismatches, so any further mismatch is not accepted. The other 16 are a Bloom filter of their
+// symptoms, with which a later comparison can show the user a mismatch that is new.
+class ChangeChecksum {
+ public:
+  void add_to_hash(const Occurrence& occurrence);
+  void add_to_filter(const Occurrence& occurrence);
+  std::string format() const;
+  // Returns the mismatches that are in this filter, but not in that of an earlier checksum.
+  std::vector<Occurrence> list_additions(std::string_view checksum) const;
+
+ private:
+  std::uint32_t hash_ = 0;                 // a sum, so the order of the mismatches does not matter
+  std::map<unsigned, Occurrence> filter_;  // for each bit that is set, its earliest mismatch
 };
 
 class ChangeGroup {
@@ -33,31 +40,29 @@ class ChangeGroup {
     later_effect,
   };
 
+  explicit ChangeGroup(const std::string& kind) : change{.kind = kind, .name = kind} {}
+
+  // Updates `checksum`, and the run count and effects of `change`. The first one is its example.
   void add(const Occurrence& occurrence, Origin origin);
-  // Whether a primary mismatch probably shows this change. It is the first of `mismatches`, which
-  // continue to the end of `run`.
-  bool resembles(const TestRun& run, std::span<const Mismatch> mismatches) const;
-  // Whether this change can have acted before `mismatch`, while `run` did not inspect the nodes.
-  bool can_precede(const TestRun& run, const Mismatch& mismatch) const;
-  // Returns one primary mismatch for each Mismatch::name() and Mismatch::symptom().
+  // Returns the primary mismatches, without those that only repeat another.
   const std::vector<Occurrence>& primaries() const { return primaries_; }
 
-  // Returns 24 hexadecimal digits. The first 8 are a hash of all mismatches. The others are a Bloom
-  // filter of their names and symptoms, from which list_additions() tells which ones are new.
-  std::string format_checksum() const;
-  // Returns mismatches that the change with the given checksum did not have. It can miss some.
-  std::vector<Occurrence> list_additions(std::string_view checksum) const;
+  // Three signs that a new primary mismatch belongs to this change, from the strongest to the
+  // weakest. `later` are the mismatches that follow it in `run`.
+  bool has_similar_mismatch(const Mismatch& primary) const;
+  bool shares_symptom(const TestRun& run, const Mismatch& primary,
+                      std::span<const Mismatch> later) const;
+  bool may_have_caused_unobserved(const TestRun& run, const Mismatch& primary) const;
 
-  Change change;
-  Occurrence example;  // its run is null if no run shows the change
+  Change change;  // what is reported
+  ChangeChecksum checksum;
 
  private:
   std::vector<Occurrence> primaries_;
   std::set<std::string> runs_;
-  std::set<std::string> first_symptoms_, all_symptoms_;  // without and with the later events
-  std::uint32_t hash_ = 0;                 // a sum, so the order of the mismatches does not matter
-  std::map<unsigned, Occurrence> filter_;  // for each bit that is set, its earliest mismatch
-  std::pair<std::string, std::size_t> last_filtered_;  // the run and event of the latest addition
+  std::set<std::string> all_symptoms_;
+  std::set<std::string> immediate_symptoms_;  // without those of later effects
+  std::set<std::pair<std::string, std::size_t>> events_in_filter_;  // (run, event)
 };
 
 }  // namespace slotlab::compare

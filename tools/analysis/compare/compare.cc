@@ -15,7 +15,6 @@
 #include "sim/base/assert.h"
 #include "sim/base/printable.h"
 #include "sim/os/clock.h"
-#include "sim/os/pinned_workers.h"
 #include "tools/analysis/compare/change_finder.h"
 #include "tools/analysis/compare/side_runner.h"
 #include "tools/analysis/compare/suite.h"
@@ -37,8 +36,8 @@ std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
                                             std::span<const RunComparison> results) {
   std::set<std::string> equal_runs;
   for (std::size_t i = 0; i < probes.size(); ++i) {
-    if (results[i].mismatches.empty() && results[i].lost.empty() && results[i].shared_crash.empty())
-      equal_runs.insert(probes[i]->name);
+    const bool is_complete = results[i].why_incomplete.empty() && results[i].shared_crash.empty();
+    if (is_complete && results[i].mismatches.empty()) equal_runs.insert(probes[i]->name);
   }
   std::set<protocol::Rule> rules;
   for (const replay::Probe& probe : replay::list_probes()) {
@@ -48,8 +47,8 @@ std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
 }
 
 Status decide_status(const Comparison& result, const CompareOptions& options) {
-  if (result.has_failed()) return Status::failed;
-  for (const auto& [run, reason] : result.lost) {
+  if (!std::ranges::all_of(result.changes, &Change::is_accepted)) return Status::failed;
+  for (const auto& [run, reason] : result.incomplete_runs) {
     if (!options.accepted.contains(run)) return Status::inconclusive;
   }
   const bool both_crash_at_start = result.events == 0 && !result.shared_crashes.empty();
@@ -84,9 +83,9 @@ class SideComparer {
                .only = options.only,
                .seed = options.seed,
                .walks = options.walks,
-               .has_only_binaries = result_.count_binaries() == 2},
+               .has_only_binaries = result_.has_two_binaries()},
         runner_(result_, options, context),
-        finder_(result_, runner_, options, context) {}
+        finder_(result_, runner_) {}
 
   Comparison run() {
     try {
@@ -95,11 +94,14 @@ class SideComparer {
       } else {
         compare_suite();
       }
-      os::run_pinned_workers(1, [&](unsigned) { finder_.describe_changes(); });
+      describe_changes(finder_.groups(), runner_);
     } catch (const os::Interrupted&) {
       result_.is_interrupted = true;
     }
-    result_.changes = finder_.list_changes();
+    // After an interrupt, it is unknown whether a change is one of the accepted ones.
+    if (!result_.is_interrupted || options_.accepted.empty()) {
+      for (const ChangeGroup& group : finder_.groups()) result_.changes.push_back(group.change);
+    }
     if (!result_.is_interrupted && result_.runs.empty()) {
       if (options_.only.empty()) throw InputError("there is nothing to compare");
       const std::string hint =
@@ -114,6 +116,8 @@ class SideComparer {
   }
 
  private:
+  bool is_binary_against_model() const { return result_.count_binaries() == 1; }
+
   void compare_recordings() {
     const Side& recorded = old_.is_recorded() ? old_ : new_;
     Side& other = old_.is_recorded() ? new_ : old_;
@@ -122,8 +126,16 @@ class SideComparer {
     compare_runs(make_recorded_runs(suite_, recorded.recordings));
   }
 
+  // The runs are generated from the model, in the dialect `suite_.dialect`.
   void compare_suite() {
-    suite_.dialect = determine_dialects();
+    if (is_binary_against_model()) {
+      Side& model = old_.binary ? new_ : old_;
+      set_dialects(/*server=*/old_.binary ? old_ : new_, model);
+      suite_.dialect = model.dialect;
+    } else {
+      if (result_.has_two_binaries()) measure_rules(old_);  // The new one follows after the probes.
+      suite_.dialect = old_.dialect;
+    }
     const std::vector<TestRunPtr> probes = make_probe_runs(suite_);
     const std::vector<TestRunPtr> directed = make_directed_runs(suite_);
     std::vector<TestRunPtr> replayed = probes;
@@ -141,6 +153,7 @@ class SideComparer {
     if (!finder_.should_stop()) compare_walks(replayed);
   }
 
+  // Prefers the walks that exercise behaviour which the `replayed` runs do not.
   void compare_walks(const std::vector<TestRunPtr>& replayed) {
     context_.on_progress("selecting walks");
     const std::vector<std::uint64_t> seeds = select_walks(suite_, replayed);
@@ -165,15 +178,7 @@ class SideComparer {
     }
   }
 
-  // Returns the dialect of the model that generates the runs: that of the old side, unless only the
-  // new side is a model. Sets the dialects of both sides, except that of a second binary.
-  std::string determine_dialects() {
-    if (result_.count_binaries() != 1) {
-      if (old_.binary) measure_rules(old_);
-      return old_.dialect;
-    }
-    Side& server = old_.binary ? old_ : new_;
-    Side& model = old_.binary ? new_ : old_;
+  void set_dialects(Side& server, Side& model) {
     // Measuring takes seconds. Walks against a given dialect do not need the measured rules.
     if (model.dialect.empty() || options_.only != "walk") {
       measure_rules(server);
@@ -181,7 +186,6 @@ class SideComparer {
       server.dialect = server.binary->dialect;
     }
     if (model.dialect.empty()) model.dialect = server.dialect;
-    return model.dialect;
   }
 
   void measure_rules(Side& side) {
@@ -202,39 +206,41 @@ class SideComparer {
 
   void evaluate_probes(std::span<const TestRunPtr> probes, std::span<const RunComparison> results) {
     const std::set<protocol::Rule> suspects = find_suspect_rules(probes, results);
-    if (result_.count_binaries() == 2) measure_new_binary(suspects);
+    if (result_.has_two_binaries()) measure_new_binary(suspects);
     finder_.find_changed_rules();
     finder_.attribute_runs(probes, results);
+    // The measured rules of the sides can differ although the probes had no mismatch.
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
-      report_unseen_rule(rule, /*has_equal_probe=*/!suspects.contains(rule));
+      if (!is_unreported(rule)) continue;
+      const replay::RuleEvidence evidence = find_evidence(new_, rule);
+      if (evidence == replay::RuleEvidence::measured && finder_.differs_in(rule)) {
+        // Between a binary and the model, all runs must have the dialect of the model.
+        if (!is_binary_against_model()) compare_probe_in_new_dialect(rule);
+        if (!finder_.is_reported(rule)) finder_.report_rule(rule);
+      } else if (evidence == replay::RuleEvidence::undecided) {
+        // The new binary fits the model neither with nor without the rule. If it has agreed with
+        // the old binary in the probe, no mismatch tells the user that.
+        const bool binaries_agree = result_.has_two_binaries() && !suspects.contains(rule);
+        if (binaries_agree) finder_.report_rule(rule).change.is_undecided = true;
+      }
     }
   }
 
-  // Adds a change if the sides' measurements of a rule differ, but no compared run has shown it.
-  void report_unseen_rule(protocol::Rule rule, bool has_equal_probe) {
-    using enum replay::RuleEvidence;
-    const std::string new_probe = make_probe_name(rule) + kNewProbeSuffix;
-    const bool is_selected =
-        options_.only.empty() || options_.only == "probe" || options_.only == new_probe;
-    if (!is_selected || find_evidence(old_, rule) != measured || finder_.has_change(rule)) return;
+  // Whether the rule is selected and known for the old side, but no run has shown a change of it.
+  bool is_unreported(protocol::Rule rule) {
+    const std::string& only = options_.only;
+    const bool is_selected = only.empty() || only == "probe" || only == make_new_probe_name(rule);
+    const bool is_known = find_evidence(old_, rule) == replay::RuleEvidence::measured;
+    return is_selected && is_known && !finder_.is_reported(rule);
+  }
 
-    if (find_evidence(new_, rule) == undecided) {
-      // The new binary fits the model neither with nor without the rule. That is reported already
-      // if the old side is the model, or if the two binaries differed in the probe.
-      if (result_.count_binaries() == 2 && has_equal_probe)
-        finder_.add_unseen_rule(rule, /*is_undecided=*/true);
-      return;
-    }
-    if (find_evidence(new_, rule) != measured || !finder_.is_changed(rule)) return;
-    // A replay ignores heartbeats that the model does not send, so some rules show only in a run of
-    // the dialect that has them. Between a binary and a model, all runs have the model's dialect.
-    if (result_.count_binaries() != 1) {
-      const std::vector<TestRunPtr> runs =
-          make_probe_runs({.dialect = new_.dialect, .only = new_probe}, kNewProbeSuffix);
-      finder_.attribute_runs(runs, runner_.compare_batch(runs));
-    }
-    if (!finder_.has_change(rule)) finder_.add_unseen_rule(rule, /*is_undecided=*/false);
+  // Looks for an example in the run "probe/RULE/new". A replay ignores heartbeats that the model
+  // does not send, so some rules show only in a run that is generated from a dialect with the rule.
+  void compare_probe_in_new_dialect(protocol::Rule rule) {
+    const std::vector<TestRunPtr> runs = make_probe_runs(
+        {.dialect = new_.dialect, .only = make_new_probe_name(rule)}, make_new_probe_name);
+    finder_.attribute_runs(runs, runner_.compare_batch(runs));
   }
 
   const CompareOptions& options_;
@@ -253,10 +259,6 @@ std::size_t Comparison::count_runs() const {
   std::size_t count = 0;
   for (const auto& group : runs) count += group.second;
   return count;
-}
-
-bool Comparison::has_failed() const {
-  return std::ranges::count(changes, false, &Change::is_accepted) > 0;
 }
 
 Comparison compare_sides(const CompareOptions& options, const AnalysisContext& context) {

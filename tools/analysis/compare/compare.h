@@ -1,6 +1,7 @@
 // Compares the behaviour of two sides. A side is a server binary, a dialect of the model, or
 // recordings of real servers. The result does not depend on the number of threads or MPI ranks.
-// See docs/reference/compare.md.
+// A rule is a known behaviour that only some releases have, and a dialect is a set of rules. The
+// probe of a rule is a short run that tells whether a binary has it. See docs/reference/compare.md.
 #pragma once
 
 #include <atomic>
@@ -30,12 +31,12 @@ struct Side {
 
 struct CompareOptions {
   Side old_side, new_side;
-  std::set<std::string> accepted = {};  // names of intended changes and of incomplete runs
-  std::string only = {};                // `only`, `walks` and `seed`: see SuiteOptions
-  std::optional<std::size_t> walks = {};
-  std::uint64_t seed = 1;
-  bool stops_early = false;  // stop soon after the first change that is not accepted
-  unsigned threads = 1;      // ignored under MPI
+  std::set<std::string> accepted = {};    // names of intended changes and of incomplete runs
+  std::string only = {};                  // selects a run ("walk/17") or a group of runs ("walk")
+  std::optional<std::size_t> walks = {};  // the number of random walks; by default, two
+  std::uint64_t seed = 1;                 // of the first walk, and of latencies and timers
+  bool stops_early = false;               // stop soon after the first change that is not accepted
+  unsigned threads = 1;                   // ignored under MPI
   const std::atomic<bool>* interrupt = nullptr;
   // If set, the example run of the first change is executed again on the new binary, and this
   // function is called before the event that differs, so that a debugger can attach.
@@ -44,30 +45,38 @@ struct CompareOptions {
       on_stop = {};
 };
 
-// One difference in behaviour between the sides, with its effects. See change_finder.h.
+// A value that differs between the sides, and the run in which it does.
+struct Occurrence {
+  TestRunPtr run = {};
+  Mismatch mismatch = {};
+};
+
+// What a report shows about the run of an example.
+struct ExampleDetails {
+  std::map<std::size_t, std::string> events = {};  // by number, without commands that only read
+  std::vector<replay::Intervention> interventions = {};  // commands that the replay has added
+  std::vector<std::string> old_log = {}, new_log = {};   // lines that only this side has logged
+  std::string trace = {};                                // a trace file for `check`, or ""
+};
+
+// One difference in behaviour between the sides. It usually causes mismatches in many runs.
 struct Change {
-  std::string kind;  // the Mismatch::name() of its first mismatch, or the name of the rule
-  // "KIND@CHECKSUM", where the checksum covers all its mismatches. A rule has no checksum if a side
-  // is the model, because the rule then defines the change.
+  std::string kind;  // the name of `rule`, or else such as "cluster-setslot/nodes-conf"
+  // What the user accepts: "KIND@CHECKSUM". The checksum covers all mismatches, so that no other
+  // change of this kind is accepted with it. It is omitted if `rule` describes the change fully.
   std::string name = {};
-  std::optional<protocol::Rule> rule = {};
-  bool new_has_rule = false;  // true: the new side has gained `rule`; false: it has lost it
-  bool is_undecided = false;  // the new binary matches the model neither with nor without `rule`
   bool is_accepted = false;
   bool has_other_checksum = false;  // a change of this kind is accepted, but with other mismatches
-  std::size_t runs = 0;             // that show the change; 0 if only the probe of `rule` shows it
-  // The other ways in which it first shows, each with the name of a run.
-  std::vector<std::pair<std::string, Mismatch>> variants = {};
-  // One of each kind of mismatch that follows those. Accepting the change accepts them too.
-  std::vector<std::pair<std::string, Mismatch>> effects = {};
-  // The remaining members describe the example: the shortest of these runs, shrunk.
-  std::string run = {};
-  Mismatch mismatch = {};
-  std::vector<std::string> cluster = {};           // see describe_cluster()
-  std::map<std::size_t, std::string> events = {};  // by number, without commands that only read
-  std::vector<replay::Intervention> interventions = {};  // those that can affect the mismatch
-  std::vector<std::string> old_log = {}, new_log = {};
-  std::string trace = {};  // see TestRun::format_trace()
+
+  std::optional<protocol::Rule> rule = {};  // that explains the change
+  bool new_has_rule = false;  // true: the new side has gained `rule`; false: it has lost it
+  bool is_undecided = false;  // the new binary matches the model neither with nor without `rule`
+
+  std::size_t runs = 0;  // that show the change; if 0, only probing found it, and the rest is empty
+  Occurrence example = {};
+  ExampleDetails details = {};
+  std::vector<Occurrence> variants = {};  // other mismatches that the change causes directly
+  std::vector<Occurrence> effects = {};   // mismatches that follow from earlier ones in their runs
 };
 
 struct Comparison {
@@ -79,7 +88,7 @@ struct Comparison {
   std::size_t replies_and_views = 0;  // how many were compared in the runs in virtual time
   // By the name of a run: why it could not be compared to its end. Unless the run is accepted, the
   // comparison cannot pass.
-  std::map<std::string, std::string> lost = {};
+  std::map<std::string, std::string> incomplete_runs = {};
   std::map<std::string, std::string> shared_crashes = {};  // by run: how both sides have crashed
   std::size_t unstable_runs = 0;  // runs whose mismatch depends on the servers' random numbers
   bool is_interrupted = false;
@@ -87,12 +96,12 @@ struct Comparison {
 
   std::size_t count_runs() const;
   int count_binaries() const { return (old_side.binary ? 1 : 0) + (new_side.binary ? 1 : 0); }
+  bool has_two_binaries() const { return count_binaries() == 2; }
   bool has_recordings() const { return old_side.is_recorded() || new_side.is_recorded(); }
   Pairing pairing() const {
     if (has_recordings()) return Pairing::with_recording;
-    return count_binaries() == 2 ? Pairing::two_binaries : Pairing::with_model;
+    return has_two_binaries() ? Pairing::two_binaries : Pairing::with_model;
   }
-  bool has_failed() const;  // whether any change is not accepted
 };
 
 // REQUIRES: at most one side is recorded. A model side names a valid dialect. It may name none

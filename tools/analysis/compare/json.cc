@@ -56,7 +56,7 @@ std::string format_json_line(const Json& json) {
   std::string items;
   for (const auto& [key, item] : json.items()) {
     if (!items.empty()) items += ", ";
-    if (json.is_object()) items += Json(key).dump() + ": ";
+    if (json.is_object()) items += format_json_line(key) + ": ";
     items += format_json_line(item);
   }
   return json.is_array() ? "[" + items + "]" : "{" + items + "}";

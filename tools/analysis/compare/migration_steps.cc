@@ -1,10 +1,11 @@
 #include "tools/analysis/compare/migration_steps.h"
 
 #include <algorithm>
-#include <array>
+#include <map>
 #include <utility>
 
 #include "models/node/migration/jobs.h"
+#include "tools/cluster/server_inspection.h"
 
 namespace slotlab::compare {
 namespace {
@@ -12,33 +13,27 @@ namespace {
 constexpr sim::Duration kHandoffTimeout = sim::seconds(40);
 constexpr std::uint8_t kQueryConnection = 255;  // a transcript numbers its connections from 0
 
-// Returns a field of a map encoded as a flat array, or "" if the field is missing.
-std::string find_reply_field(const protocol::Reply& map, std::string_view name) {
-  for (std::size_t i = 0; i + 1 < map.items.size(); i += 2) {
-    if (map.items[i].text == name) return map.items[i + 1].text;
-  }
-  return {};
-}
+using cluster::find_map_value;
 
 }  // namespace
 
 Json MigrationSteps::make_jobs_json(const protocol::Reply& reply) {
   // The reply lists the newest job first, but placeholders are numbered from the oldest.
   for (auto job = reply.items.rbegin(); job != reply.items.rend(); ++job) {
-    names_.intern_job(find_reply_field(*job, "name"));  // assigns "#1", "#2" and so on
+    names_.intern_job(find_map_value(*job, "name").text);  // assigns "#1", "#2" and so on
   }
   Json jobs = Json::array();
   for (const protocol::Reply& job : reply.items) {
     Json& entry = jobs.emplace_back();
-    entry["job"] = names_.intern_job(find_reply_field(job, "name"));
-    entry["operation"] = find_reply_field(job, "operation");
-    entry["slots"] = find_reply_field(job, "slot_ranges");
-    const std::string source = find_reply_field(job, "source_node"),
-                      target = find_reply_field(job, "target_node");
+    entry["job"] = names_.intern_job(find_map_value(job, "name").text);
+    entry["operation"] = find_map_value(job, "operation").text;
+    entry["slots"] = find_map_value(job, "slot_ranges").text;
+    const std::string source = find_map_value(job, "source_node").text,
+                      target = find_map_value(job, "target_node").text;
     if (!source.empty()) entry["source"] = names_.find_name(source);
     if (!target.empty()) entry["target"] = names_.find_name(target);
-    entry["state"] = find_reply_field(job, "state");
-    entry["message"] = names_.normalize(find_reply_field(job, "message"));
+    entry["state"] = find_map_value(job, "state").text;
+    entry["message"] = names_.normalize(find_map_value(job, "message").text);
   }
   return jobs;
 }
@@ -57,8 +52,8 @@ Json MigrationSteps::query_tasks(const std::string& node) {
   if (cluster_.node(node).settings().migrations == node::AtomicMigration::by_target) {  // Redis 8
     const protocol::Reply reply = query(node, {"CLUSTER", "MIGRATION", "STATUS", "ALL"});
     for (const protocol::Reply& task : reply.items) {
-      tasks.emplace(names_.normalize(find_reply_field(task, "id")),
-                    find_reply_field(task, "operation") + " " + find_reply_field(task, "state"));
+      const auto text = [&](const char* name) { return find_map_value(task, name).text; };
+      tasks.emplace(names_.normalize(text("id")), text("operation") + " " + text("state"));
     }
   }
   return tasks;
@@ -83,13 +78,11 @@ bool MigrationSteps::is_satisfied(const Condition& condition) const {
 }
 
 void MigrationSteps::hold(const HoldStep& step) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kPoints = {
-      {{"handoff", "PREVENT-PAUSE"},
-       {"snapshot", "PREVENT-SNAPSHOT"},
-       {"trimming", "PREVENT-TRIM"}}};
-  for (const auto& [point, arg] : kPoints) {
+  const std::map<std::string, std::string> points = {
+      {"handoff", "PREVENT-PAUSE"}, {"snapshot", "PREVENT-SNAPSHOT"}, {"trimming", "PREVENT-TRIM"}};
+  for (const auto& [point, arg] : points) {
     if (!step.before.empty() && step.before != point) continue;
-    query(step.node, {"DEBUG", "SLOTMIGRATION", std::string(arg), step.before.empty() ? "0" : "1"});
+    query(step.node, {"DEBUG", "SLOTMIGRATION", arg, step.before.empty() ? "0" : "1"});
   }
 }
 

@@ -2,7 +2,6 @@
 // point or inspect its internal state, so they require model nodes.
 #pragma once
 
-#include <map>
 #include <string>
 
 #include "tools/analysis/compare/name_map.h"

@@ -15,48 +15,49 @@ namespace {
 
 using replay::Observation;
 
-struct SubjectRow {
-  std::string_view field_prefix, subject;
-  std::string_view query = {};
-  bool is_derived = false;
+struct KindTraits {
+  std::string subject = {}, query = {};  // see the functions of Mismatch with these names
+  std::string description = "behaves differently";
 };
 
-// The rows are in the order of Mismatch::rank(). The last one matches any field.
-constexpr SubjectRow kSubjects[] = {
-    {"process", "crash"},
-    {"child process", "crash"},
-    {"exit status", "exit"},
-    {"reply", "reply"},
-    {"role", "role", "CLUSTER NODES"},
-    {"master of", "role", "CLUSTER NODES"},
-    {"slots", "slots", "CLUSTER NODES"},
-    {"config epoch", "epoch", "CLUSTER NODES"},
-    {"current epoch", "epoch", "CLUSTER INFO"},
-    {"state of slot", "open-slot", "CLUSTER NODES"},
-    {"address of", "address", "CLUSTER NODES"},
-    {"port of", "address", "CLUSTER NODES"},
-    {"handshake", "handshake", "CLUSTER NODES"},
-    {"failure flag", "failure-flag", "CLUSTER NODES"},
-    {"nofailover", "nofailover", "CLUSTER NODES"},
-    {"failure reports", "failure-reports", "CLUSTER COUNT-FAILURE-REPORTS"},
-    {"cluster state", "cluster-state", "CLUSTER INFO"},
-    {"atomic migration", "atomic-migration", "CLUSTER GETSLOTMIGRATIONS or MIGRATION STATUS ALL"},
-    {"key", "keys", "KEYS *"},
-    {"packet", "packet"},
-    {"wait", "wait"},
-    {"INFO replication", "replication", "INFO replication"},
-    {"INFO stats", "replication", "INFO stats"},
-    {"CLUSTER LINKS", "cluster-links", "CLUSTER LINKS"},
-    {"nodes.conf:", "nodes-conf", "", true},
-    {"nodes.conf after", "fsync", "", true},
-    {"read ", "routing", "", true},
-    {"CLUSTER INFO", "cluster-info", "CLUSTER INFO", true},
-    {"CLUSTER SLOTS", "cluster-slots", "CLUSTER SLOTS", true},
-    {"CLUSTER SHARDS", "cluster-shards", "CLUSTER SHARDS", true},
-    {"", ""}};
+KindTraits find_traits(const replay::Field& field) {
+  using enum FieldKind;
+  static const std::map<FieldKind, KindTraits> kTraits = {
+      {crash, {"crash"}},
+      {exit_status, {"exit", "", "has another exit status"}},
+      {role, {"role", "CLUSTER NODES", "lists other nodes or roles"}},
+      {master, {"role", "CLUSTER NODES", "lists other nodes or roles"}},
+      {slots, {"slots", "CLUSTER NODES", "has another owner for a slot"}},
+      {config_epoch, {"epoch", "CLUSTER NODES", "has another epoch"}},
+      {current_epoch, {"epoch", "CLUSTER INFO", "has another epoch"}},
+      {open_slot, {"open-slot", "CLUSTER NODES", "has other migrating or importing slots"}},
+      {address, {"address", "CLUSTER NODES", "has another address for a node"}},
+      {port, {"address", "CLUSTER NODES", "has another address for a node"}},
+      {handshake, {"handshake", "CLUSTER NODES"}},
+      {failure_flag, {"failure-flag", "CLUSTER NODES", "has other failure flags"}},
+      {nofailover, {"nofailover", "CLUSTER NODES"}},
+      {failure_reports,
+       {"failure-reports", "CLUSTER COUNT-FAILURE-REPORTS", "counts other failure reports"}},
+      {cluster_state, {"cluster-state", "CLUSTER INFO", "is in another cluster state"}},
+      {atomic_migration, {"atomic-migration", "CLUSTER GETSLOTMIGRATIONS or MIGRATION STATUS ALL"}},
+      {keys, {"keys", "KEYS *", "has other keys, values or TTLs"}},
+      {packet, {"packet", "", "sends other packets on the cluster bus"}},
+      {info_replication, {"replication", "INFO replication", "has another replication state"}},
+      {info_stats, {"replication", "INFO stats", "has another replication state"}},
+      {cluster_links, {"cluster-links", "CLUSTER LINKS", "has other links on the cluster bus"}},
+      {nodes_conf, {"nodes-conf", "", "has saved something else in nodes.conf"}},
+      {synced_nodes_conf, {"fsync", "", "has synced something else to disk"}},
+      {cluster_info, {"cluster-info", "CLUSTER INFO", "replies differently to CLUSTER INFO"}},
+      {cluster_slots, {"cluster-slots", "CLUSTER SLOTS", "replies differently to CLUSTER SLOTS"}},
+      {cluster_shards,
+       {"cluster-shards", "CLUSTER SHARDS", "replies differently to CLUSTER SHARDS"}}};
+  if (kTraits.contains(field.kind)) return kTraits.at(field.kind);
+  if (field.kind == key_read) return {"keys", field.query, kTraits.at(keys).description};
+  return {to_lower(split(field.name, ' ').front())};  // The subject abbreviates the name.
+}
 
-// Returns the words of a text, without numbers and the names of nodes and keys. A rank, such as #1
-// in a log, counts as a word.
+// Returns the words of a text that do not vary between runs. That excludes numbers, nodes (A, B1),
+// their IDs and addresses (@A, %A), and keys ({b}x). A replica's rank in a log line (#1) is kept.
 std::vector<std::string> list_plain_words(std::string text) {
   std::ranges::replace_if(text, [](char c) { return std::strchr(",;=+-", c) != nullptr; }, ' ');
   std::vector<std::string> words;
@@ -74,7 +75,7 @@ std::string join_own_words(const std::string& text, const std::string& other) {
   return join_with_spaces(words);
 }
 
-// Returns the words of a text that are numbers, such as the TTL in "about 9000 s".
+// Returns the words of a text that are numbers, such as an epoch or a TTL.
 std::vector<std::int64_t> list_numbers(const std::string& text) {
   std::vector<std::int64_t> numbers;
   for (const std::string_view word : split_whitespace(text)) {
@@ -82,8 +83,6 @@ std::vector<std::int64_t> list_numbers(const std::string& text) {
   }
   return numbers;
 }
-
-bool is_crash_field(const std::string& field) { return field.ends_with("process"); }
 
 // Returns the error code with which a reply redirects the client, or "".
 std::string find_redirection(const std::string& reply) {
@@ -93,9 +92,11 @@ std::string find_redirection(const std::string& reply) {
   return {};
 }
 
-using FieldKey = std::pair<std::string, std::string>;  // a node and one of its fields
+using FieldKey = std::pair<std::string, replay::Field>;  // a node and one of its fields
 
-// Follows the values of one side from event to event.
+// Follows the values of one side from event to event. A state, such as an epoch, keeps its value
+// until it is observed again. An output (a reply or packet) lasts for one event. Only an output has
+// a `default_output`, which is its value on a side that has not recorded it.
 class RecordReader {
  public:
   explicit RecordReader(const Record& record) : unread_(record.observations) {}
@@ -107,7 +108,7 @@ class RecordReader {
       const Observation& each = unread_.front();
       const FieldKey key(each.node, each.field);
       changed[key] = &each;
-      if (each.default_output) {  // a reply or packet, which unlike a state lasts for one event
+      if (each.default_output) {
         outputs_[key].push_back(each.value);
       } else {
         states_[key] = each.value;
@@ -119,7 +120,7 @@ class RecordReader {
   std::string find_value(const Observation& observed) const {
     const FieldKey key(observed.node, observed.field);
     if (outputs_.contains(key)) return fmt::format("{}", fmt::join(outputs_.at(key), "; "));
-    if (observed.default_output) return *observed.default_output;  // a usual output is omitted
+    if (observed.default_output) return *observed.default_output;
     return states_.contains(key) ? states_.at(key) : "none";
   }
 
@@ -147,42 +148,43 @@ std::vector<Mismatch> compare_observations(const Record& old_record, const Recor
       if (values.old_value != values.new_value) mismatches.push_back(std::move(values));
     }
   }
-  std::ranges::stable_sort(mismatches, {},
-                           [](const Mismatch& each) { return std::pair(each.event, each.rank()); });
+  std::ranges::stable_sort(
+      mismatches, {}, [](const Mismatch& each) { return std::pair(each.event, each.field.kind); });
   return mismatches;
 }
 
-// Whether two records end alike. A crash may name a line number, and an impossible event a path.
-bool is_same_end(const Observation& a, const Observation& b) {
+bool is_same_end(const RunEnd& a, const RunEnd& b) {
   if (a.event != b.event || a.node != b.node || a.field != b.field) return false;
-  if (is_crash_field(a.field)) return list_plain_words(a.value) == list_plain_words(b.value);
-  return a.field == kImpossibleField || a.value == b.value;
+  // If neither side can execute an event, the reasons do not matter. They may name a binary's path.
+  if (a.field.kind == FieldKind::impossible_event) return true;
+  if (a.field.kind != FieldKind::crash) return a.value == b.value;
+  return list_plain_words(a.value) == list_plain_words(b.value);  // ignores source line numbers
 }
 
-// Returns the mismatch for two records that end differently. Its node and field come from the new
-// record's end, unless only the old record ends at `event` or the old server has crashed.
-// REQUIRES: at least one record has an end at `event`, and none has an earlier one.
-Mismatch describe_ends(const Record& old_record, const Record& new_record, std::size_t event) {
-  const auto ends = [&](const Record& record) { return record.end && record.end->event == event; };
-  const bool has_old_crashed = ends(old_record) && is_crash_field(old_record.end->field);
-  const bool shows_new = ends(new_record) && !has_old_crashed;
-  const Record& shown = shows_new ? new_record : old_record;
-  const Record& other = shows_new ? old_record : new_record;
-  const Observation& stop = *shown.end;
-  std::string other_value = stop.default_output.value();  // the value of a side that continues
-  if (ends(other)) {
-    const Observation& end = *other.end;
-    const bool is_same_field = end.node == stop.node && end.field == stop.field;
-    other_value =
-        is_same_field ? end.value : fmt::format("({} {}: {})", end.node, end.field, end.value);
-  }
-  return {.event = event,
-          .node = stop.node,
-          .field = stop.field,
-          .old_value = shows_new ? other_value : stop.value,
-          .new_value = shows_new ? stop.value : other_value,
-          .ends_old_run = ends(old_record),
-          .ends_new_run = ends(new_record)};
+// Returns the earlier end, or nullopt if both sides complete the run. At the same event, that of
+// the new side is preferred, unless it would hide a crash of the old side.
+std::optional<RunEnd> find_first_end(const Record& old_record, const Record& new_record) {
+  const std::optional<RunEnd>&old_end = old_record.end, &new_end = new_record.end;
+  if (!old_end || !new_end) return old_end ? old_end : new_end;
+  if (old_end->event != new_end->event) return old_end->event < new_end->event ? old_end : new_end;
+  return old_end->field.kind == FieldKind::crash ? old_end : new_end;
+}
+
+// Returns the mismatch for two records that end differently, in terms of the field of `first`.
+Mismatch describe_ends(const Record& old_record, const Record& new_record, const RunEnd& first) {
+  const auto stops = [&](const Record& side) { return side.end && side.end->event == first.event; };
+  const auto find_value = [&](const Record& side) {
+    if (!stops(side)) return first.normal_value;
+    if (side.end->node == first.node && side.end->field == first.field) return side.end->value;
+    return fmt::format("({} {}: {})", side.end->node, side.end->field.name, side.end->value);
+  };
+  return {.event = first.event,
+          .node = first.node,
+          .field = first.field,
+          .old_value = find_value(old_record),
+          .new_value = find_value(new_record),
+          .ends_old_run = stops(old_record),
+          .ends_new_run = stops(new_record)};
 }
 
 std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Record& record) {
@@ -201,41 +203,43 @@ std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Recor
 
 }  // namespace
 
-std::string Mismatch::subject() const {
-  const bool has_redirection = !find_redirection(old_value + new_value).empty();
-  if (field.starts_with("read ") && !has_redirection) return "keys";  // "read GET k" was served
-  if (field.starts_with("reply") && event_kind == "command" && has_redirection) return "routing";
-  const std::string listed(kSubjects[rank()].subject);
-  return listed.empty() ? to_lower(field.substr(0, field.find(' '))) : listed;
+bool Mismatch::is_routing() const {
+  const bool is_data_reply = field.kind == FieldKind::reply && event_kind == kDataCommand;
+  if (!is_data_reply && field.kind != FieldKind::key_read) return false;
+  return !find_redirection(old_value).empty() || !find_redirection(new_value).empty();
 }
 
-std::size_t Mismatch::rank() const {
-  std::size_t row = 0;
-  while (!field.starts_with(kSubjects[row].field_prefix)) ++row;
-  return row;
+bool Mismatch::is_about_keys() const {
+  return field.kind == FieldKind::keys || (field.kind == FieldKind::key_read && !is_routing());
+}
+
+std::string Mismatch::subject() const {
+  return is_routing() ? "routing" : find_traits(field).subject;
+}
+
+std::string Mismatch::describe_new_node() const {
+  return is_routing() ? "redirects clients differently" : find_traits(field).description;
 }
 
 bool Mismatch::is_derived() const {
+  using enum FieldKind;
+  const std::set derived = {nodes_conf,   synced_nodes_conf, key_read,
+                            cluster_info, cluster_slots,     cluster_shards};
   const auto is_error = [](const std::string& value) { return value.find("ERR ") != value.npos; };
   // A command that both sides refuse changes the state of neither, whatever the text of the error.
-  return kSubjects[rank()].is_derived || (is_error(old_value) && is_error(new_value));
+  return derived.contains(field.kind) || (is_error(old_value) && is_error(new_value));
 }
 
-std::string Mismatch::query() const {
-  const SubjectRow& row = kSubjects[rank()];
-  return row.subject == "routing" ? field.substr(row.field_prefix.size()) : std::string(row.query);
-}
+std::string Mismatch::query() const { return find_traits(field).query; }
 
 std::string Mismatch::symptom() const {
   // A change of routing shows in the replies to many commands.
-  if (subject() == "routing")
-    return find_redirection(old_value) + "> " + find_redirection(new_value);
-  // A key is read with several prefixes, as in "read READONLY; ASKING; PTTL k".
-  std::string what = join_with_spaces(list_plain_words(field));
-  if (field.starts_with("read ")) what = list_plain_words(field).back();
+  if (is_routing()) return find_redirection(old_value) + "> " + find_redirection(new_value);
+  const bool is_read = field.kind == FieldKind::key_read;  // "ASKING; PTTL k" counts as "PTTL"
+  const std::string what = is_read ? field.command : join_with_spaces(list_plain_words(field.name));
   const auto old_numbers = list_numbers(old_value), new_numbers = list_numbers(new_value);
   // Numbers vary between runs, so only the direction of a change in an epoch or a TTL is kept.
-  const bool is_quantity = subject() == "keys" || read_number<std::int64_t>(old_value);
+  const bool is_quantity = is_about_keys() || read_number<std::int64_t>(old_value);
   if (is_quantity && old_numbers != new_numbers &&
       list_plain_words(old_value) == list_plain_words(new_value)) {
     return what + (new_numbers > old_numbers ? ": more" : ": less");
@@ -245,34 +249,28 @@ std::string Mismatch::symptom() const {
 }
 
 std::string Mismatch::name() const {
-  const std::string what = subject();
-  const bool is_own_query = what == "routing" || field.starts_with("CLUSTER ");
-  return is_own_query ? what : event_kind + "/" + what;
-}
-
-const std::vector<RecordedEvent>& select_longer_events(const Record& old_record,
-                                                       const Record& new_record) {
-  return (old_record.events.size() > new_record.events.size() ? old_record : new_record).events;
+  const std::set queries = {FieldKind::cluster_info, FieldKind::cluster_links,
+                            FieldKind::cluster_shards, FieldKind::cluster_slots};
+  return is_routing() || queries.contains(field.kind) ? subject() : event_kind + "/" + subject();
 }
 
 RunComparison compare_records(const Record& old_record, const Record& new_record) {
-  const auto find_end = [](const Record& record) {
-    return record.end ? record.end->event : SIZE_MAX;
-  };
-  const std::size_t limit = std::min(find_end(old_record), find_end(new_record));
-  const std::vector<RecordedEvent>& events = select_longer_events(old_record, new_record);
+  const std::optional<RunEnd> first_end = find_first_end(old_record, new_record);
+  const auto& events =
+      std::ranges::max(new_record.events, old_record.events, {}, std::ranges::size);
   RunComparison result{
-      .events = std::min(events.size(), limit),
+      .events = first_end ? first_end->event : events.size(),
       .replies_and_views = std::min(old_record.replies_and_views, new_record.replies_and_views)};
-  result.mismatches =
-      compare_observations(old_record, new_record, std::min(events.size() + 1, limit));
+  // The event at which a side ends is observed only in part, so only the ends are compared there.
+  const std::size_t limit = first_end ? first_end->event : events.size() + 1;
+  result.mismatches = compare_observations(old_record, new_record, limit);
   if (old_record.end && new_record.end && is_same_end(*old_record.end, *new_record.end)) {
-    const Observation& end = *old_record.end;
-    (is_crash_field(end.field) ? result.shared_crash : result.lost) =
+    const RunEnd& end = *old_record.end;
+    (end.field.kind == FieldKind::crash ? result.shared_crash : result.why_incomplete) =
         fmt::format("event {}: {}{}{}: {}", end.event, end.node, end.node.empty() ? "" : ", ",
-                    end.field, end.value);
-  } else if (limit != SIZE_MAX) {
-    result.mismatches.push_back(describe_ends(old_record, new_record, limit));
+                    end.field.name, end.value);
+  } else if (first_end) {
+    result.mismatches.push_back(describe_ends(old_record, new_record, *first_end));
   }
   for (Mismatch& each : result.mismatches) {
     each.event_kind = each.event == 0 ? "start" : events.at(each.event - 1).kind;  // 1-based

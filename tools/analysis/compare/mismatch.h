@@ -13,15 +13,20 @@ namespace slotlab::compare {
 // are untrusted.
 struct Mismatch {
   std::size_t event = 0;  // its number, 1-based; 0 denotes the initial state
-  std::string event_kind = {}, node = {}, field = {};
+  std::string event_kind = {}, node = {};
+  replay::Field field = {};
   std::string old_value = {}, new_value = {};
   bool ends_old_run = false, ends_new_run = false;  // that side cannot continue
 
   bool ends_run() const { return ends_old_run || ends_new_run; }
-  // Returns the kind of field: "epoch", "open-slot", "nodes-conf", "routing", "crash" and so on.
+  bool is_crash() const { return field.kind == FieldKind::crash; }
+  // Whether these are replies to a data command, of which at least one is a redirection.
+  bool is_routing() const;
+  // Whether stored keys differ, or the replies to a read that both sides have served.
+  bool is_about_keys() const;
+  // Returns a word for what differs: "epoch", "open-slot", "nodes-conf", "routing" and so on.
   std::string subject() const;
-  // Orders the subjects: a difference of a lower rank usually causes those of higher ranks.
-  std::size_t rank() const;
+  std::string describe_new_node() const;  // "has another epoch"
   // Whether the value only presents the state of a node, as CLUSTER SHARDS or nodes.conf does. Such
   // a difference does not change what running nodes do next.
   bool is_derived() const;
@@ -40,19 +45,18 @@ struct Mismatch {
 };
 
 struct RunComparison {
-  std::vector<Mismatch> mismatches = {};  // by event, and then by rank
-  std::string lost = {};                  // why neither side could finish the run, or ""
+  std::vector<Mismatch> mismatches = {};  // by event, and then by the kind of field
+  std::string why_incomplete = {};        // why neither side could finish the run, or ""
   std::string shared_crash = {};          // how both sides have crashed at the same event, or ""
   std::size_t events = 0;                 // the number of events that were compared
-  std::size_t replies_and_views = 0;      // the smaller count of the two Records
-  auto members() { return std::tie(mismatches, lost, shared_crash, events, replies_and_views); }
+  std::size_t replies_and_views = 0;      // how many of these were compared, for the report
+  auto members() {
+    return std::tie(mismatches, why_incomplete, shared_crash, events, replies_and_views);
+  }
 };
 
 // A field gives a mismatch whenever it changes on a side, and the two values then differ.
 RunComparison compare_records(const Record& old_record, const Record& new_record);
-// Returns the events of the record that has more of them.
-const std::vector<RecordedEvent>& select_longer_events(const Record& old_record,
-                                                       const Record& new_record);
 
 // Returns the last few lines that the node has logged between the first event and the mismatch in
 // `record`, but not in `other`, without their timestamps.

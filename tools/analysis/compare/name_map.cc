@@ -24,17 +24,15 @@ void replace_address(std::string& text, const std::string& address, const std::s
 
 void NameMap::add(const std::string& name, const std::string& id, std::uint16_t port) {
   nodes_.push_back({.name = name, .id = id, .port = port});
-  ids_.emplace_back(id, name);
+  ids_.emplace(id, name);
 }
 
 void NameMap::change_id(const std::string& name, const std::string& new_id) {
   const auto node = std::ranges::find(nodes_, name, &Node::name);
   SIM_ASSERT(node != nodes_.end());
-  for (auto& [id, alias] : ids_) {
-    if (id == node->id) alias = name + ".old";
-  }
+  ids_[node->id] = name + ".old";
   node->id = new_id;
-  ids_.emplace_back(new_id, name);
+  ids_.emplace(new_id, name);
 }
 
 std::string NameMap::intern_job(const std::string& name) {
@@ -82,11 +80,8 @@ Json NameMap::normalize(const Json& reply) const {
   return out;
 }
 
-std::string NameMap::find_name(std::string_view id) const {
-  for (const auto& [known_id, alias] : ids_) {
-    if (known_id == id) return alias;
-  }
-  return "?" + std::string(id.substr(0, 6));
+std::string NameMap::find_name(const std::string& id) const {
+  return has_id(id) ? ids_.at(id) : "?" + id.substr(0, 6);
 }
 
 const std::string& NameMap::find_id(std::string_view name) const {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,8 +29,9 @@ class NameMap {
   // Replaces IDs and addresses with their placeholders.
   std::string normalize(std::string text) const;
   Json normalize(const Json& reply) const;  // applies to every string in the reply
+  bool has_id(const std::string& id) const { return ids_.contains(id); }
   // Returns the name for a node ID: "A", "A.old", or "?abcdef" (an ID prefix) if it is unknown.
-  std::string find_name(std::string_view id) const;
+  std::string find_name(const std::string& id) const;
   // Returns the node's current ID. REQUIRES: the name was added.
   const std::string& find_id(std::string_view name) const;
 
@@ -41,7 +43,7 @@ class NameMap {
   std::vector<Node> nodes_;
   std::vector<std::pair<std::string, std::string>> tasks_;  // (placeholder, task ID)
   std::vector<std::string> jobs_;
-  std::vector<std::pair<std::string, std::string>> ids_;  // (ID, name), including former IDs
+  std::map<std::string, std::string> ids_;  // the name for each ID, including former IDs
 };
 
 }  // namespace slotlab::compare

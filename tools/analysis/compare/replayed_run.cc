@@ -1,6 +1,7 @@
-// Implements ReplayedRun (test_run.h): executes a model run on a binary or a model, and shrinks it.
-// The run is a list of actions, from a script (event_script.h) or a random walk. Executing it gives
-// a Record of the nodes' states and outputs, which `slotlab compare` compares with another one.
+// Executes a list of model actions on a binary or a model. That gives a Record of the nodes' states
+// and outputs after each event, which `slotlab compare` compares with the Record of the other side.
+#include "tools/analysis/compare/replayed_run.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,7 +17,6 @@
 #include "sim/os/clock.h"
 #include "sim/statespace/system_space.h"
 #include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/compare/test_run.h"
 #include "tools/analysis/compare/walk_generator.h"
 #include "tools/analysis/replay/observer.h"
 
@@ -36,7 +36,7 @@ std::string classify_label(const sim::EventLabel& label) {
   const sim::EventId& id = label.id;
   if (is_command_event(id)) {  // A client's event is "send" or "refresh", not the command itself.
     if (id.args.front() == "refresh") return "cluster-slots";
-    return id.args.front() == "send" ? "command" : classify_command(id.args);
+    return id.args.front() == "send" ? kDataCommand : classify_command(id.args);
   }
   if (id.kind == sim::EventKind::crash || id.kind == sim::EventKind::restart) return "restart";
   if (id.args.empty()) return "network";
@@ -52,13 +52,13 @@ std::string classify_label(const sim::EventLabel& label) {
   return kind.starts_with("migrate-") && kind != "migrate-replica" ? "migrate" : kind;
 }
 
-RecordedEvent record_label(const sim::EventLabel& label) {
-  std::string text = label.text();
+RecordedEvent record_label(sim::EventLabel label) {
   // The operators of a script have names such as "to-A", which a report shows as "client".
-  if (text.starts_with("to-")) text.replace(0, text.find(' '), "client");
-  return {text, classify_label(label)};
+  if (label.from.starts_with("to-")) label.from = "client";
+  return {label.text(), classify_label(label)};
 }
 
+// Logs the state and the nodes.conf of a node, as far as they have changed.
 void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::size_t event,
                         replay::ObservationLog& log) {
   const node::NodeState& state = model.state(id);
@@ -70,35 +70,35 @@ void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::siz
   replay::Fields fields = replay::describe_node_table(
       protocol::parse_nodes_text(node::format_nodes(state.config, settings), "model").nodes,
       name_of);
-  fields["current epoch"] = std::to_string(state.config.current_epoch);
-  fields["cluster state"] = state.memory.state_ok ? "ok" : "fail";
+  fields[replay::kCurrentEpochField] = std::to_string(state.config.current_epoch);
+  fields[replay::kClusterStateField] = state.memory.state_ok ? "ok" : "fail";
   for (const node::Keys& slot : state.keys) {
     for (const auto& [key, value] : slot) {
-      fields["key " + key] =
+      fields[{FieldKind::keys, "key " + key}] =
           fmt::format("\"{}\"{}", value, state.expires.contains(key) ? " with an expiry" : "");
     }
   }
   log.update(event, model.name(id), "state", std::move(fields));
+  // Only one version of the file is compared, so it is not labelled "after a power loss".
+  const std::string file = node::format_nodes_conf(state.synced, settings);
   log.update(event, model.name(id), "file",
-             replay::describe_nodes_conf(node::format_nodes_conf(state.synced, settings),
-                                         /*is_synced=*/false, name_of));
+             replay::describe_nodes_conf(file, /*is_synced=*/false, name_of));
 }
 
 void observe_model_outputs(const replay::ModelRun& model, const Activation& activation,
                            std::size_t event, replay::ObservationLog& log) {
-  replay::Fields fields;
   for (const sim::Output& output : activation.outputs) {
     const auto* reply = replay::message_as<protocol::ReplyMessage>(output.message);
     // Skip multi-line replies (INFO, CLUSTER NODES), which can differ although the states agree.
     if (reply != nullptr && reply->reply.text.find('\n') != std::string::npos) continue;
-    const bool is_packet = replay::message_as<protocol::Packet>(output.message) != nullptr;
-    const std::string kind = is_packet ? "packet to " : "message to ";
-    std::string& text = fields[reply != nullptr ? "reply" : kind + model.name(output.to)];
-    text += text.empty() ? "" : "; ";
-    text += model.world().process(activation.node).describe_message(*output.message);
-  }
-  for (const auto& [field, value] : fields) {
-    log.add({event, model.name(activation.node), field, value, /*default_output=*/"none"});
+    replay::Field field{FieldKind::other, "message to " + model.name(output.to)};
+    if (reply != nullptr) field = {FieldKind::reply, "reply"};
+    if (replay::message_as<protocol::Packet>(output.message) != nullptr)
+      field = {FieldKind::packet, "packet to " + model.name(output.to)};
+    const std::string text =
+        model.world().process(activation.node).describe_message(*output.message);
+    const std::string if_not_sent = "none";  // the value for a side without such an output
+    log.add({event, model.name(activation.node), field, text, if_not_sent});
   }
 }
 
@@ -108,7 +108,7 @@ std::string classify_command(const std::vector<std::string>& words) {
   const std::string name = to_lower(words.front());
   if (name == "cluster" && words.size() > 1) return name + "-" + to_lower(words[1]);
   if (name.starts_with("restore")) return "restore";
-  return name == "migrate" ? name : "command";
+  return name == "migrate" ? name : kDataCommand;
 }
 
 ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
@@ -127,7 +127,7 @@ ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect
   actions_ = std::move(walk.actions);
 }
 
-Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution& execution,
+Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOptions& execution,
                             ClusterCache& cache) const {
   // With `observes`, the replay records the values instead of ending where the model differs.
   replay::ReplayOptions options{.seed = execution.seed,
@@ -136,8 +136,7 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution
                                 .last_event = execution.last_event,
                                 .cache = &cache.replayed};
   if (execution.on_stop) {  // for a debugger
-    options.stop_at = std::max<std::size_t>(execution.last_event, 1);
-    options.last_event = *options.stop_at;
+    options.stop_at = execution.last_event;
     options.on_stop = [&](const sim::EventLabel& label, const auto& targets) {
       execution.on_stop(record_label(label).text, targets);
     };
@@ -148,29 +147,29 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const Execution
   } catch (const sim::process::SimulationError&) {
     throw;  // an InputError too, but a failure of the simulator is not a result of the run
   } catch (const InputError& error) {  // the server does not start
-    result.reason = error.what();
+    result = {.status = replay::ReplayStatus::inconclusive, .reason = error.what()};
   }
   if (execution.interrupt != nullptr && *execution.interrupt) throw os::Interrupted();
   Record record{.observations = std::move(result.observations),
                 .logs = std::move(result.logs),
                 .interventions = std::move(result.interventions)};
-  for (const sim::EventLabel& label : result.labels) record.events.push_back(record_label(label));
   const replay::ModelRun model(*system_);  // only to replace node IDs with names
-  for (RecordedEvent& event : record.events) {
+  for (const sim::EventLabel& label : result.labels) {
+    RecordedEvent& event = record.events.emplace_back(record_label(label));
     event.text = protocol::replace_ids(event.text, model.settings().directory.identities);
   }
   const replay::Difference& found = result.difference;
-  // An end is {event, node, field, value, the value with which the run would have continued}.
   if (result.status == replay::ReplayStatus::diverged) {
-    record.end = {result.event, found.node, found.field, found.server, found.model};
+    record.end = {result.event, found.node, found.field, found.server,
+                  /*normal_value=*/found.model};
   } else if (result.status == replay::ReplayStatus::inconclusive) {
-    record.end = {result.event, "", kImpossibleField, result.reason, "continues"};
+    record.end_as_impossible(result.reason);
   }
   return record;
 }
 
 Record ReplayedRun::execute_model(const std::string& model_dialect,
-                                  const Execution& execution) const {
+                                  const RunOptions& execution) const {
   sim::World original(system_);  // in the dialect for which the actions were chosen
   replay::ModelRun model(*scenario::build(scenario_, {.dialect = model_dialect}).system);
   replay::ObservationLog log;
@@ -189,7 +188,7 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
     const auto same = std::ranges::find_if(
         enabled, [&](sim::Action each) { return model.world().identify(each) == label.id; });
     if (same == enabled.end()) {
-      record.end = {event, "", kImpossibleField, "this event cannot happen", "continues"};
+      record.end_as_impossible("this event cannot happen");
       break;
     }
     for (const Activation& activation : model.take(*same)) {
@@ -202,25 +201,37 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
   return record;
 }
 
-// Drops the events after the difference, then lines of the script, and then single actions.
+// Finds a shorter run that still shows a difference, which `accept` tests. It drops the events
+// after the difference, then lines of the script, and then single actions.
 class ReplayedRun::Shrinker {
  public:
   Shrinker(const ReplayedRun& original, const std::function<bool(const TestRun&)>& accept)
       : original_(original), accept_(accept), best_(std::make_shared<ReplayedRun>(original)) {}
 
-  TestRunPtr run(std::size_t event) {
-    if (event < original_.actions_.size()) {
-      best_->actions_.resize(event);
-      if (!accept_(*best_)) best_->actions_ = original_.actions_;  // later events affect the clocks
+  TestRunPtr run(std::size_t differing_event) {
+    if (differing_event < original_.actions_.size()) {
+      best_->actions_.resize(differing_event);
+      // A replay plans the servers' clocks from the whole run, so even later events can matter.
+      if (!accept_(*best_)) best_->actions_ = original_.actions_;
     }
     if (best_->actions_.empty()) return best_;
-    if (event <= original_.actions_.size()) last_kind_ = list_events(*best_).back().kind;
+    // After the last action, a replay adds events of its own, such as a final wait.
+    const bool is_added_event = differing_event > original_.actions_.size();
+    if (!is_added_event) last_event_ = list_events(*best_).back();
     remove_script_lines();
     remove_actions();
     return best_;
   }
 
  private:
+  struct Event {
+    std::string from, to, kind, text;
+    bool is_like(const Event& other) const {
+      return from == other.from && to == other.to && kind == other.kind;
+    }
+    auto operator<=>(const Event&) const = default;
+  };
+
   // An operator cannot skip a command, so only a change of the script can remove one.
   void remove_script_lines() {
     scenario::Scenario cluster = original_.scenario_;
@@ -251,10 +262,11 @@ class ReplayedRun::Shrinker {
     sim::shrink(space, {.actions = start.actions_}, {.system = &start.system(), .accept = accept});
   }
 
-  // Cuts the candidate after its last event of `last_kind_`. Keeps it if shorter and accepted.
+  // Cuts the candidate so that it ends like `best_`, and keeps it if it is shorter and accepted.
   bool try_candidate(ReplayedRun candidate) {
-    std::vector<RecordedEvent> events = list_events(candidate);
-    while (last_kind_ && !events.empty() && events.back().kind != last_kind_) events.pop_back();
+    std::vector<Event> events = list_events(candidate);
+    while (last_event_ && !events.empty() && !events.back().is_like(*last_event_))
+      events.pop_back();
     candidate.actions_.resize(events.size());
     if (events.empty() || events.size() >= best_->actions_.size()) return false;
     const bool is_new = tried_.insert(events).second;
@@ -263,13 +275,12 @@ class ReplayedRun::Shrinker {
     return true;
   }
 
-  // Here the kind of an event includes its nodes, as in "A B heartbeat".
-  static std::vector<RecordedEvent> list_events(const ReplayedRun& run) {
-    std::vector<RecordedEvent> events;
+  static std::vector<Event> list_events(const ReplayedRun& run) {
+    std::vector<Event> events;
     sim::World world(run.system_);
     for (const sim::Action action : run.actions_) {
       const sim::EventLabel label = world.describe(action);
-      events.push_back({label.text(), label.from + " " + label.to + " " + classify_label(label)});
+      events.push_back({label.from, label.to, classify_label(label), label.text()});
       world.take(action, sim::TraceLevel::none);
     }
     return events;
@@ -278,8 +289,8 @@ class ReplayedRun::Shrinker {
   const ReplayedRun& original_;
   const std::function<bool(const TestRun&)>& accept_;
   std::shared_ptr<ReplayedRun> best_;
-  std::optional<std::string> last_kind_;  // of the event that differs; unset for a final wait
-  std::set<std::vector<RecordedEvent>> tried_;
+  std::optional<Event> last_event_;  // if set, each candidate must end with such an event
+  std::set<std::vector<Event>> tried_;
 };
 
 TestRunPtr ReplayedRun::shrink(std::size_t event,
@@ -296,7 +307,8 @@ std::vector<std::size_t> ReplayedRun::list_idle_events() const {
     const auto is_idle = [](const Activation& each) {
       return each.before == each.after && each.outputs.size() <= 1;  // at most the reply
     };
-    if (std::ranges::all_of(model.take(actions_[i]), is_idle) && is_command) idle.push_back(i + 1);
+    const std::vector<Activation> activations = model.take(actions_[i]);
+    if (is_command && std::ranges::all_of(activations, is_idle)) idle.push_back(i + 1);
   }
   return idle;
 }

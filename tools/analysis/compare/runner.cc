@@ -1,3 +1,6 @@
+// Most steps run on model nodes and on server binaries. Those on a host or with a raw packet need
+// binaries. Those of an atomic slot migration, which Valkey calls a job and Redis a task, need the
+// model. A transcript has placeholders for values that vary, such as @B for the ID of B (NameMap).
 #include "tools/analysis/compare/runner.h"
 
 #include <fmt/ranges.h>
@@ -28,19 +31,10 @@ constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
 constexpr int kMaxRestartPolls = 50;
 constexpr int kGossipSamples = 16;
 
-bool is_cluster_command(const std::vector<std::string>& args) {
-  return !args.empty() && equals_ignore_case(args[0], "CLUSTER");
-}
-
-bool is_hard_reset(const std::vector<std::string>& args) {
-  return args.size() >= 3 && is_cluster_command(args) && equals_ignore_case(args[1], "RESET") &&
-         equals_ignore_case(args[2], "HARD");
-}
-
 class TranscriptRunner {
  public:
-  TranscriptRunner(const Transcript& transcript, cluster::Cluster& cluster)
-      : transcript_(transcript), cluster_(cluster) {
+  TranscriptRunner(const Transcript& transcript, cluster::Cluster& cluster, NameMap& names)
+      : transcript_(transcript), cluster_(cluster), names_(names) {
     for (const cluster::Endpoint& node : cluster.endpoints()) {
       names_.add(node.name, transcript.cluster.node(node.name)->id->value, node.port);
     }
@@ -49,23 +43,24 @@ class TranscriptRunner {
     }
   }
 
-  void run(const StepListener& on_step) {
-    for (const Step& step : transcript_.steps) {
-      const Json value = std::visit(
-          [this](const auto& action) -> Json { return this->execute(action); }, step.action);
-      if (!on_step({value, std::exchange(has_timed_out_, false)}, names_)) return;
-    }
+  StepResult operator()(const Step& step) {
+    has_timed_out_ = false;
+    Json value =
+        std::visit([this](const auto& each) -> Json { return execute(each); }, step.action);
+    return {std::move(value), has_timed_out_};
   }
 
  private:
+  bool is_model() const { return model_steps_.has_value(); }
+
   Json execute(const CommandStep& step) {
     protocol::Args args;
     for (const std::string& arg : step.args) args.push_back(names_.expand(arg));
     const auto next_number = static_cast<std::uint32_t>(connections_.size());
     const std::uint32_t connection =
         connections_.emplace(step.connection, next_number).first->second;
-    // These commands belong to an atomic slot migration, which only the model can run here.
-    if (!step.task.empty() || step.record == RecordMode::status) require_model();
+    const bool is_about_task = !step.task.empty() || step.record == RecordMode::tasks;
+    if (is_about_task) require_model();
     Json result;
     if (!step.deferred_name.empty()) {
       deferred_[step.deferred_name] = cluster_.send_async(step.node, std::move(args), connection);
@@ -84,16 +79,16 @@ class TranscriptRunner {
       has_timed_out_ = !cluster_.wait_until_stable(limit);
     } else if (cluster_.advance(limit, [&] { return is_satisfied(step.condition); })) {
       cluster_.advance(kPollLatency);
-      // Valkey's migration jobs are numbered in order of first appearance. The recorder
-      // saw them while it polled, so this query numbers them at the same point.
-      if (step.condition.kind == Condition::Kind::job_is) {
-        require_model().query_jobs(step.condition.node);
-      }
+      if (step.condition.kind == Condition::Kind::job_is) register_job_names(step.condition.node);
     } else {
       has_timed_out_ = true;
     }
     return nullptr;
   }
+
+  // A job gets its placeholder (#1, #2) when a query first returns it. A recording has queried the
+  // jobs during each wait for one, so the same query is needed here to get the same numbers.
+  void register_job_names(const std::string& node) { require_model().query_jobs(node); }
 
   Json execute(const sim::Fault& fault) {
     cluster_.inject(fault);
@@ -101,8 +96,7 @@ class TranscriptRunner {
     // Valkey 9.1 needs longer than one delay before it listens.
     for (int polls = 0; polls < kMaxRestartPolls; ++polls) {
       cluster_.advance(kRestartDelay);
-      const bool is_model = dynamic_cast<cluster::ProcessCluster*>(&cluster_) == nullptr;
-      if (is_model || cluster_.query(fault.actor, {"PING"})) break;
+      if (is_model() || cluster_.query(fault.actor, {"PING"})) break;
     }
     update_id(fault.actor);
     return nullptr;
@@ -119,7 +113,7 @@ class TranscriptRunner {
   }
 
   cluster::ProcessCluster& require_servers() {
-    if (model_steps_) throw InputError("this step needs a server binary");
+    if (is_model()) throw InputError("this step needs a server binary");
     return dynamic_cast<cluster::ProcessCluster&>(cluster_);
   }
 
@@ -127,8 +121,7 @@ class TranscriptRunner {
   std::vector<replay::BusPacket> exchange_packets(const std::string& node,
                                                   const std::string& packet) try {
     sim::process::Simulation& simulation = require_servers().simulation();
-    const auto endpoint = std::ranges::find(cluster_.endpoints(), node, &cluster::Endpoint::name);
-    const auto port = static_cast<std::uint16_t>(endpoint->port + 10000);
+    const auto port = static_cast<std::uint16_t>(cluster_.endpoint(node).port + 10000);
     const sim::process::StreamId link = simulation.connect(port, /*immediate=*/true);
     simulation.write(link, packet);
     std::string replies = simulation.read(link);
@@ -161,14 +154,14 @@ class TranscriptRunner {
     sim::process::Simulation& simulation = servers.simulation();
     const sim::process::HostId host = servers.host(step.node);
     if (step.kind == HostStep::Kind::terminate) servers.terminate(step.node);
-    if (step.kind == HostStep::Kind::move) servers.move_node(step.node, step.from);
+    if (step.kind == HostStep::Kind::move) servers.move_node(step.node, step.former_holder);
     if (step.kind == HostStep::Kind::wipe) {
       for (const std::string& path : simulation.list_files(host))
         simulation.remove_file(host, path);
     }
     if (step.kind == HostStep::Kind::edit) {
       std::string text = simulation.read_file(host, "nodes.conf").value_or("");
-      replace_all(text, step.from, step.to);
+      replace_all(text, step.old_text, step.new_text);
       simulation.write_file(host, "nodes.conf", text);
     }
     return nullptr;
@@ -199,7 +192,8 @@ class TranscriptRunner {
       return {{"type", "array"}, {"value", require_model().make_jobs_json(reply)}};
     }
     if (!step.task.empty()) names_.add_task(step.task, reply.text);
-    if (is_hard_reset(step.args) && !reply.is_error()) update_id(step.node);
+    if (cluster::is_call_of(step.args, "CLUSTER RESET HARD") && !reply.is_error())
+      update_id(step.node);
     return reduce_reply(names_.normalize(reply_to_json(reply)), step.record);
   }
 
@@ -216,8 +210,9 @@ class TranscriptRunner {
       const properties::NodeSnapshot node = cluster_.snapshot_node(name, transcript_.watched_slots);
       Json& view = views[name] = make_view_json(node, names_);
       if (node.status != sim::Status::up) continue;
-      if (transcript_.jobs) view["jobs"] = require_model().query_jobs(name);
-      if (!model_steps_) continue;
+      // In the file format, a view has "jobs" on request, and "tasks" whenever there are any.
+      if (transcript_.has_jobs_in_views) view["jobs"] = require_model().query_jobs(name);
+      if (!is_model()) continue;
       if (Json tasks = model_steps_->query_tasks(name); !tasks.empty()) view["tasks"] = tasks;
     }
     return views;
@@ -260,27 +255,18 @@ class TranscriptRunner {
   }
 
   MigrationSteps& require_model() {
-    if (model_steps_) return *model_steps_;
+    if (is_model()) return *model_steps_;
     throw InputError("the steps of an atomic slot migration cannot run on a binary");
   }
 
   const Transcript& transcript_;
   cluster::Cluster& cluster_;
-  NameMap names_;
+  NameMap& names_;
   std::map<std::string, std::uint32_t> connections_;  // by their names in the transcript
   std::map<std::string, cluster::CallId> deferred_;   // by name
   std::optional<MigrationSteps> model_steps_;         // set if the cluster consists of model nodes
-  bool has_timed_out_ = false;
+  bool has_timed_out_ = false;                        // in the current step
 };
-
-Json find_recorded_result(const Step::Action& action) {
-  if (const auto* step = std::get_if<ViewStep>(&action)) return step->views;
-  if (const auto* step = std::get_if<DeferredReplyStep>(&action)) return step->reply;
-  if (const auto* step = std::get_if<StoredKeysStep>(&action)) return step->found;
-  const auto* command = std::get_if<CommandStep>(&action);
-  if (command == nullptr || !command->deferred_name.empty()) return nullptr;
-  return reduce_reply(command->reply, command->record);
-}
 
 // Removes integers other than 0 and -1, because times and retry counts vary between runs.
 Json strip_numbers(Json reply) {
@@ -304,7 +290,7 @@ std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcr
       // Any argument may be a slot or a key. Modelling an extra slot individually is safe.
       for (const std::string& arg : command->args) {
         if (const auto slot = protocol::parse_slot(arg)) add(*slot);
-        if (!is_cluster_command(command->args)) add(protocol::key_slot(arg));
+        if (!cluster::is_call_of(command->args, "CLUSTER")) add(protocol::key_slot(arg));
       }
     } else if (const auto* wait = std::get_if<WaitStep>(&step.action)) {
       const Condition::Kind kind = wait->condition.kind;
@@ -319,7 +305,7 @@ std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcr
 Json reduce_reply(Json reply, RecordMode record) {
   const bool array = reply["type"] == "array" && reply.contains("value");
   if (record == RecordMode::type) return {{"type", reply["type"]}};
-  if (record == RecordMode::status) return strip_numbers(std::move(reply));
+  if (record == RecordMode::tasks) return strip_numbers(std::move(reply));
   if (record == RecordMode::length && array) {
     return {{"type", "array"}, {"length", reply["value"].size()}};
   }
@@ -348,15 +334,18 @@ std::unique_ptr<cluster::ProcessCluster> start_servers(
   return servers;
 }
 
-void run_steps(const Transcript& transcript, cluster::Cluster& cluster,
-               const StepListener& on_step) {
-  TranscriptRunner(transcript, cluster).run(on_step);
+StepExecutor make_step_executor(const Transcript& transcript, cluster::Cluster& cluster,
+                                NameMap& names) {
+  return TranscriptRunner(transcript, cluster, names);
 }
 
-void read_recorded_steps(const Transcript& transcript, const StepListener& on_step) {
-  for (const Step& step : transcript.steps) {
-    if (!on_step({.value = find_recorded_result(step.action)}, NameMap())) return;
-  }
+Json find_recorded_result(const Step::Action& action) {
+  if (const auto* step = std::get_if<ViewStep>(&action)) return step->views;
+  if (const auto* step = std::get_if<DeferredReplyStep>(&action)) return step->reply;
+  if (const auto* step = std::get_if<StoredKeysStep>(&action)) return step->found;
+  const auto* command = std::get_if<CommandStep>(&action);
+  if (command == nullptr || !command->deferred_name.empty()) return nullptr;
+  return reduce_reply(command->reply, command->record);
 }
 
 }  // namespace slotlab::compare

@@ -30,14 +30,14 @@ std::unique_ptr<cluster::ProcessCluster> start_servers(
     const Transcript& transcript, const cluster::ServerBinary& binary,
     const sim::process::SimulationOptions& simulation);
 
-// Receives the result of each step. Returning false ends the run.
-using StepListener = std::function<bool(const StepResult&, const NameMap&)>;
+// Executes the next step. ERRORS: throws InputError if the backend cannot execute it.
+using StepExecutor = std::function<StepResult(const Step&)>;
 
-// REQUIRES: `cluster` was started from `transcript.cluster`.
-// ERRORS: throws InputError if the backend cannot execute a step.
-void run_steps(const Transcript& transcript, cluster::Cluster& cluster,
-               const StepListener& on_step);
-// Executes nothing, and passes the results that the transcript has recorded to `on_step`.
-void read_recorded_steps(const Transcript& transcript, const StepListener& on_step);
+// The executor keeps references to all arguments. It enters the nodes' IDs and addresses in
+// `names`. REQUIRES: `cluster` was started from `transcript.cluster`.
+StepExecutor make_step_executor(const Transcript& transcript, cluster::Cluster& cluster,
+                                NameMap& names);
+// Returns the StepResult::value that the transcript has recorded on real servers.
+Json find_recorded_result(const Step::Action& action);
 
 }  // namespace slotlab::compare

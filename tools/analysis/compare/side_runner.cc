@@ -21,13 +21,13 @@ void SideRunner::check_interrupt() const {
   if (options_.interrupt != nullptr && *options_.interrupt) throw os::Interrupted();
 }
 
-RecordPair SideRunner::execute(const TestRun& run, std::uint64_t seed, std::size_t last_event,
-                               ClusterCache& cache) const {
+std::pair<Record, Record> SideRunner::execute(const TestRun& run, std::uint64_t seed,
+                                              std::size_t last_event, ClusterCache& cache) const {
   check_interrupt();
-  const Execution execution{.seed = seed,
-                            .pairing = comparison_.pairing(),
-                            .last_event = last_event,
-                            .interrupt = options_.interrupt};
+  const RunOptions execution{.seed = seed,
+                             .pairing = comparison_.pairing(),
+                             .last_event = last_event,
+                             .interrupt = options_.interrupt};
   const auto execute_side = [&](const Side& side) {
     if (side.binary) return run.execute(*side.binary, execution, cache);
     if (side.is_recorded()) return run.read_recording(execution);
@@ -37,6 +37,49 @@ RecordPair SideRunner::execute(const TestRun& run, std::uint64_t seed, std::size
     return run.execute_model(side.dialect.empty() ? run.dialect : side.dialect, execution);
   };
   return {execute_side(comparison_.old_side), execute_side(comparison_.new_side)};
+}
+
+RunComparison SideRunner::compare(const TestRun& run, std::uint64_t seed,
+                                  ClusterCache& cache) const {
+  const auto [old_record, new_record] = execute(run, seed, /*last_event=*/SIZE_MAX, cache);
+  return compare_records(old_record, new_record);
+}
+
+// Returns the number of seeds with which a mismatch must occur.
+std::size_t SideRunner::count_seeds(const TestRun& run) const {
+  // If a side of a replay is the model, no value depends on the seed.
+  if (!run.is_timed() && !comparison_.has_two_binaries()) return 1;
+  // The model must match a recording with every seed, so one mismatch is enough.
+  if (comparison_.has_recordings() && comparison_.count_binaries() == 0) return 1;
+  return run.is_timed() ? 8 : 5;  // Less is random in a replay, where the model chooses the events.
+}
+
+// A patch that draws one more random number changes gossip and election delays. So a mismatch
+// counts only if the sides differ there with every seed, and one side always has the same value.
+// If the value is random, the probability of that is at most 2 / 4^seeds.
+bool SideRunner::is_repeatable(const TestRun& run, const Mismatch& mismatch, ClusterCache& cache,
+                               Repetitions* known) const {
+  Repetitions unsaved;
+  Repetitions& repetitions = known != nullptr ? *known : unsaved;
+  const auto is_same = [&](const Mismatch& other) {
+    return other.event == mismatch.event && other.node == mismatch.node &&
+           other.field == mismatch.field;
+  };
+  bool is_old_constant = true, is_new_constant = true;
+  for (std::size_t i = 0; i + 1 < count_seeds(run); ++i) {
+    if (i == repetitions.size()) {
+      context_.on_progress("repeating " + run.name);
+      // The seeds are far apart, because replay_on_servers() may also try the next few.
+      const std::uint64_t seed = options_.seed + 100 * (i + 1);
+      repetitions.push_back(compare(run, seed, cache).mismatches);
+    }
+    const auto same = std::ranges::find_if(repetitions[i], is_same);
+    if (same == repetitions[i].end()) return false;
+    if (same->old_value != mismatch.old_value) is_old_constant = false;
+    if (same->new_value != mismatch.new_value) is_new_constant = false;
+    if (!is_old_constant && !is_new_constant) return false;
+  }
+  return true;
 }
 
 std::vector<RunComparison> SideRunner::compare_batch(std::span<const TestRunPtr> runs) {
@@ -65,7 +108,7 @@ SideRunner::TaskOutput SideRunner::execute_task(std::span<const TestRunPtr> runs
   for (const std::size_t i : task) {
     const TestRun& run = *runs[i];
     try {
-      output.runs.push_back(execute(run, options_.seed, SIZE_MAX, cache).compare());
+      output.runs.push_back(compare(run, options_.seed, cache));
     } catch (const os::Interrupted&) {
       output.is_interrupted = true;
       break;

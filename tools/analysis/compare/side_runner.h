@@ -10,10 +10,8 @@
 
 namespace slotlab::compare {
 
-struct RecordPair {
-  Record old_record, new_record;
-  RunComparison compare() const { return compare_records(old_record, new_record); }
-};
+// The mismatches of one run with each of the other seeds that have been tried.
+using Repetitions = std::vector<std::vector<Mismatch>>;
 
 // ERRORS: all functions throw os::Interrupted after an interrupt, and those that execute a run
 // throw InputError if a side cannot be simulated.
@@ -24,15 +22,24 @@ class SideRunner {
              const AnalysisContext& context)
       : comparison_(comparison), options_(options), context_(context) {}
 
-  // Executes `run` on both sides, up to `last_event`.
+  const Comparison& comparison() const { return comparison_; }
+  const CompareOptions& options() const { return options_; }
+  void show_progress(const std::string& text) const { context_.on_progress(text); }
+
+  // Executes `run` up to `last_event`, and returns the records of the old and the new side.
   // REQUIRES: the caller is a pinned worker (os::run_pinned_workers()), and has created `cache`.
-  RecordPair execute(const TestRun& run, std::uint64_t seed, std::size_t last_event,
-                     ClusterCache& cache) const;
+  std::pair<Record, Record> execute(const TestRun& run, std::uint64_t seed, std::size_t last_event,
+                                    ClusterCache& cache) const;
+  RunComparison compare(const TestRun& run, std::uint64_t seed, ClusterCache& cache) const;
+  // Whether `mismatch` also occurs with other seeds. `known` saves executions between calls.
+  bool is_repeatable(const TestRun& run, const Mismatch& mismatch, ClusterCache& cache,
+                     Repetitions* known = nullptr) const;
   // Executes complete runs in parallel, and returns one result for each.
   std::vector<RunComparison> compare_batch(std::span<const TestRunPtr> runs);
   void check_interrupt() const;
 
  private:
+  std::size_t count_seeds(const TestRun& run) const;
   struct TaskOutput;
   TaskOutput execute_task(std::span<const TestRunPtr> runs, const std::vector<std::size_t>& task);
 

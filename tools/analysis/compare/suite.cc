@@ -100,10 +100,13 @@ std::string make_probe_name(protocol::Rule rule) {
   return fmt::format("probe/{}", rule_name(rule));
 }
 
-std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options, const std::string& suffix) {
+std::string make_new_probe_name(protocol::Rule rule) { return make_probe_name(rule) + "/new"; }
+
+std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
+                                        std::string (*make_name)(protocol::Rule)) {
   std::vector<TestRunPtr> runs;
   for (const replay::Probe& probe : replay::list_probes()) {
-    const std::string name = make_probe_name(probe.rule) + suffix;
+    const std::string name = make_name(probe.rule);
     if (!options.selects(name)) continue;
     insert_by_cluster(runs, std::make_shared<ReplayedRun>(
                                 name, options.dialect, replay::load_script_cluster(probe.scenario),

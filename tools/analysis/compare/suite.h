@@ -8,7 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/compare/test_run.h"
+#include "tools/analysis/compare/replayed_run.h"
+#include "tools/analysis/compare/suite_tables.h"
 #include "tools/analysis/replay/probe_table.h"
 
 namespace slotlab::compare {
@@ -26,15 +27,15 @@ struct SuiteOptions {
 };
 
 // Partitions the indices of the runs into small groups that can share one start of their servers.
-// The probe, directed and timed runs below are ordered so that such runs are adjacent.
+// The lists below keep such runs adjacent, so that they are in the same batch if a list is split.
 std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs);
 
 // Returns the name of the run that tests `rule`, such as "probe/bump-on-import".
 std::string make_probe_name(protocol::Rule rule);
-inline constexpr const char* kNewProbeSuffix = "/new";  // a probe in the dialect of the new side
-// Returns one run for each probe. `suffix` is appended to the name of each run.
+// Returns "probe/RULE/new", the name of that run if it is built for the dialect of the new side.
+std::string make_new_probe_name(protocol::Rule rule);
 std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
-                                        const std::string& suffix = {});
+                                        std::string (*make_name)(protocol::Rule) = make_probe_name);
 // Returns the groups "directed" (hand-written lists of events) and "generated".
 std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options);
 // Returns the groups "timed" and "transcript".
@@ -48,7 +49,7 @@ std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
 std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
                                         const std::vector<TestRunPtr>& others);
 
-// Like load_script_cluster(), but allows the crashes and timeouts of a directed run.
+// Loads a cluster from YAML, and allows the crashes and timeouts of a directed run.
 scenario::Scenario load_directed_cluster(const std::string& yaml);
 
 // Returns the initial state, one node per line: "A: master of 7 9-12, config epoch 1". The

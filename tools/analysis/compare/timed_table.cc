@@ -40,7 +40,8 @@ std::vector<Step::Action> parse_timed_fault(const std::string& keyword, const Wo
   if (keyword == "wipe") return {HostStep{HostStep::Kind::wipe, node}};
   if (keyword == "move")  // to a new address or, in "move A B", to that of B
     return {HostStep{HostStep::Kind::move, node, args.size() > 1 ? args[1] : ""}};
-  if (keyword == "edit") return {HostStep{HostStep::Kind::edit, node, args.at(1), args.at(2)}};
+  if (keyword == "edit")  // "edit A OLD NEW" replaces text in nodes.conf
+    return {HostStep{HostStep::Kind::edit, node, {}, args.at(1), args.at(2)}};
   if (keyword == "power-loss") return {sim::Fault{.actor = node, .power_loss = true}};
   sim::Fault fault = parse_recorded_fault(keyword);
   fault.actor = node;
@@ -86,6 +87,7 @@ Transcript make_timed_transcript(const SuiteEntry& entry) {
   transcript.file = transcript.name = entry.name;
   transcript.cluster = replay::load_script_cluster(entry.cluster);
   transcript.options = transcript.cluster.servers.options;
+  transcript.inspected_keys = {"{b}1", "{b}2"};
   transcript.watched_slots = {3300};  // the slot of {b}
   char digit = '1';                   // the IDs are 111..., 222... and so on
   for (scenario::NodeSpec& node : transcript.cluster.nodes) {

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <limits>
 #include <set>
 
 #include "models/scenario/fault_syntax.h"
@@ -122,8 +121,7 @@ void parse_node(const Value& value, scenario::Scenario& cluster) {
   } else {
     if (const auto master = map.find("of")) master->fail("'of' is valid only for a replica");
     const auto epoch = map.find("epoch");
-    const std::uint64_t max_epoch = std::numeric_limits<std::int64_t>::max();
-    node.epoch = {.value = epoch ? epoch->number(0, max_epoch) : 0, .at = value.at()};
+    node.epoch = {.value = epoch ? epoch->number(0, INT64_MAX) : 0, .at = value.at()};
     if (const auto slots = map.find("slots")) node.slots = parse_slots(*slots);
     const auto isolated = map.find("alone");
     if (isolated && isolated->flag()) cluster.views.push_back(make_isolated_view(node));
@@ -154,7 +152,7 @@ std::string parse_node_name(const Transcript& transcript, const Value& value) {
 
 // Validates only the structure of a reply. Its contents are compared, never interpreted.
 void check_reply(const Value& reply, RecordMode record) {
-  if (record == RecordMode::jobs || record == RecordMode::status) {
+  if (record == RecordMode::jobs || record == RecordMode::tasks) {
     reply.map({"type", "value"});
     return;
   }
@@ -404,7 +402,6 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
                                   "watch", "jobs", "nodes", "steps", "final"});
   Transcript transcript;
   transcript.file = transcript.cluster.file = file;
-  transcript.json = tree_to_json(tree);
   transcript.name = map.require("name").text();
   transcript.servers = parse_servers(map.require("server"));
   transcript.cluster.servers.node_timeout_ms = 1000;  // the recorder's defaults for `config`
@@ -418,7 +415,7 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
           static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)));
     }
   }
-  if (const auto jobs = map.find("jobs")) transcript.jobs = jobs->flag();
+  if (const auto jobs = map.find("jobs")) transcript.has_jobs_in_views = jobs->flag();
   parse_nodes(map.require("nodes"), transcript.cluster);
   for (const Value& step : map.require("steps").list("a step")) {
     transcript.steps.push_back({.action = parse_action(transcript, step), .line = step.at().line});

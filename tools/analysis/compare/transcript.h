@@ -27,8 +27,8 @@ enum class RecordMode : std::uint8_t {
   sorted,  // an array, regardless of its order
   length,  // only the length of an array
   type,    // only the RESP type
-  jobs,    // CLUSTER GETSLOTMIGRATIONS, without times and sizes
-  status,  // CLUSTER MIGRATION STATUS, without integers other than 0 and -1
+  jobs,    // Valkey's CLUSTER GETSLOTMIGRATIONS, without times and sizes
+  tasks,   // Redis's CLUSTER MIGRATION STATUS, without integers other than 0 and -1
 };
 
 struct CommandStep {
@@ -59,8 +59,8 @@ struct Condition {
     is_ok,          // node
     is_down,        // node
     in_sync,        // node
-    job_is,         // node, slot, other (the job state)
-    task_is,        // node, task, other (the task state)
+    job_is,         // node, slot, other (the state of an atomic migration in Valkey)
+    task_is,        // node, task, other (the state of an atomic migration in Redis)
     task_retried,   // node, task
   };
   Kind kind = Kind::converged;
@@ -106,12 +106,12 @@ struct SleepStep {
 struct HostStep {
   enum class Kind : std::uint8_t {
     terminate,  // sends SIGTERM
-    move,       // to the initial address of the node `from`, or to a new one if that is empty
-    edit,       // replaces `from` with `to` in nodes.conf
+    move,       // to the initial address of `former_holder`, or to a new one if that is empty
+    edit,       // replaces `old_text` with `new_text` in nodes.conf
     wipe,       // deletes all files
   };
   Kind kind;
-  std::string node, from = {}, to = {};
+  std::string node, former_holder = {}, old_text = {}, new_text = {};
 };
 
 // Sends `node` a PING that has the header and gossip of `sender`, except for `fields`, as a server
@@ -136,10 +136,10 @@ struct Transcript {
   std::vector<scenario::ServerOption> options;  // the settings as written, for server binaries
   scenario::Scenario cluster;                   // initial nodes and parsed settings
   std::vector<protocol::Slot> watched_slots;    // the slots whose keys are read for a view
-  bool jobs = false;                            // views include atomic slot migration jobs
+  std::vector<std::string> inspected_keys;      // read with each view if both sides are binaries
+  bool has_jobs_in_views = false;               // views include Valkey's atomic slot migrations
   std::vector<Step> steps;
   Json final_views;  // by node name
-  Json json;         // the complete source document
 };
 
 // Parses the text of a wait, such as "A sees B fail". Returns nullopt if it is malformed.

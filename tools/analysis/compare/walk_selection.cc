@@ -79,7 +79,7 @@ std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
   if (options.walks) return seeds;
   // A greedy set cover: each selected walk has the most transitions that no earlier run has.
   std::map<std::uint64_t, std::set<std::string>> uncovered;  // by seed
-  for (const std::uint64_t seed : std::exchange(seeds, {})) {
+  for (const std::uint64_t seed : seeds) {
     uncovered[seed] = list_transitions(ReplayedRun(seed, options.dialect));
   }
   const auto cover = [&](const std::set<std::string>& transitions) {
@@ -90,13 +90,14 @@ std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
   for (const TestRunPtr& run : others) {
     cover(list_transitions(dynamic_cast<const ReplayedRun&>(*run)));
   }
-  while (seeds.size() < kSelectedWalks) {
+  std::vector<std::uint64_t> selected;
+  while (selected.size() < kSelectedWalks) {
     const auto best = uncovered.extract(std::ranges::max_element(
         uncovered, {}, [](const auto& entry) { return entry.second.size(); }));
-    seeds.push_back(best.key());
+    selected.push_back(best.key());
     cover(best.mapped());
   }
-  return seeds;
+  return selected;
 }
 
 }  // namespace slotlab::compare

@@ -212,7 +212,7 @@ BusPacket BusProxy::request_ping(ActorId from, ActorId to, const BusPacket& want
 Divergence BusProxy::make_divergence(ActorId from, ActorId to, const BusPacket* wanted,
                                      const BusPacket* sent) const {
   const protocol::Directory& nodes = model_.settings().directory;
-  Divergence result{from, "packet to " + model_.name(to), "none", "none"};
+  Divergence result{from, {FieldKind::packet, "packet to " + model_.name(to)}, "none", "none"};
   if (sent != nullptr) result.server = format_bus_packet(*sent, nodes);
   if (wanted == nullptr) return result;
   BusPacket shown = *wanted;  // a merged heartbeat is shown with the type that the server uses
@@ -251,7 +251,7 @@ std::vector<BusPacket> BusProxy::read_packets(Socket& socket) {
   try {
     packets = take_bus_packets(servers_.receive(socket));
   } catch (const std::out_of_range&) {
-    throw Divergence{socket.node, "bus packet", "well-formed", "malformed"};
+    throw Divergence{socket.node, other_field("bus packet"), "well-formed", "malformed"};
   }
   for (BusPacket& packet : packets) {
     capabilities_ = packet.capabilities;
@@ -333,7 +333,8 @@ void BusProxy::expect_meet(ActorId from, ActorId to) {
   std::optional<BusPacket>& meet = links_[{from, to}].last_meet;
   meet.reset();
   poll(from);
-  if (!meet) servers_.report({from, "packet to " + model_.name(to), "MEET", "none"});
+  if (!meet)
+    servers_.report({from, {FieldKind::packet, "packet to " + model_.name(to)}, "MEET", "none"});
 }
 
 void BusProxy::send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes) {

@@ -116,7 +116,7 @@ class ClientProxy {
     const Args command = expected.solicited ? session.pending.front() : kSubscribe;
     const std::optional<Reply> reply = read_reply(session);
     if (!reply) {
-      return servers_.report({node, "reply to " + format_command_name(command),
+      return servers_.report({node, reply_field(format_command_name(command)),
                               protocol::to_text(expected.reply), "none yet"});
     }
     if (expected.solicited) session.pending.pop_front();
@@ -129,7 +129,7 @@ class ClientProxy {
     if (!reply) return;
     const Args command = session.pending.empty() ? kSubscribe : session.pending.front();
     if (!session.pending.empty()) session.pending.pop_front();
-    servers_.report({session.socket.node, "reply to " + format_command_name(command), "none yet",
+    servers_.report({session.socket.node, reply_field(format_command_name(command)), "none yet",
                      protocol::to_text(*reply)});
   }
 

@@ -98,22 +98,27 @@ Fields describe_node_table(const std::vector<protocol::NodeLine>& lines, const N
     if (line.handshake) {
       // A node in handshake has a random ID. The model omits it if its address is already known.
       const bool is_new = std::ranges::count(lines, line.port, &protocol::NodeLine::port) == 1;
-      if (is_new) fields[fmt::format("handshake with port {}", line.port)] = "in progress";
+      if (is_new)
+        fields[{FieldKind::handshake, fmt::format("handshake with port {}", line.port)}] =
+            "in progress";
       continue;
     }
     const std::string name = name_of(line.id);
-    fields["config epoch of " + name] = std::to_string(line.epoch);
-    fields["role of " + name] = line.replica ? "replica" : "master";
-    if (!line.master_id.empty()) fields["master of " + name] = name_of(line.master_id);
-    if (!line.no_addr) fields["port of " + name] = std::to_string(line.port);
-    if (line.pfail || line.fail) fields["failure flag of " + name] = line.fail ? "FAIL" : "PFAIL";
-    if (!line.slots.empty()) fields["slots of " + name] = format_slot_ranges(line.slots);
-    for (const protocol::OpenSlot& open : line.migrating) {
-      fields[fmt::format("state of slot {}", open.slot)] = "migrating to " + name_of(open.id);
-    }
-    for (const protocol::OpenSlot& open : line.importing) {
-      fields[fmt::format("state of slot {}", open.slot)] = "importing from " + name_of(open.id);
-    }
+    fields[{FieldKind::config_epoch, "config epoch of " + name}] = std::to_string(line.epoch);
+    fields[{FieldKind::role, "role of " + name}] = line.replica ? "replica" : "master";
+    if (!line.master_id.empty())
+      fields[{FieldKind::master, "master of " + name}] = name_of(line.master_id);
+    if (!line.no_addr) fields[{FieldKind::port, "port of " + name}] = std::to_string(line.port);
+    if (line.pfail || line.fail)
+      fields[{FieldKind::failure_flag, "failure flag of " + name}] = line.fail ? "FAIL" : "PFAIL";
+    if (!line.slots.empty())
+      fields[{FieldKind::slots, "slots of " + name}] = format_slot_ranges(line.slots);
+    const auto add_open_slot = [&](const protocol::OpenSlot& open, const char* state) {
+      fields[{FieldKind::open_slot, fmt::format("state of slot {}", open.slot)}] =
+          state + name_of(open.id);
+    };
+    for (const protocol::OpenSlot& open : line.migrating) add_open_slot(open, "migrating to ");
+    for (const protocol::OpenSlot& open : line.importing) add_open_slot(open, "importing from ");
   }
   return fields;
 }
@@ -128,7 +133,7 @@ Fields Comparator::read_node_table(ActorId node, const std::string& text) const 
   try {
     lines = protocol::parse_nodes_text(text, "CLUSTER NODES").nodes;
   } catch (const InputError& error) {
-    throw Divergence{node, "node table", "well-formed", error.what()};
+    throw Divergence{node, other_field("node table"), "well-formed", error.what()};
   }
   return describe_node_table(lines, std::bind_front(&ServerGroup::name_of, &servers_));
 }
@@ -137,8 +142,8 @@ Fields Comparator::read_view(ActorId node) {
   const std::vector<Reply> replies =
       servers_.query_all(node, {{"CLUSTER", "NODES"}, {"CLUSTER", "INFO"}});
   Fields view = read_node_table(node, replies[0].text);
-  view["current epoch"] = protocol::find_info_field(replies[1].text, "cluster_current_epoch");
-  view["cluster state"] = protocol::find_info_field(replies[1].text, "cluster_state");
+  view[kCurrentEpochField] = protocol::find_info_field(replies[1].text, "cluster_current_epoch");
+  view[kClusterStateField] = protocol::find_info_field(replies[1].text, "cluster_state");
   return view;
 }
 
@@ -152,13 +157,13 @@ Fields Comparator::read_state(ActorId node, const node::NodeState& state) {
 std::optional<Divergence> Comparator::compare_view(ActorId node, const node::NodeState& state,
                                                    bool includes_state) {
   Fields model = read_node_table(node, node::format_nodes(state.config, model_.settings(node)));
-  model["current epoch"] = std::to_string(state.config.current_epoch);
+  model[kCurrentEpochField] = std::to_string(state.config.current_epoch);
   Fields server = read_view(node);
-  const std::string cluster_state = server.extract("cluster state").mapped();
+  const std::string cluster_state = server.extract(kClusterStateField).mapped();
   if (auto found = compare_fields(node, std::move(model), std::move(server))) return found;
   const std::string expected = state.memory.state_ok ? "ok" : "fail";
   if (!includes_state || cluster_state == expected) return std::nullopt;
-  return Divergence{node, "cluster state", expected, cluster_state};
+  return Divergence{node, kClusterStateField, expected, cluster_state};
 }
 
 // Returns a field for each key of `state`. Also remembers the digest of each value, with and
@@ -172,7 +177,7 @@ Fields Comparator::register_keys(const node::NodeState& state) {
       keys_.insert(key);
       values_[compute_value_digest(value, /*has_expiry=*/false)] = plain;
       values_[compute_value_digest(value, /*has_expiry=*/true)] = expiring;
-      fields["key " + key] = state.expires.contains(key) ? expiring : plain;
+      fields[{FieldKind::keys, "key " + key}] = state.expires.contains(key) ? expiring : plain;
     }
   }
   return fields;
@@ -195,7 +200,7 @@ Fields Comparator::read_keys(ActorId node) {
   for (const std::string& key : keys_) {
     const std::string& digest = digests[position++].text;
     if (digest == std::string(2 * SHA_DIGEST_LENGTH, '0')) continue;  // no such key
-    server["key " + key] =
+    server[{FieldKind::keys, "key " + key}] =
         values_.contains(digest) ? values_[digest] : "a value with digest " + digest;
   }
   return server;
@@ -239,8 +244,8 @@ std::optional<Divergence> Comparator::compare_replies(ActorId node, const Args& 
                             read_node_table(node, server.text));
     }
   }
-  return compare_fields(node, {{"reply to " + name, format_comparable(command, model)}},
-                        {{"reply to " + name, format_comparable(command, server)}});
+  return compare_fields(node, {{reply_field(name), format_comparable(command, model)}},
+                        {{reply_field(name), format_comparable(command, server)}});
 }
 
 }  // namespace slotlab::replay

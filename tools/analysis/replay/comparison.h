@@ -12,7 +12,7 @@
 
 namespace slotlab::replay {
 
-using Fields = std::map<std::string, std::string>;  // values by name, such as "role of B"
+using Fields = std::map<Field, std::string>;  // the value of each field
 using NodeNamer = std::function<std::string(const std::string& id)>;
 
 // Returns the open slots, and the role, config epoch, port, failure flag and slots of each node.
@@ -28,7 +28,7 @@ class Comparator {
   // of every known node. With `includes_state`, also compares the cluster state (ok or fail).
   std::optional<Divergence> compare_view(ActorId node, const node::NodeState& state,
                                          bool includes_state = false);
-  bool is_cluster_ok(ActorId node) { return read_view(node).at("cluster state") == "ok"; }
+  bool is_cluster_ok(ActorId node) { return read_view(node).at(kClusterStateField) == "ok"; }
   // Compares the keys, even in slots of other nodes: their values and whether they have an expiry.
   std::optional<Divergence> compare_keys(ActorId node, const node::NodeState& state);
 

@@ -116,7 +116,7 @@ void DataProxy::collect_restore_commands(const Activation& activation, ActorId p
   DataConnection* connection = find(Purpose::migrate, node, peer, has_output);
   const bool model_sends = !commands.empty(), server_sends = connection != nullptr;
   if (model_sends != server_sends) {
-    return servers_.report({node, "command to " + model_.name(peer),
+    return servers_.report({node, other_field("command to " + model_.name(peer)),
                             model_sends ? "RESTORE-ASKING" : "none",
                             server_sends ? "RESTORE-ASKING" : "none"});
   }
@@ -138,7 +138,7 @@ void DataProxy::collect_restore_replies(const Activation& activation, ActorId pe
                                ? "none yet"
                                : split_frames(connection->end_at(node).input).back().bytes;
   if (sent != expected) {
-    servers_.report({node, "reply to RESTORE-ASKING", protocol::to_text(last),
+    servers_.report({node, reply_field("RESTORE-ASKING"), protocol::to_text(last),
                      sent.substr(0, sent.find('\r'))});
   }
   if (connection != nullptr) assign_written_bytes(*connection, node, replies);

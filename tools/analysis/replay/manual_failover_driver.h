@@ -86,7 +86,7 @@ class ManualFailoverDriver {
     arrange_deadline(activation, now, deadline);
     const Reply reply = servers_.intervene(node_, {"CLUSTER", "FAILOVER", "FORCE"});
     if (!reply.is_error()) return;
-    servers_.report({node_, "reply to CLUSTER FAILOVER", "OK", reply.text});
+    servers_.report({node_, reply_field("CLUSTER FAILOVER"), "OK", reply.text});
   }
 
   // Sets the clock so that the next CLUSTER FAILOVER times out at `deadline`. If that requests

@@ -48,8 +48,9 @@ void describe_slots_reply(const Reply& reply, const Inspection& inspection, Fiel
       if (node.size() > 3 && !node[3].items.empty()) nodes.back() += " " + format_map(node[3]);
     }
     if (!nodes.empty()) std::sort(nodes.begin() + 1, nodes.end());  // the master stays first
-    fields[fmt::format("CLUSTER SLOTS: nodes of {}-{}", entry.items[0].number,
-                       entry.items[1].number)] = fmt::format("{}", fmt::join(nodes, ", "));
+    fields[{FieldKind::cluster_slots, fmt::format("CLUSTER SLOTS: nodes of {}-{}",
+                                                  entry.items[0].number, entry.items[1].number)}] =
+        fmt::format("{}", fmt::join(nodes, ", "));
   }
 }
 
@@ -70,8 +71,8 @@ void describe_shards_reply(const Reply& reply, const Inspection& inspection, Fie
     }
     for (const auto& member : members) names += " " + member.first;
     for (const auto& [name, text] : members) {
-      fields["CLUSTER SHARDS: entry of " + name] = text;
-      fields["CLUSTER SHARDS: shard of " + name] =
+      fields[{FieldKind::cluster_shards, "CLUSTER SHARDS: entry of " + name}] = text;
+      fields[{FieldKind::cluster_shards, "CLUSTER SHARDS: shard of " + name}] =
           fmt::format("nodes{} with {}slots{}", names, slots.empty() ? "no " : "", slots);
     }
   }
@@ -86,8 +87,9 @@ Fields describe_node_lines(const std::string& text, const protocol::NodesText& t
     if (node.handshake) continue;
     std::string address(protocol::split_node_line(lines.at(node.line - 1)).address);
     if (!node.shard_id.empty()) replace_all(address, node.shard_id, "ID");  // it may be random
-    fields["address of " + name_of(node.id)] = address;
-    if (node.no_failover) fields["nofailover flag of " + name_of(node.id)] = "set";
+    fields[{FieldKind::address, "address of " + name_of(node.id)}] = address;
+    if (node.no_failover)
+      fields[{FieldKind::nofailover, "nofailover flag of " + name_of(node.id)}] = "set";
   }
   return fields;
 }
@@ -96,7 +98,7 @@ void describe_nodes_reply(const Reply& reply, const Inspection& inspection, Fiel
   const protocol::NodesText table = protocol::parse_nodes_text(reply.text, "CLUSTER NODES");
   fields.merge(describe_node_lines(reply.text, table, inspection.name_of));
 } catch (const InputError& error) {
-  fields["CLUSTER NODES: syntax"] = error.what();
+  fields[other_field("CLUSTER NODES: syntax")] = error.what();
 }
 
 // Whether a field of CLUSTER INFO counts packets whose number does not depend on random gossip.
@@ -111,7 +113,7 @@ void describe_cluster_info(const Reply& reply, const Inspection& inspection, Fie
     // A replay sends packets of its own, so all its counters are arbitrary.
     const bool is_stable = !inspection.is_replay && is_stable_counter(parts[0]);
     if (parts[0].starts_with("cluster_stats_") && !is_stable) continue;
-    fields[fmt::format("CLUSTER INFO: {}", parts[0])] = parts.back();
+    fields[{FieldKind::cluster_info, fmt::format("CLUSTER INFO: {}", parts[0])}] = parts.back();
   }
 }
 
@@ -119,12 +121,13 @@ void describe_links(const Reply& reply, const Inspection& inspection, Fields& fi
   for (const Reply& link : reply.items) {
     const std::string peer = inspection.name_of(find_map_value(link, "node").text);
     if (peer.size() == kNodeIdLength) continue;  // a handshake has an ID, but no name
-    fields["CLUSTER LINKS: link " + find_map_value(link, "direction").text + " " + peer] = "open";
+    fields[{FieldKind::cluster_links,
+            "CLUSTER LINKS: link " + find_map_value(link, "direction").text + " " + peer}] = "open";
   }
 }
 
-Fields select_info_fields(const Reply& info, const std::vector<std::string_view>& names) {
-  Fields fields;
+auto select_info_fields(const Reply& info, const std::vector<std::string_view>& names) {
+  std::map<std::string, std::string> fields;
   for (const std::string_view name : names) {
     std::string value = protocol::find_info_field(info.text, name);
     if (!value.empty()) fields.emplace(name, std::move(value));
@@ -145,7 +148,7 @@ void describe_replication(const Reply& info, const Inspection& inspection, Field
       numbers.try_emplace(value, numbers.size() + 1);
       value = fmt::format("history {}", numbers.at(value));
     }
-    fields["INFO replication: " + name] = value;
+    fields[{FieldKind::info_replication, "INFO replication: " + name}] = value;
   }
 }
 
@@ -155,7 +158,8 @@ void describe_jobs(const Reply& reply, const Inspection&, Fields& fields) {
     for (const char* name : {"operation", "state", "slots", "slot_ranges", "retries"}) {
       const Reply value = find_map_value(reply.items[i], name);
       if (value.type == Reply::Type::nil) continue;
-      fields[fmt::format("atomic migration {}: {}", i + 1, name)] = protocol::to_text(value);
+      fields[{FieldKind::atomic_migration, fmt::format("atomic migration {}: {}", i + 1, name)}] =
+          protocol::to_text(value);
     }
   }
 }
@@ -196,13 +200,15 @@ void add_key_reads(const Inspection& inspection, Pipeline& pipeline, Fields& fie
   // Each read follows RESET, so that its field names all the commands that can affect it.
   const auto add_read = [&](const Args& modes, const Args& read) {
     pipeline.add({"RESET"});
-    std::string field = "read ";
+    std::string query;
     for (const std::string& mode : modes) {
       pipeline.add({mode});
-      field += mode + "; ";
+      query += mode + "; ";
     }
+    query += join_with_spaces(read);
+    const Field field{FieldKind::key_read, "read " + query, {}, query, read[0]};
     pipeline.add(read, [&fields, read, field](const Reply& reply) {
-      fields[field + join_with_spaces(read)] = format_read_reply(read, reply);
+      fields[field] = format_read_reply(read, reply);
     });
   };
   for (const Args& modes : {Args{}, {"ASKING"}, {"READONLY"}, Args{"READONLY", "ASKING"}}) {
@@ -231,25 +237,27 @@ void ObservationLog::update(std::size_t event, const std::string& node, const st
 
 Fields describe_nodes_conf(const std::string& text, bool is_synced, const NodeNamer& name_of) {
   const std::string prefix = is_synced ? "nodes.conf after a power loss: " : "nodes.conf: ";
+  const FieldKind kind = is_synced ? FieldKind::synced_nodes_conf : FieldKind::nodes_conf;
   protocol::NodesText table;
   try {
     table = protocol::parse_nodes_text(text, "nodes.conf");
   } catch (const InputError& error) {
-    return {{prefix + "syntax", error.what()}};
+    return {{{kind, prefix + "syntax"}, error.what()}};
   }
   Fields fields = describe_node_lines(text, table, name_of);
-  fields["current epoch"] = std::to_string(table.current_epoch.value_or(0));
-  fields["last vote epoch"] = std::to_string(table.last_vote_epoch.value_or(0));
+  fields[kCurrentEpochField] = std::to_string(table.current_epoch.value_or(0));
+  fields[other_field("last vote epoch")] = std::to_string(table.last_vote_epoch.value_or(0));
   for (const protocol::NodeLine& line : table.nodes) {
     std::vector<std::string> shard;  // its ID may be random
     for (const protocol::NodeLine& other : table.nodes) {
       if (other.shard_id == line.shard_id) shard.push_back(name_of(other.id));
     }
     std::ranges::sort(shard);
-    if (!line.shard_id.empty()) fields["shard of " + name_of(line.id)] = join_with_spaces(shard);
+    if (!line.shard_id.empty())
+      fields[other_field("shard of " + name_of(line.id))] = join_with_spaces(shard);
   }
   Fields prefixed;
-  for (auto& [field, value] : fields) prefixed[prefix + field] = std::move(value);
+  for (auto& [field, value] : fields) prefixed[{kind, prefix + field.name, field.name}] = value;
   return prefixed;
 }
 
@@ -267,7 +275,7 @@ Fields inspect_server(const Inspection& inspection) {
     add({"CLUSTER", "LINKS"}, describe_links);
     pipeline.add({"INFO", "stats"}, [&](const Reply& reply) {
       for (const auto& [name, count] : select_info_fields(reply, {"sync_full", "sync_partial_ok"}))
-        fields["INFO stats: " + name] = count;
+        fields[{FieldKind::info_stats, "INFO stats: " + name}] = count;
     });
   }
   add({"CLUSTER", "INFO"}, describe_cluster_info);
@@ -277,7 +285,8 @@ Fields inspect_server(const Inspection& inspection) {
   for (const std::string& id : inspection.peer_ids) {
     pipeline.add({"CLUSTER", "COUNT-FAILURE-REPORTS", id}, [&](const Reply& reply) {
       if (reply.is_error()) return;
-      fields["failure reports about " + inspection.name_of(id)] = std::to_string(reply.number);
+      fields[{FieldKind::failure_reports, "failure reports about " + inspection.name_of(id)}] =
+          std::to_string(reply.number);
     });
   }
   add_key_reads(inspection, pipeline, fields);
@@ -337,7 +346,7 @@ void ReplayObserver::read_server_output(std::size_t event) {
     if (known >= log.size()) continue;
     std::string text = protocol::replace_ids(servers_.to_model_ids(log.substr(known)),
                                              model_.settings().directory.identities);
-    server_output_.push_back({event, model_.name(node), "log", std::move(text)});
+    server_output_.push_back({event, model_.name(node), other_field("log"), std::move(text)});
   }
 }
 

@@ -109,7 +109,7 @@ class DialectProber {
       if (!measurement.problem.empty()) return;  // otherwise both runs have diverged
       const Difference& found = (rules_[position] ? with : without).difference;  // the assumed one
       measurement.problem = fmt::format("node {}, {}: {} in the model, {} on the server",
-                                        found.node, found.field, found.model, found.server);
+                                        found.node, found.field.name, found.model, found.server);
     } else if (score_on == score_off) {
       measurement.evidence = RuleEvidence::no_effect;
     } else {

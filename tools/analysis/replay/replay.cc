@@ -117,7 +117,7 @@ class Replayer {
     for (const auto& [link, packets] : bus_.take_dropped()) {  // those that the model does not send
       log.add({.event = result_.event,
                .node = model_.name(link.first),
-               .field = "packets sent to " + model_.name(link.second),
+               .field = {FieldKind::packet, "packets sent to " + model_.name(link.second)},
                .value = fmt::format("{}", fmt::join(packets, "; ")),
                .default_output = "none"});
     }

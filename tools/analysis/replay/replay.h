@@ -17,6 +17,7 @@
 
 #include "models/scenario/scenario.h"
 #include "sim/system/system.h"
+#include "tools/analysis/replay/field.h"
 #include "tools/cluster/process/server_binary.h"
 
 namespace slotlab::replay {
@@ -30,7 +31,7 @@ enum class ReplayStatus : std::uint8_t {
 // One value in which a server differs from the model. `server` is untrusted text.
 struct Difference {
   std::string node = {};
-  std::string field = {};  // "config epoch of B", "key foo", "reply to GET foo", "packet to C"
+  Field field = {};  // "config epoch of B", "key foo", "reply to GET foo", "packet to C"
   std::string model = {};
   std::string server = {};
 };
@@ -39,7 +40,7 @@ struct Difference {
 struct Observation {
   std::size_t event = 0;
   std::string node = {};
-  std::string field = {};  // "nodes.conf: config epoch of B"
+  Field field = {};        // "nodes.conf: config epoch of B"
   std::string value = {};  // "none" if the field no longer exists
   // For a reply or packet, what the model sends: a server with no observation of this field in this
   // event has sent the same. Other fields lack it, and keep their value until it changes.

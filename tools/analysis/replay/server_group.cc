@@ -192,8 +192,8 @@ void ServerGroup::settle() {
   const sim::process::Termination& end = simulation_.terminations().front();
   for (const ActorId node : model_.nodes()) {
     if (at(node).host != end.host) continue;
-    throw Divergence{node, end.is_child ? "child process" : "process", "runs",
-                     describe_termination(end), /*is_fatal=*/true};
+    const Field field{FieldKind::crash, end.is_child ? "child process" : "process"};
+    throw Divergence{node, field, "runs", describe_termination(end)};
   }
 }
 
@@ -221,14 +221,15 @@ bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {
 Reply ServerGroup::await_reply(ActorId node, const Args& command, protocol::ReplyReader& reader) {
   constexpr int kMaxSeconds = 70;
   const std::string name = format_command_name(command);
-  report({node, "blocking", "none", "the server does not reply to " + name + " at once"});
+  report(
+      {node, other_field("blocking"), "none", "the server does not reply to " + name + " at once"});
   for (int second = 0; second < kMaxSeconds; ++second) {
     set_wall_clock(node, wall_clock(node) + 1000);
     advance(node, sim::seconds(1));
     reader.feed(take_input(at(node).control));
     if (std::optional<Reply> reply = reader.next()) return *std::move(reply);
   }
-  throw Divergence{node, "process", "runs", "never replies to " + name, /*is_fatal=*/true};
+  throw Divergence{node, {FieldKind::crash, "process"}, "runs", "never replies to " + name};
 }
 
 std::vector<Reply> ServerGroup::query_all(ActorId node, const std::vector<Args>& commands) {
@@ -272,7 +273,7 @@ Reply ServerGroup::intervene(ActorId node, const Args& args) {
 }
 
 void ServerGroup::report(const Divergence& divergence) {
-  if (divergence.is_fatal || !continues_after_divergence_) throw divergence;
+  if (divergence.field.kind == FieldKind::crash || !continues_after_divergence_) throw divergence;
   divergences_.push_back(divergence);
 }
 

@@ -27,8 +27,8 @@ inline constexpr Milliseconds kUsualNodeTimeout = 600'000;
 // to make a server execute an event.
 struct Divergence {
   ActorId node;
-  std::string field, model, server;  // see Difference
-  bool is_fatal = false;             // the server has crashed or hangs
+  Field field;
+  std::string model, server;  // see Difference
 };
 struct UnsupportedEvent {
   std::string reason;

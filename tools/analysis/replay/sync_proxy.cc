@@ -87,7 +87,7 @@ std::string SyncProxy::relay_psync(ActorId replica, ActorId master) {
     return servers_.receive(link->master_end()).find('+') != std::string::npos;  // either reply
   };
   if (!servers_.tick_until(master, has_accepted)) {
-    throw Divergence{master, "reply to PSYNC", "a snapshot", link->master_end().input};
+    throw Divergence{master, reply_field("PSYNC"), "a snapshot", link->master_end().input};
   }
   const std::string reply = std::exchange(link->master_end().input, {});
   if (model_.state(master).memory.syncing.contains(model_.state(replica).config.me)) {
@@ -109,7 +109,8 @@ DataConnection* SyncProxy::reconnect_replica(ActorId replica, ActorId master) {
     return link != nullptr;
   };
   if (!servers_.tick_until(replica, has_connected)) {
-    throw Divergence{replica, "connection to " + model_.name(master), "opened", "none"};
+    throw Divergence{replica, other_field("connection to " + model_.name(master)), "opened",
+                     "none"};
   }
   link->is_begun_in_model = true;
   link->master_end() = servers_.connect(master, Port::client);
@@ -134,7 +135,8 @@ void SyncProxy::load_snapshot(ActorId replica, ActorId master, const std::string
            protocol::find_info_field(info.text, "aof_rewrite_scheduled") == "0";
   };
   if (!servers_.tick_until(replica, has_loaded)) {
-    throw Divergence{replica, "snapshot from " + model_.name(master), "loaded", "not loaded"};
+    throw Divergence{replica, other_field("snapshot from " + model_.name(master)), "loaded",
+                     "not loaded"};
   }
 }
 
@@ -147,7 +149,8 @@ void SyncProxy::send_unreadable_snapshot(ActorId replica, ActorId master,
     return !servers_.is_open(link->replica_end());
   };
   if (!servers_.tick_until(replica, has_failed)) {
-    throw Divergence{replica, "snapshot from " + model_.name(master), "rejected", "loaded"};
+    throw Divergence{replica, other_field("snapshot from " + model_.name(master)), "rejected",
+                     "loaded"};
   }
   servers_.close(link->master_end());
 }

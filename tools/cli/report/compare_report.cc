@@ -1,7 +1,7 @@
 // The report of `slotlab compare`: the verdict, each difference (a Change) with a run that shows
 // it, and the scope of the comparison. The JSON and JUnit forms have the same parts.
 // A rule is a known difference between server versions. A change has a `kind`, and for --accept a
-// `name`, usually "KIND@CHECKSUM". A run is `lost` if it could not be compared to its end.
+// `name`, usually "KIND@CHECKSUM".
 #include "tools/cli/report/compare_report.h"
 
 #include <fmt/format.h>
@@ -13,6 +13,7 @@
 
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "tools/analysis/compare/suite.h"
 #include "tools/cli/report/ci_formats.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/report.h"
@@ -67,49 +68,28 @@ std::string summarize_change(const Change& change) {
                        change.new_has_rule ? "new" : "old", change.new_has_rule ? "old" : "new",
                        rule_description(*change.rule));
   }
-  const compare::Mismatch& mismatch = change.mismatch;
-  const std::string subject = mismatch.subject();  // the kind of field that differs
-  if (subject == "crash") {
+  const compare::Mismatch& mismatch = change.example.mismatch;
+  if (mismatch.is_crash()) {
     if (mismatch.ends_old_run && mismatch.ends_new_run)
       return "Both sides fail, in different ways.";
     return fmt::format("{} fails only on the {} side: {}.", mismatch.node,
                        mismatch.ends_new_run ? "new" : "old",
                        mismatch.ends_new_run ? mismatch.new_value : mismatch.old_value);
   }
-  const std::map<std::string, const char*> predicates = {
-      {"role", "lists other nodes or roles"},
-      {"exit", "has another exit status"},
-      {"address", "has another address for a node"},
-      {"cluster-info", "replies differently to CLUSTER INFO"},
-      {"cluster-links", "has other links on the cluster bus"},
-      {"cluster-shards", "replies differently to CLUSTER SHARDS"},
-      {"cluster-slots", "replies differently to CLUSTER SLOTS"},
-      {"slots", "has another owner for a slot"},
-      {"epoch", "has another epoch"},
-      {"open-slot", "has other migrating or importing slots"},
-      {"failure-flag", "has other failure flags"},
-      {"failure-reports", "counts other failure reports"},
-      {"cluster-state", "is in another cluster state"},
-      {"keys", "has other keys, values or TTLs"},
-      {"packet", "sends other packets on the cluster bus"},
-      {"replication", "has another replication state"},
-      {"nodes-conf", "has saved something else in nodes.conf"},
-      {"fsync", "has synced something else to disk"},
-      {"routing", "redirects clients differently"}};
-  if (subject == "reply")
-    return fmt::format("On the new side, {} gives another {}.", mismatch.node, mismatch.field);
-  if (subject == "wait")
+  if (mismatch.field.kind == replay::FieldKind::reply && !mismatch.is_routing())
+    return fmt::format("On the new side, {} gives another {}.", mismatch.node, mismatch.field.name);
+  if (mismatch.field.kind == replay::FieldKind::wait)
     return fmt::format("On the new side, the last wait {}.", mismatch.new_value);
   if (mismatch.node.empty()) {
     return fmt::format("The {} side cannot execute this run.",
                        mismatch.ends_new_run ? "new" : "old");
   }
-  return fmt::format("On the new side, {} {}.", mismatch.node,
-                     predicates.contains(subject) ? predicates.at(subject) : "behaves differently");
+  return fmt::format("On the new side, {} {}.", mismatch.node, mismatch.describe_new_node());
 }
 
 std::string format_compare_command(const CompareInvocation& invocation, const Change& change) {
-  return fmt::format("{} --only {}", invocation.command, printable(shell_quote(change.run)));
+  return fmt::format("{} --only {}", invocation.command,
+                     printable(shell_quote(change.example.run->name)));
 }
 
 struct ListedStep {
@@ -118,13 +98,13 @@ struct ListedStep {
 
 // Returns the events of the example, the commands that Slotlab added, and the final query.
 std::vector<ListedStep> list_steps(const Change& change) {
-  const compare::Mismatch& mismatch = change.mismatch;
+  const compare::Mismatch& mismatch = change.example.mismatch;
   std::vector<ListedStep> steps;
   for (std::size_t event = 0; event <= mismatch.event; ++event) {
-    if (change.events.contains(event))
-      steps.push_back({std::to_string(event), change.events.at(event)});
+    if (change.details.events.contains(event))
+      steps.push_back({std::to_string(event), change.details.events.at(event)});
     std::map<std::string, std::vector<std::string>> commands;  // by node
-    for (const replay::Intervention& each : change.interventions) {
+    for (const replay::Intervention& each : change.details.interventions) {
       if (each.event == event) commands[each.node].push_back(each.command);
     }
     for (const auto& [node, sent] : commands) {
@@ -138,12 +118,11 @@ std::vector<ListedStep> list_steps(const Change& change) {
   return steps;
 }
 
-std::vector<std::string> describe_mismatches(
-    const std::vector<std::pair<std::string, compare::Mismatch>>& mismatches) {
+std::vector<std::string> describe_mismatches(const std::vector<compare::Occurrence>& mismatches) {
   std::vector<std::string> lines;
   for (const auto& [run, mismatch] : mismatches) {
-    lines.push_back(fmt::format("{}: on {}, {} (old: {}; new: {})", run, mismatch.node,
-                                mismatch.field, mismatch.old_value, mismatch.new_value));
+    lines.push_back(fmt::format("{}: on {}, {} (old: {}; new: {})", run->name, mismatch.node,
+                                mismatch.field.name, mismatch.old_value, mismatch.new_value));
   }
   return lines;
 }
@@ -162,11 +141,11 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
   const auto add = [&](const char* label, const std::string& value) {
     text += wrap_text(fmt::format("   {:<10}", label), printable(value));
   };
-  const compare::Mismatch& mismatch = change.mismatch;
+  const auto& [run, mismatch] = change.example;
   text += "\n";
   if (shows_run) {
     const char* label = "Cluster:";
-    for (const std::string& line : change.cluster) add(std::exchange(label, ""), line);
+    for (const std::string& line : describe_cluster(*run)) add(std::exchange(label, ""), line);
   }
   const char* label = shows_run ? "Run:" : "Event:";
   for (const ListedStep& step : list_steps(change)) {
@@ -174,12 +153,13 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
     text += wrap_text(fmt::format("   {:<10}{:<4}", std::exchange(label, ""), step.number),
                       printable(step.text));
   }
-  add("Differs:", mismatch.node.empty() ? mismatch.field
-                                        : fmt::format("on {}, {}", mismatch.node, mismatch.field));
+  add("Differs:", mismatch.node.empty()
+                      ? mismatch.field.name
+                      : fmt::format("on {}, {}", mismatch.node, mismatch.field.name));
   add("  old:", mismatch.old_value);
   add("  new:", mismatch.new_value);
-  for (const std::string& line : change.old_log) add("Old log:", line);
-  for (const std::string& line : change.new_log) add("New log:", line);
+  for (const std::string& line : change.details.old_log) add("Old log:", line);
+  for (const std::string& line : change.details.new_log) add("New log:", line);
   const auto add_list = [&](const char* each_label, const std::vector<std::string>& lines) {
     const std::size_t listed = std::min(lines.size(), kMaxListedMismatches);
     for (std::size_t i = 0; i < listed; ++i) add(each_label, lines[i]);
@@ -201,9 +181,9 @@ std::string describe_comparison_verdict(const Comparison& result) {
   if (result.is_interrupted) return "interrupted after " + runs;
   const std::size_t crashes = result.shared_crashes.size();
   if (result.status == Status::inconclusive) {
-    if (result.lost.empty()) return "both sides fail before the first event";
+    if (result.incomplete_runs.empty()) return "both sides fail before the first event";
     return fmt::format("no difference, but {} of {} could not be compared to their end",
-                       result.lost.size(), runs);
+                       result.incomplete_runs.size(), runs);
   }
   return fmt::format("no {}difference in {}{}", result.changes.empty() ? "" : "other ", runs,
                      crashes == 0 ? "" : fmt::format("; both sides fail in {}", crashes));
@@ -216,11 +196,12 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
     // A replay of the model's run on a binary ends at the first difference between them.
     text += wrap_text("Accepted:   ",
                       fmt::format("{}, in {}{}", change.name, format_count(change.runs, "run"),
-                                  result.count_binaries() == 2 ? "" : ", which may end there"));
+                                  result.has_two_binaries() ? "" : ", which may end there"));
   }
   for (const std::string& name : invocation.accepted) {
     if (std::ranges::count(result.changes, name, &Change::name) > 0) continue;
-    if (result.lost.contains(name)) continue;  // --accept also takes the names of such runs
+    if (result.incomplete_runs.contains(name))
+      continue;  // --accept also takes the names of such runs
     const bool lacks_checksum = std::ranges::count(result.changes, name, &Change::kind) > 0;
     text += wrap_text("Unused:     ",
                       fmt::format("--accept {}{}", printable(name),
@@ -246,7 +227,7 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
     text += wrap_text("Both fail:  ", printable(run + ": " + crash));
   }
   std::vector<std::string> unaccepted;
-  for (const auto& [run, reason] : result.lost) {
+  for (const auto& [run, reason] : result.incomplete_runs) {
     text += wrap_text("Incomplete: ", printable(run + ": " + reason));
     if (std::ranges::count(invocation.accepted, run) == 0) unaccepted.push_back(run);
   }
@@ -274,23 +255,23 @@ Json change_to_json(const Change& change, const CompareInvocation& invocation) {
                {"example", Json()}};
   if (change.runs == 0) return json;
   Json events = Json::array();
-  for (const auto& [number, text] : change.events) {
+  for (const auto& [number, text] : change.details.events) {
     events.push_back({{"number", number}, {"text", text}});
   }
   std::vector<std::string> steps;
   for (const ListedStep& step : list_steps(change)) steps.push_back(step.text);
-  json["example"] = {{"run", change.run},
-                     {"cluster", change.cluster},
+  json["example"] = {{"run", change.example.run->name},
+                     {"cluster", describe_cluster(*change.example.run)},
                      {"events", std::move(events)},
                      {"steps", steps},
-                     {"node", change.mismatch.node},
-                     {"field", change.mismatch.field},
-                     {"old", change.mismatch.old_value},
-                     {"new", change.mismatch.new_value},
-                     {"old_log", change.old_log},
-                     {"new_log", change.new_log},
+                     {"node", change.example.mismatch.node},
+                     {"field", change.example.mismatch.field.name},
+                     {"old", change.example.mismatch.old_value},
+                     {"new", change.example.mismatch.new_value},
+                     {"old_log", change.details.old_log},
+                     {"new_log", change.details.new_log},
                      {"command", format_compare_command(invocation, change)},
-                     {"trace", text_or_null(change.trace)}};
+                     {"trace", text_or_null(change.details.trace)}};
   return json;
 }
 
@@ -322,7 +303,7 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
     text += fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
                         printable(fmt::to_string(fmt::join(list_unaccepted_changes(result), ","))));
   }
-  if (number > 0 && result.count_binaries() == 2) {
+  if (number > 0 && result.has_two_binaries()) {
     text += wrap_text(
         "Notation:   ",
         "A or @A in a command is the ID of node A, and %A its address. IDs ascend in the order of "
@@ -343,7 +324,8 @@ Json comparison_to_json(const Comparison& result, const CompareInvocation& invoc
                             {"unstable_runs", result.unstable_runs},
                             {"interrupted", result.is_interrupted}}};
   if (result.has_recordings()) report.details["replies_and_views"] = result.replies_and_views;
-  for (const auto& [run, reason] : result.lost) report.unchecked.push_back(run + ": " + reason);
+  for (const auto& [run, reason] : result.incomplete_runs)
+    report.unchecked.push_back(run + ": " + reason);
   Json json = report_to_json(report);
   for (const Change& change : result.changes) {
     json["findings"].push_back(change_to_json(change, invocation));

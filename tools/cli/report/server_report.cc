@@ -46,7 +46,7 @@ std::string format_replay_outcome(const ReplayResult& replay) {
                        format_count(replay.packets, "packet"));
   }
   const std::string difference =
-      fmt::format("node {}, {}", replay.difference.node, replay.difference.field);
+      fmt::format("node {}, {}", replay.difference.node, replay.difference.field.name);
   const std::string cause = replay.status == ReplayStatus::diverged ? difference : replay.reason;
   return printable(format_replay_position(replay) + ": " + cause);
 }
@@ -100,7 +100,7 @@ Json confirmation_to_json(const Confirmation& confirmation) {
     return json;
   }
   json["node"] = replay.difference.node;
-  json["field"] = replay.difference.field;
+  json["field"] = replay.difference.field.name;
   json["model"] = replay.difference.model;
   json["server"] = replay.difference.server;
   json["log"] = replay.log;

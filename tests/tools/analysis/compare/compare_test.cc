@@ -46,53 +46,55 @@ TEST(Recording, RunsInTheDialectOfEachServer) {
 
 TEST(Recording, DetectsReplyMismatch) {
   Change change = find_difference(edit_small_transcript("\"value\": \"OK\"", "\"value\": \"KO\""));
-  EXPECT_TRUE(change.events[1].ends_with("(line 12)"));
-  EXPECT_EQ(change.mismatch.old_value, R"({"type": "status", "value": "KO"})");
-  EXPECT_EQ(change.mismatch.new_value, R"({"type": "status", "value": "OK"})");
+  EXPECT_TRUE(change.details.events[1].ends_with("(line 12)"));
+  EXPECT_EQ(change.example.mismatch.old_value, R"({"type": "status", "value": "KO"})");
+  EXPECT_EQ(change.example.mismatch.new_value, R"({"type": "status", "value": "OK"})");
 }
 
 TEST(Recording, DetectsTypeOfReply) {
-  EXPECT_EQ(find_difference(edit_small_transcript("\"status\"", "\"bulk\"")).mismatch.event, 1u);
+  EXPECT_EQ(find_difference(edit_small_transcript("\"status\"", "\"bulk\"")).example.mismatch.event,
+            1u);
 }
 
 TEST(Recording, ReportsViewMismatchPerField) {
   const Mismatch mismatch =
-      find_difference(edit_small_transcript("\"currentEpoch\": 2", "\"currentEpoch\": 3")).mismatch;
+      find_difference(edit_small_transcript("\"currentEpoch\": 2", "\"currentEpoch\": 3"))
+          .example.mismatch;
   EXPECT_EQ(mismatch.event, 3u);
   EXPECT_EQ(mismatch.node, "B");
-  EXPECT_EQ(mismatch.field, "current epoch");
+  EXPECT_EQ(mismatch.field.name, "current epoch");
   EXPECT_EQ(mismatch.old_value, "3");
   EXPECT_EQ(mismatch.new_value, "2");
 }
 
 TEST(Recording, DetectsMissingAndExtraFields) {
   const std::string missing = edit_small_transcript("\"failed\": {}, ", "");
-  EXPECT_EQ(find_difference(missing).mismatch.old_value, "none");
+  EXPECT_EQ(find_difference(missing).example.mismatch.old_value, "none");
   const std::string extra = edit_small_transcript("\"keys\"", "\"unassigned\": \"7\", \"keys\"");
-  EXPECT_EQ(find_difference(extra).mismatch.new_value, "none");
+  EXPECT_EQ(find_difference(extra).example.mismatch.new_value, "none");
 }
 
 TEST(Recording, DetectsStoredKeys) {
   const std::string text = edit_small_transcript(
       "{\"wait\": \"converged\"}", R"({"stored": "A", "keys": ["k"], "found": ["k"]})");
-  EXPECT_EQ(find_difference(text).mismatch.field, "keys stored");
+  EXPECT_EQ(find_difference(text).example.mismatch.field.name, "keys stored");
 }
 
 TEST(Recording, DetectsFinalViewMismatch) {
   std::string text = small_transcript();
   text.replace(text.rfind("{\"100\": \"A\"}"), 12, "{}");
-  const Mismatch mismatch = find_difference(text).mismatch;
+  const Mismatch mismatch = find_difference(text).example.mismatch;
   EXPECT_EQ(mismatch.event, 6u);  // four steps, a wait for convergence, the final views
   EXPECT_EQ(mismatch.node, "B");
-  EXPECT_EQ(mismatch.field, "state of slots: importing from");
+  EXPECT_EQ(mismatch.field.name, "state of slots: importing from");
 }
 
 TEST(Recording, DetectsWaitTimeout) {
   const std::string text = edit_small_transcript("{\"wait\": \"converged\"}",
                                                  "{\"wait\": \"A is down\", \"timeout_s\": 5}");
-  const Mismatch mismatch = find_difference(text).mismatch;
+  const Mismatch mismatch = find_difference(text).example.mismatch;
   EXPECT_EQ(mismatch.event, 4u);
-  EXPECT_EQ(mismatch.field, "wait");
+  EXPECT_EQ(mismatch.field.name, "wait");
   EXPECT_EQ(mismatch.new_value, "times out");
 }
 
@@ -100,7 +102,7 @@ TEST(Recording, UsesRequestedDialect) {
   const std::string text =
       edit_small_transcript("[\"CLUSTER\", \"SETSLOT\", \"100\", \"IMPORTING\", \"@A\"]",
                             "[\"CLUSTER\", \"ADDSLOTSRANGE\", \"0\"]");
-  EXPECT_EQ(find_difference(text, "redis-3.0").mismatch.new_value,
+  EXPECT_EQ(find_difference(text, "redis-3.0").example.mismatch.new_value,
             R"({"type": "error", "value": "ERR Wrong CLUSTER subcommand or number of arguments"})");
 }
 
@@ -110,7 +112,8 @@ TEST(Recording, ReportsUnimplementedCommands) {
       "[\"FROBNICATE\", \"k\"], \"reply\": {\"type\": \"status\", \"value\": \"OK\"}");
   const Comparison result = check_text(known_to_the_server);
   EXPECT_EQ(result.status, Status::inconclusive);
-  EXPECT_EQ(result.lost.at("redis-7.0.15/small.json"), "the model does not implement FROBNICATE");
+  EXPECT_EQ(result.incomplete_runs.at("redis-7.0.15/small.json"),
+            "the model does not implement FROBNICATE");
   // An earlier difference is still reported.
   std::string both = known_to_the_server;
   both.replace(both.find("\"OK\""), 4, "\"KO\"");
@@ -119,7 +122,7 @@ TEST(Recording, ReportsUnimplementedCommands) {
   const std::string unknown_to_the_server = edit_small_transcript(
       "[\"CLUSTER\", \"MYID\"], \"reply\": {\"type\": \"bulk\", \"value\": \"@A\"}",
       "[\"FROBNICATE\"], \"reply\": {\"type\": \"error\", \"value\": \"ERR unknown command\"}");
-  EXPECT_TRUE(check_text(unknown_to_the_server).lost.empty());
+  EXPECT_TRUE(check_text(unknown_to_the_server).incomplete_runs.empty());
 }
 
 TEST(ReferencedSlots, IncludeWatchedSlotsArgumentsAndKeys) {

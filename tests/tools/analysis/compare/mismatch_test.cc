@@ -12,32 +12,35 @@ Record make_record(std::vector<replay::Observation> observations) {
 
 Record make_crash(std::size_t event, const std::string& text) {
   Record record = make_record({});
-  record.end = {event, "A", "process", text, "runs"};
+  record.end = {event, "A", {FieldKind::crash, "process"}, text, "runs"};
   return record;
 }
 
 TEST(Mismatch, OfTwoErrorTextsCannotCauseALaterOne) {
-  Mismatch mismatch{
-      .node = "A", .field = "reply to SET", .old_value = "ERR a", .new_value = "ERR b"};
+  Mismatch mismatch{.node = "A",
+                    .field = {FieldKind::reply, "reply to SET"},
+                    .old_value = "ERR a",
+                    .new_value = "ERR b"};
   EXPECT_TRUE(mismatch.is_derived());
   mismatch.new_value = "OK";
   EXPECT_FALSE(mismatch.is_derived());
 }
 
 TEST(Mismatch, OfALongerAndAShorterTtlHaveDifferentSymptoms) {
-  const auto symptom = [](const char* field, const char* ttl) {
+  const auto symptom = [](const char* name, const char* ttl) {
+    const replay::Field field{.kind = FieldKind::key_read, .name = name, .command = "PTTL"};
     return Mismatch{.field = field, .old_value = "about 90 s", .new_value = ttl}.symptom();
   };
   const std::string longer = symptom("read PTTL {b}1", "about 100 s");
-  EXPECT_EQ(longer, symptom("read ASKING; PTTL {b}2", "about 91 s"));
+  EXPECT_EQ(longer, symptom("read ASKING; PTTL foo", "about 91 s"));
   EXPECT_NE(longer, symptom("read PTTL {b}1", "about 9 s"));
 }
 
 TEST(Mismatch, HasTheNearestLogLinesAndNoneOfTheStartup) {
-  const Record record{.logs = {{0, "A", "log", "1:M * Redis is starting"},
-                               {2, "A", "log", "1:M * one\n1:M * two\n1:M * three"},
-                               {3, "A", "log", "1:M # four\n1:M * shared"}}};
-  const Record other{.logs = {{3, "A", "log", "2:M * shared"}}};
+  const Record record{.logs = {{0, "A", {}, "1:M * Redis is starting"},
+                               {2, "A", {}, "1:M * one\n1:M * two\n1:M * three"},
+                               {3, "A", {}, "1:M # four\n1:M * shared"}}};
+  const Record other{.logs = {{3, "A", {}, "2:M * shared"}}};
   EXPECT_TRUE(list_own_log_lines({.event = 1, .node = "A"}, record, other).empty());
   EXPECT_EQ(list_own_log_lines({.event = 3, .node = "A"}, record, other),
             (std::vector<std::string>{"two", "three", "four"}));
@@ -45,8 +48,9 @@ TEST(Mismatch, HasTheNearestLogLinesAndNoneOfTheStartup) {
 
 TEST(CompareRecords, ReportsEachChangeOfAFieldThatDiffers) {
   const std::vector<Mismatch> found =
-      compare_records(make_record({{0, "A", "current epoch", "1"}}),
-                      make_record({{0, "A", "current epoch", "2"}, {3, "A", "current epoch", "5"}}))
+      compare_records(make_record({{0, "A", replay::kCurrentEpochField, "1"}}),
+                      make_record({{0, "A", replay::kCurrentEpochField, "2"},
+                                   {3, "A", replay::kCurrentEpochField, "5"}}))
           .mismatches;
   ASSERT_EQ(found.size(), 2u);
   EXPECT_EQ(found[1].old_value, "1");
@@ -55,8 +59,8 @@ TEST(CompareRecords, ReportsEachChangeOfAFieldThatDiffers) {
 
 TEST(CompareRecords, UsesTheDefaultOfAnOutputThatOneSideLacks) {
   const std::vector<Mismatch> found =
-      compare_records(make_record({{1, "A", "reply to SET", "-ERR", "+OK"}}),
-                      make_record({{2, "A", "reply to SET", "-ERR", "+OK"}}))
+      compare_records(make_record({{1, "A", {FieldKind::reply, "reply to SET"}, "-ERR", "+OK"}}),
+                      make_record({{2, "A", {FieldKind::reply, "reply to SET"}, "-ERR", "+OK"}}))
           .mismatches;
   ASSERT_EQ(found.size(), 2u);
   EXPECT_EQ(found[0].new_value, "+OK");
@@ -67,7 +71,7 @@ TEST(CompareRecords, FinishesARunInWhichBothSidesCrashAlike) {
   const RunComparison result = compare_records(make_crash(2, "assertion failed: cluster.c:10"),
                                                make_crash(2, "assertion failed: cluster.c:12"));
   EXPECT_TRUE(result.mismatches.empty());
-  EXPECT_EQ(result.lost, "");
+  EXPECT_EQ(result.why_incomplete, "");
   EXPECT_NE(result.shared_crash, "");
 }
 

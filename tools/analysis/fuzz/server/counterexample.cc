@@ -68,11 +68,11 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
   const replay::Difference& found = result.difference;
   const std::string difference =
       fmt::format("at event {} ({}), node {}, {}: {} in the model, {} on the binary", result.event,
-                  result.label.text(), found.node, found.field, found.model, found.server);
+                  result.label.text(), found.node, found.field.name, found.model, found.server);
   // The binary avoids the violation only if it differs from the model within the counterexample. A
   // difference in the initial state (event 0) or afterwards, or a failed process, proves nothing.
   const bool differs_in_counterexample = result.event >= 1 && result.event <= run.actions.size();
-  if (!differs_in_counterexample || found.field.ends_with("process")) {
+  if (!differs_in_counterexample || found.field.kind == replay::FieldKind::crash) {
     return {Status::inconclusive,
             fmt::format("the replay of the model's counterexample of {} does not tell whether the "
                         "binary recovers: {}",

@@ -1,0 +1,41 @@
+// A run of the model, from a script or a random walk. A binary executes it by directed replay.
+#pragma once
+
+#include "tools/analysis/compare/test_run.h"
+#include "tools/analysis/replay/event_script.h"
+
+namespace slotlab::compare {
+
+class ReplayedRun final : public TestRun {
+ public:
+  // `cluster` has no operators; one is added for each connection on which `script` sends commands.
+  ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
+              replay::EventScript script);
+  ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect);  // a random walk
+
+  bool is_timed() const override { return false; }
+  const scenario::Scenario& scenario() const override { return scenario_; }
+  Record execute(const cluster::ServerBinary& binary, const RunOptions& execution,
+                 ClusterCache& cache) const override;
+  Record execute_model(const std::string& model_dialect,
+                       const RunOptions& execution) const override;
+  TestRunPtr shrink(std::size_t event,
+                    const std::function<bool(const TestRun&)>& accept) const override;
+
+  // Returns the event numbers of the commands of a walk that change no node. A report omits them.
+  std::vector<std::size_t> list_idle_events() const;
+  // Returns the text of a trace file, or "" if `check` could not replay the run.
+  std::string format_trace() const;
+  const sim::System& system() const { return *system_; }
+  const std::vector<sim::Action>& actions() const { return actions_; }
+
+ private:
+  class Shrinker;
+
+  scenario::Scenario scenario_;
+  replay::EventScript script_;  // empty for a walk
+  std::shared_ptr<const sim::System> system_;
+  std::vector<sim::Action> actions_;
+};
+
+}  // namespace slotlab::compare

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "models/node/migration/jobs.h"
-#include "tools/cluster/server_inspection.h"
+#include "tools/cluster/cluster.h"
 
 namespace slotlab::compare {
 namespace {

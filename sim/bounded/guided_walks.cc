@@ -40,7 +40,8 @@ struct GuidedWalks::WalkResult {
   std::vector<Discovery> discoveries;
   std::vector<Id> hits;  // indices of the other corpus entries that the walk has passed
   std::uint64_t events = 0;
-  auto members() { return std::tie(report, discoveries, hits, events); }
+  std::vector<LinkId> stalled_links;
+  auto members() { return std::tie(report, discoveries, hits, events, stalled_links); }
 };
 
 class GuidedWalks::Walk {
@@ -65,11 +66,12 @@ class GuidedWalks::Walk {
     worker_.scheduler.set_free_interruptions(false);
     worker_.scheduler.shuffle(random_);
     const std::uint32_t undecided = monitor.undecided();
-    const RunPrefix start = is_fresh_ ? RunPrefix{} : choose_corpus_entry();
-    state_ = worker_.replay(start);
-    path_ = start.path;
+    const WalkStart start = is_fresh_ ? WalkStart{} : choose_corpus_entry();
+    state_ = worker_.replay(start.prefix);
+    path_ = start.prefix.path;
     monitor.observe(state_, path_);
     if (random_.below(kHeldHeartbeatsPeriod) == 0) hold_heartbeats(sample(model_.servers));
+    result_.stalled_links = choose_stalled_links(start.stalled_links);
     take_random_events();
     const std::uint64_t period = has_new_pair_ ? kSettledDiscoveryPeriod : kSettledWalkPeriod;
     // A new safety violation often comes with a liveness violation.
@@ -86,17 +88,34 @@ class GuidedWalks::Walk {
   }
 
  private:
-  RunPrefix choose_corpus_entry() {
+  WalkStart choose_corpus_entry() {
     const CorpusEntry* rarest = &sample(walks_.corpus_);
     for (std::uint64_t n = random_.below(kMaxTournamentSize); n > 0; --n) {
       const CorpusEntry& entry = sample(walks_.corpus_);
       if (entry.hits < rarest->hits) rarest = &entry;
     }
-    RunPrefix prefix = *rarest->prefix;
-    if (!is_rewound_) return prefix;
+    if (!is_rewound_) return *rarest->start;
     // The features do not show all that earlier choices have ruled out, so these are made again.
-    prefix.path.resize(static_cast<std::size_t>(random_.below(prefix.path.size() + 1)));
-    return {std::move(prefix.path)};
+    std::vector<Action> path = rarest->start->prefix.path;
+    path.resize(static_cast<std::size_t>(random_.below(path.size() + 1)));
+    return {{std::move(path)}, rarest->start->stalled_links};
+  }
+
+  // A rare state often exists only because some messages are late, and new priorities would soon
+  // deliver them. So a walk may keep most of the `inherited` links stalled, or stall new ones.
+  std::vector<LinkId> choose_stalled_links(const std::vector<LinkId>& inherited) {
+    std::vector<LinkId> links;
+    if (!inherited.empty() && random_.bernoulli(1, 2)) {
+      for (const LinkId link : inherited) {
+        if (random_.bernoulli(7, 8)) links.push_back(link);
+      }
+    } else if (random_.bernoulli(1, 2)) {
+      for (LinkId link = 0; link < model_.system->link_count(); ++link) {
+        if (worker_.scheduler.stepper().has_message(state_, link) && random_.bernoulli(1, 2))
+          links.push_back(link);
+      }
+    }
+    return links;
   }
 
   template <class Range>
@@ -118,7 +137,7 @@ class GuidedWalks::Walk {
   }
 
   void take_random_events() {
-    PriorityScheduler priorities(model_, worker_, random_);
+    PriorityScheduler priorities(model_, worker_, random_, result_.stalled_links);
     const std::uint32_t undecided = worker_.monitor.undecided();
     const std::size_t end = choose_end();
     while (path_.size() < end && worker_.monitor.undecided() == undecided) {
@@ -235,7 +254,7 @@ class GuidedWalks::Walk {
         const auto known = walks_.corpus_ids_.find(pair);
         has_new_pair_ = has_new_pair_ || known == walks_.corpus_ids_.end();
         if (known == walks_.corpus_ids_.end() ||
-            path_.size() < walks_.corpus_[known->second].prefix->path.size()) {
+            path_.size() < walks_.corpus_[known->second].start->prefix.path.size()) {
           pairs.push_back(pair);
         } else {
           result_.hits.push_back(known->second);
@@ -287,14 +306,15 @@ void GuidedWalks::merge(WalkResult& result) {
   statistics_.coverage.add(result.report.coverage);
   for (const Id entry : result.hits) ++corpus_[entry].hits;
   for (WalkResult::Discovery& discovery : result.discoveries) {
-    const auto prefix = std::make_shared<const RunPrefix>(std::move(discovery.prefix));
+    const auto start = std::make_shared<const WalkStart>(
+        WalkStart{std::move(discovery.prefix), result.stalled_links});
     for (const Fingerprint pair : discovery.pairs) {
       if (corpus_.size() == kMaxCorpusEntries && !corpus_ids_.contains(pair)) continue;
       const auto [id, is_new] = corpus_ids_.try_emplace(pair, static_cast<Id>(corpus_.size()));
-      if (is_new) corpus_.push_back({prefix});
+      if (is_new) corpus_.push_back({start});
       CorpusEntry& entry = corpus_[id->second];
       ++entry.hits;
-      if (prefix->path.size() < entry.prefix->path.size()) entry.prefix = prefix;
+      if (start->prefix.path.size() < entry.start->prefix.path.size()) entry.start = start;
     }
   }
 }

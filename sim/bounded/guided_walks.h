@@ -30,8 +30,12 @@ class GuidedWalks {
   const WalkStatistics& statistics() const { return statistics_; }
 
  private:
+  struct WalkStart {
+    RunPrefix prefix;
+    std::vector<LinkId> stalled_links;  // those of the walk that has found it
+  };
   struct CorpusEntry {
-    std::shared_ptr<const RunPrefix> prefix;  // the shortest one seen with this pair of features
+    std::shared_ptr<const WalkStart> start;  // the shortest one seen with this pair of features
     std::uint64_t hits = 0;
   };
   struct WalkResult;

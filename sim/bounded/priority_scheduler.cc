@@ -15,7 +15,7 @@ constexpr std::uint64_t kFaultBase = 10, kRecoveryBase = 0, kFaultSpread = 28;
 constexpr Duration kMaxShortTimer = seconds(2);
 constexpr std::uint64_t kLateTimeoutBase = 2, kEarlyTimeoutBase = 16;
 // The priorities change at one in so many events. One in so many sets favours failure detection.
-constexpr std::uint64_t kPriorityChangePeriod = 30, kDetectionPeriod = 4;
+constexpr std::uint64_t kPriorityChangePeriod = 30, kDetectionPeriod = 2;
 
 }  // namespace
 
@@ -60,8 +60,8 @@ void PriorityScheduler::list_candidates(const ScheduledState& state) {
   for (LinkId link = 0; link < model_.system->link_count(); ++link) {
     if (!stepper.has_message(state, link) || !stepper.can_receive(state, link)) continue;
     const bool is_late = state.is_suspended({Suspension::Kind::link, link});
-    add({.action = Action::make(ActionKind::deliver, link)},
-        rank_link(link) + (is_late ? 0 : kDeliveryBonus));
+    const std::uint64_t rank = rank_link(link) + (is_late ? 0 : kDeliveryBonus);
+    add({.action = Action::make(ActionKind::deliver, link)}, is_stalled_[link] ? 0 : rank);
   }
   const std::uint64_t timeout_base = favours_detection() ? kEarlyTimeoutBase : kLateTimeoutBase;
   for (const ActorId server : model_.servers) {
@@ -70,7 +70,7 @@ void PriorityScheduler::list_candidates(const ScheduledState& state) {
       if (timer.link == kNoLink) {
         const std::uint64_t base = timer.wait_us > kMaxShortTimer.us ? timeout_base : kTimerBase;
         add({.action = action}, base + draw(Subject::timer, action.bits, kTimerSpread));
-      } else if (!stepper.has_message(state, timer.link)) {
+      } else if (!stepper.has_message(state, timer.link) && !is_stalled_[timer.link]) {
         const auto link = static_cast<std::uint16_t>(timer.link);
         add({.kind = Choice::Kind::heartbeat, .link = link, .action = action}, rank_link(link));
       }

@@ -12,12 +12,17 @@ namespace slotlab::sim {
 
 class PriorityScheduler {
  public:
-  // All arguments must outlive the object.
-  PriorityScheduler(const BoundedModel& model, TaskWorker& worker, Random& random)
-      : model_(model), worker_(worker), random_(random), seed_(random.bits()) {}
+  // A stalled link has the least priority throughout, and gets no new heartbeats. The other
+  // arguments must outlive the object.
+  PriorityScheduler(const BoundedModel& model, TaskWorker& worker, Random& random,
+                    const std::vector<LinkId>& stalled_links)
+      : model_(model), worker_(worker), random_(random), seed_(random.bits()) {
+    is_stalled_.resize(model.system->link_count());
+    for (const LinkId link : stalled_links) is_stalled_[link] = true;
+  }
 
   // Returns an enabled event, or nullopt if none is left. A heartbeat must have an effect if it is
-  // delivered at once. Unless `allows_routine`, most sets of priorities also omit routine ones.
+  // delivered at once. Unless `allows_routine`, some sets of priorities also omit routine ones.
   std::optional<Choice> choose(const ScheduledState& state, bool allows_routine);
 
  private:
@@ -32,7 +37,8 @@ class PriorityScheduler {
   const BoundedModel& model_;
   TaskWorker& worker_;
   Random& random_;
-  std::uint64_t seed_;  // determines all priorities
+  std::uint64_t seed_;            // determines all priorities
+  std::vector<bool> is_stalled_;  // by link
   std::vector<Choice> candidates_;
   std::vector<std::uint64_t> weights_;  // by candidate
 };

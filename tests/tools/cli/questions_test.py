@@ -17,6 +17,7 @@ def check(slotlab, *args):
     "question",
     (
         "--crash A --between 3,4",
+        "--crash A --between 4,5",
         "--pause A --between 4,5",
         "--restart A --between 2,3",
         "--masters 4 --partition A --between start,1",
@@ -33,6 +34,13 @@ def test_rare_failure_is_found(slotlab, question):
 def test_rare_failure_is_found_with_other_seeds(slotlab, extra_states):
     budget = ("--max-states", DEFAULT_BUDGET_STATES + extra_states)
     slotlab.output("check", "--pause", "A", "--between", "4,5", *budget, status=1)
+
+
+def test_failure_that_needs_two_stale_nodes_is_found_with_most_seeds(slotlab):
+    """A1 and C must both miss B's claim for two elections. Redis 8.8.0 confirms the loss."""
+    question = ("--crash", "A", "--between", "4,5", "--max-states")
+    answers = [check(slotlab, *question, DEFAULT_BUDGET_STATES + i)["answer"] for i in range(1, 6)]
+    assert answers.count("FAIL") >= 3, answers
 
 
 def test_reduced_levels_agree_with_the_unreduced_ones(slotlab, tmp_path, pytestconfig):

@@ -384,11 +384,14 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_scenario_options(command, options.variation, options.out);
   auto* explain_flag = command.add_flag("--explain", options.explain,
                                         "Also compare all violating runs with all safe runs");
-  add_property(command, "--property", options.property,
+  add_property(command, options.property,
                "Property whose trace to print, explain and save (default: a violated property)");
   add_junit(command, options.junit);
   add_file_option(command, "--sarif", options.sarif, "Write the failures to FILE as SARIF");
-  add_search_kind(command, options.search);
+  add_enum<SearchKind>(
+      command, "--search", "KIND", options.search.kind, kSearchKinds,
+      "Search the reduced (exact) or unreduced (full) state space; verdicts are equal "
+      "(default: exact, full for textbook models)");
   explain_flag->excludes(quiet)->excludes("--search");
   command.add_flag("--all-nodes", options.all_nodes,
                    "Search the nodes that the scenario does not involve like all others");
@@ -396,9 +399,13 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_count(command, "--max-depth", options.search.max_depth, {.max = UINT32_MAX - 1},
             "Limit the search depth to N events");
   add_limits(command, options.search);
-  add_goal(command, options.goal);
-  mark_as_expert(command, {"--explain", "--property", "--goal", "--junit", "--sarif", "--all-nodes",
-                           "--stop-at", "--max-depth"});
+  add_value(command, "--goal", "GOAL", options.goal,
+            "Instead of checking the properties, find a run that reaches a state, such "
+            "as 'A.owner(7) = B and B.state = down'")
+      ->excludes("--explain", "--property", "--out");
+  move_to_group(command, kExpertGroup,
+                {"--explain", "--property", "--goal", "--junit", "--sarif", "--all-nodes",
+                 "--stop-at", "--max-depth", "--search"});
 }
 
 }  // namespace

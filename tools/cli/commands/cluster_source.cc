@@ -55,16 +55,13 @@ void add_tls_options(CLI::App& command, ClusterSource& source) {
   cluster::TlsOptions& tls = source.tls_options;
   command.add_flag("--tls", source.tls, "Connect with TLS");
   const auto add_file = [&](const char* flag, std::string& file, const char* description) {
-    command.add_option(flag, file, description)->type_name("FILE")->needs("--tls");
+    add_file_option(command, flag, file, description)->needs("--tls");
   };
   add_file("--cacert", tls.ca_bundle, "CA certificate bundle (default: system trust store)");
   add_file("--cert", tls.certificate, "Client certificate for mutual TLS");
   add_file("--key", tls.key, "Private key of the client certificate");
-  command
-      .add_option("--sni", tls.server_names,
-                  "Server name to send and verify (default: each node's)")
-      ->type_name("NAME")
-      ->allow_extra_args(false)
+  add_repeatable(command, "--sni", "NAME", tls.server_names,
+                 "Server name to send and verify (default: each node's)")
       ->needs("--tls");
   command
       .add_flag_callback(
@@ -76,17 +73,11 @@ void add_tls_options(CLI::App& command, ClusterSource& source) {
 }  // namespace
 
 void add_connection_options(CLI::App& command, ClusterSource& source) {
-  command
-      .add_option("--from", source.from, "Query this node and all nodes that it lists (repeatable)")
-      ->type_name("HOST:PORT")
-      ->allow_extra_args(false);
-  command
-      .add_option("--map", source.address_map,
-                  "Reach an announced HOST:PORT at another (repeatable)")
-      ->type_name("FROM=TO")
-      ->allow_extra_args(false);
-  command.add_option("--user", source.user, "ACL user name (password: REDISCLI_AUTH)")
-      ->type_name("NAME");
+  add_repeatable(command, "--from", "HOST:PORT", source.from,
+                 "Query this node and all nodes that it lists (repeatable)");
+  add_repeatable(command, "--map", "FROM=TO", source.address_map,
+                 "Reach an announced HOST:PORT at another (repeatable)");
+  add_value(command, "--user", "NAME", source.user, "ACL user name (password: REDISCLI_AUTH)");
   command.add_flag("--askpass", source.prompt_password, "Prompt for the password");
   add_duration(command, "--timeout", source.timeout_seconds,
                "Timeout for connections and replies (default: 5s)");
@@ -94,7 +85,7 @@ void add_connection_options(CLI::App& command, ClusterSource& source) {
   add_dialect(
       command, source.dialect,
       fmt::format("Server version (default: as reported, else {})", protocol::kDefaultDialect));
-  mark_as_expert(command, {"--map", "--timeout", "--sni", "--no-verify-name"});
+  move_to_group(command, kExpertGroup, {"--map", "--timeout", "--sni", "--no-verify-name"});
 }
 
 void validate_source(const ClusterSource& source) {

@@ -149,24 +149,17 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
   command.add_option("NEW", args.paths,
                      "The changed server binary, a dialect of the model, or transcript files and "
                      "directories");
-  command
-      .add_option("--against", args.against,
-                  "The binary before the change, a dialect, transcripts, or 'model' for the model "
-                  "with the rules of NEW (the default for transcripts)")
-      ->type_name("OLD");
-  command
-      .add_option("--accept", args.accepted,
-                  "Allow a difference or an incomplete run, by its name in the report")
-      ->type_name("NAME")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+  add_value(command, "--against", "OLD", args.against,
+            "The binary before the change, a dialect, transcripts, or 'model' for the model "
+            "with the rules of NEW (the default for transcripts)");
+  add_repeatable(command, "--accept", "NAME", args.accepted,
+                 "Allow a difference or an incomplete run, by its name in the report")
+      ->delimiter(',');
   command.add_flag("--fail-fast", args.fails_fast,
                    "Stop at the first difference, unless any is accepted");
-  command
-      .add_option("--only", args.only,
-                  "Execute one run, or one group: probe, directed, generated, timed, transcript, "
-                  "walk, or a recorded server")
-      ->type_name("RUN");
+  add_value(command, "--only", "RUN", args.only,
+            "Execute one run, or one group: probe, directed, generated, timed, transcript, "
+            "walk, or a recorded server");
   command.add_flag("--debug", args.debugs,
                    "Pause NEW before the first difference, and print the commands that attach gdb");
   add_count(command, "--walks", args.walks, {.min = 0, .max = 1'000'000},
@@ -175,8 +168,7 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
   add_count(command, "--seed", args.seed, {.min = 0},
             "Seed of the first walk, and of latencies and timers (default: 1)");
   add_json(command, args.json);
-  add_threads(command, args.threads);
-  command.get_option("--threads")
+  add_threads(command, args.threads)
       ->description("Runs to execute in parallel, 1 to 64 (default: one per CPU)")
       ->group(command.get_option("--against")->get_group());  // Not an expert option here.
 }

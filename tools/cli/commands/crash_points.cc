@@ -147,24 +147,14 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
   CLI::Option* const permute =
       command.add_flag("--permute-steps", options.permutes_steps,
                        "Check every order of the steps instead of crashes");
-  command
-      .add_option("--keep", options.constraints,
-                  "Ordering constraints for --permute-steps, such as '1<2<4,3<5'")
-      ->type_name("STEPS")
+  add_value(command, "--keep", "STEPS", options.constraints,
+            "Ordering constraints for --permute-steps, such as '1<2<4,3<5'")
       ->needs(permute);
-  using crash_points::kRepairNames;
-  const auto store_repair = [&options](const std::string& name) {
-    const auto index = std::ranges::find(kRepairNames, name) - kRepairNames.begin();
-    options.repair = static_cast<crash_points::RepairKind>(index);
-  };
-  command
-      .add_option_function<std::string>("--repair", store_repair,
-                                        "Run --cluster fix once the procedure has ended or stopped")
-      ->type_name("NAME")
-      ->check(CLI::IsMember(std::vector<std::string>(kRepairNames.begin(), kRepairNames.end())))
+  add_enum<crash_points::RepairKind>(command, "--repair", "NAME", options.repair,
+                                     crash_points::kRepairNames,
+                                     "Run --cluster fix once the procedure has ended or stopped")
       ->excludes(permute);
-  command.add_option("--process", options.process, "Crash only this node or operator")
-      ->type_name("NAME")
+  add_value(command, "--process", "NAME", options.process, "Crash only this node or operator")
       ->excludes(permute);
   add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},
             "Check only the runs in which a link, timer or node is held back at most K times")
@@ -175,7 +165,7 @@ void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options
       ->excludes(permute);
   add_json(command, options.json);
   add_scenario_options(command, options.variation, options.out);
-  mark_as_expert(command, {"--permute-steps", "--keep", "--repair"});
+  move_to_group(command, kExpertGroup, {"--permute-steps", "--keep", "--repair"});
   add_threads(command, options.search.threads);
   add_limits(command, options.search);
 }

@@ -40,7 +40,8 @@ constexpr std::uint64_t kGeneratedScenarios = 300;
 
 struct FuzzOptions {
   std::optional<std::string> file;  // A scenario. If unset, scenarios are generated.
-  std::optional<std::string> property, dialect, fail_on;
+  std::optional<std::string> property, dialect;
+  std::optional<sim::Severity> fail_on;
   std::optional<std::uint64_t> runs, seed, events, count;
   std::optional<std::string> trace;    // Output file.
   std::optional<std::string> out;      // Output directory.
@@ -57,7 +58,7 @@ fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
   run.seed = options.seed.value_or(run.seed);
   run.runs = options.runs.value_or(options.file ? run.runs : kRunsPerGeneratedScenario);
   run.max_events = options.events.value_or(options.file ? run.max_events : kEventsPerGeneratedRun);
-  if (options.fail_on) run.fail_on = *sim::parse_severity(*options.fail_on);
+  if (options.fail_on) run.fail_on = *options.fail_on;
   return run;
 }
 
@@ -115,7 +116,7 @@ std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) 
   }
   if (options.runs) text += fmt::format(" --runs {}", *options.runs);
   if (options.events) text += fmt::format(" --events {}", *options.events);
-  if (options.fail_on) text += " --fail-on " + *options.fail_on;
+  if (options.fail_on) text += fmt::format(" --fail-on {}", severity_name(*options.fail_on));
   if (options.property) text += " --property " + shell_quote(*options.property);
   if (options.dialect) text += " --dialect " + shell_quote(*options.dialect);
   return text;
@@ -266,7 +267,7 @@ fuzz::server::CampaignOptions make_campaign_options(const FuzzOptions& options) 
   campaign.seed = options.seed.value_or(campaign.seed);
   const bool has_time_limit = options.budget.max_seconds > 0;
   campaign.runs = options.runs.value_or(has_time_limit ? UINT64_MAX : campaign.runs);
-  if (options.fail_on) campaign.fail_on = *sim::parse_severity(*options.fail_on);
+  if (options.fail_on) campaign.fail_on = *options.fail_on;
   if (options.stop_at) {
     if (options.runs != 1u) throw InputError("fuzz: --stop-at requires --runs 1");
     campaign.breakpoint = {*options.stop_at, std::bind_front(wait_for_debugger, *options.stop_at)};
@@ -283,7 +284,7 @@ std::string format_server_command(const FuzzOptions& options,
                                   std::optional<std::uint64_t> seed) {
   std::string text = "slotlab fuzz" + (file ? " " + shell_quote(*file) : "");
   for (const std::string& server : options.servers) text += " --server " + shell_quote(server);
-  if (options.fail_on) text += " --fail-on " + *options.fail_on;
+  if (options.fail_on) text += fmt::format(" --fail-on {}", severity_name(*options.fail_on));
   return seed ? fmt::format("{} --seed {} --runs 1", text, *seed) : text;
 }
 
@@ -342,55 +343,47 @@ ExitStatus run_fuzz(const FuzzOptions& options) {
 }
 
 void declare_random_search_options(CLI::App& command, FuzzOptions& options) {
-  const std::vector<CLI::Option*> flags = {
-      add_count(command, "--runs", options.runs, {.min = 1, .max = 1'000'000'000'000},
-                "Runs per scenario (default: 10000; 64 without FILE); with --server, in "
-                "total (default: 1000, or until --max-time)"),
-      add_count(command, "--seed", options.seed, {.min = 0}, "First seed (default: 1)"),
-      add_count(command, "--events", options.events, {.min = 1, .max = 1'000'000},
-                "Maximum random events per run (default: 600; 200 without FILE)"),
-      add_fail_on(command, options.fail_on)};
-  for (CLI::Option* const flag : flags) flag->group("Random search");
+  add_count(command, "--runs", options.runs, {.min = 1, .max = 1'000'000'000'000},
+            "Runs per scenario (default: 10000; 64 without FILE); with --server, in "
+            "total (default: 1000, or until --max-time)");
+  add_count(command, "--seed", options.seed, {.min = 0}, "First seed (default: 1)");
+  add_count(command, "--events", options.events, {.min = 1, .max = 1'000'000},
+            "Maximum random events per run (default: 600; 200 without FILE)");
+  add_fail_on(command, options.fail_on);
+  move_to_group(command, "Random search", {"--runs", "--seed", "--events", "--fail-on"});
 }
 
 void declare_generator_options(CLI::App& command, FuzzOptions& options) {
   add_count(command, "--count", options.count, {.min = 1, .max = 1'000'000'000},
             "Number of scenarios to generate (default: 300)");
-  command
-      .add_option("--out", options.out,
-                  "Write a scenario and a trace for each violation to DIR; with --server, also the "
-                  "logs")
-      ->type_name("DIR");
+  add_value(command, "--out", "DIR", options.out,
+            "Write a scenario and a trace for each violation to DIR; with --server, also the "
+            "logs");
   command.get_option("--count")->group("Generated scenarios (without FILE)")->excludes("FILE");
   command.get_option("--out")->group("Violations (without FILE, or with --server)");
 }
 
 void declare_server_options(CLI::App& command, FuzzOptions& options) {
   CLI::Option* const server =
-      add_server(command, options.servers, "Run this server binary instead of the model")
-          ->group("Server binaries");
+      add_server(command, options.servers, "Run this server binary instead of the model");
   server->excludes("--property", "--dialect", "--trace", "--events", "--count");
-  command
-      .add_option("--against", options.against,
-                  "Report only the violations that this older binary does not have")
-      ->type_name("PATH")
-      ->group("Server binaries")
+  add_value(command, "--against", "PATH", options.against,
+            "Report only the violations that this older binary does not have")
       ->needs(server);
-  add_stop_at(command, options.stop_at)->group("Server binaries")->needs(server);
+  add_stop_at(command, options.stop_at)->needs(server);
+  move_to_group(command, "Server binaries", {"--server", "--against", "--stop-at"});
 }
 
 void declare_fuzz_options(CLI::App& command, FuzzOptions& options) {
   command.add_option("FILE", options.file,
                      "Scenario to search (default: generate scenarios with concurrent operations)");
-  add_property(command, "--property", options.property, "Check only this property");
+  add_property(command, options.property, "Check only this property")->needs("FILE");
   add_dialect(command, options.dialect,
               fmt::format("Server version to model (default: from the scenario, or {})",
                           protocol::kDefaultDialect));
-  add_trace(command, options.trace);
+  add_trace(command, options.trace)->needs("FILE");
   add_json(command, options.report.json);
   add_junit(command, options.report.junit);
-  command.get_option("--property")->needs("FILE");
-  command.get_option("--trace")->needs("FILE");
   declare_random_search_options(command, options);
   declare_generator_options(command, options);
   declare_server_options(command, options);

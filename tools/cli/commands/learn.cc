@@ -59,11 +59,10 @@ void declare(CLI::App& command, LearnOptions& options) {
   command.add_option("LEVEL", options.level,
                      "Level number, or 'sandbox' (default: the first unsolved level)");
   command.add_flag("--list", options.list, "List the levels");
-  command.add_option("--port", options.port, "Port on 127.0.0.1 (default: 16384, if it is free)")
-      ->type_name("N");
+  add_value(command, "--port", "N", options.port,
+            "Port on 127.0.0.1 (default: 16384, if it is free)");
   command.add_flag("--no-open", options.no_open, "Only print the address of the page");
-  command.add_option("-o,--out", options.out, "Write the page to a file that needs no server")
-      ->type_name("FILE")
+  add_file_option(command, "-o,--out", options.out, "Write the page to a file that needs no server")
       ->excludes("--list", "--port", "LEVEL");
 }
 

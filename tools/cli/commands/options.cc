@@ -16,8 +16,6 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr const char* kExpertGroup = "Expert options";
-
 // Restricts a CLI11 number parser to plain decimals: alone, it would read "-1" as a huge unsigned
 // number and "010" as octal. The error message gives the value and the expected form.
 CLI::Validator make_number_validator(const CLI::Validator& parser, const std::string& expected) {
@@ -74,45 +72,26 @@ unsigned default_thread_count() {
   return static_cast<unsigned>(std::clamp(::sysconf(_SC_NPROCESSORS_ONLN), 1L, 64L));
 }
 
-void add_threads(CLI::App& command, unsigned& threads) {
+CLI::Option* add_threads(CLI::App& command, unsigned& threads) {
   threads = default_thread_count();
-  add_count(command, "--threads", threads, {.min = 1, .max = 64},
-            "Number of search threads, 1 to 64; does not affect results "
-            "(default: one per CPU)")
-      ->group(kExpertGroup);
-}
-
-void add_search_kind(CLI::App& command, SearchOptions& search) {
-  const auto store = [&search](const std::string& input) {
-    const auto it = std::ranges::find(kSearchKinds, input);
-    search.kind = static_cast<SearchKind>(it - kSearchKinds.begin());
-  };
-  command
-      .add_option_function<std::string>(
-          "--search", store,
-          "Search the reduced (exact) or unreduced (full) state space; verdicts are equal "
-          "(default: exact, full for textbook models)")
-      ->type_name("KIND")
-      ->check(CLI::IsMember(std::vector<std::string>(kSearchKinds.begin(), kSearchKinds.end())))
+  return add_count(command, "--threads", threads, {.min = 1, .max = 64},
+                   "Number of search threads, 1 to 64; does not affect results "
+                   "(default: one per CPU)")
       ->group(kExpertGroup);
 }
 
 void add_limits(CLI::App& command, SearchOptions& search) {
   add_count(command, "--max-states", search.max_states, {.min = 1}, "Stop after N distinct states")
       ->group(kExpertGroup);
-  command
-      .add_option("--max-memory", search.budget.max_memory_bytes,
-                  "Memory limit, such as 512M or 4G")
-      ->type_name("SIZE")
+  add_value(command, "--max-memory", "SIZE", search.budget.max_memory_bytes,
+            "Memory limit, such as 512M or 4G")
       ->transform(size_validator())
       ->group(kExpertGroup);
   add_time(command, search.budget);
 }
 
 CLI::Option* add_duration(CLI::App& command, const char* flag, double& seconds, const char* help) {
-  return command.add_option(flag, seconds, help)
-      ->type_name("TIME")
-      ->transform(duration_validator());
+  return add_value(command, flag, "TIME", seconds, help)->transform(duration_validator());
 }
 
 void add_time(CLI::App& command, sim::Budget& budget) {
@@ -122,45 +101,34 @@ void add_time(CLI::App& command, sim::Budget& budget) {
 }
 
 void add_dialect(CLI::App& command, std::optional<std::string>& dialect, const std::string& help) {
-  command.add_option("--dialect", dialect, help)
-      ->type_name("NAME")
+  add_value(command, "--dialect", "NAME", dialect, help)
       ->check(suggest_choices(protocol::version_names()));
 }
 
-void add_property(CLI::App& command, const std::string& flag, std::optional<std::string>& property,
-                  const std::string& description) {
+CLI::Option* add_property(CLI::App& command, std::optional<std::string>& property,
+                          const std::string& description) {
   const std::vector<std::string> names =
       properties::list_names(&properties::PropertyInfo::has_predicate);
-  command.add_option(flag, property, description)
-      ->type_name("PROPERTY")
+  return add_value(command, "--property", "PROPERTY", property, description)
       ->check(suggest_choices(names));
 }
 
-void add_trace(CLI::App& command, std::optional<std::string>& trace) {
-  add_file_option(command, "--trace", trace,
-                  "Save the trace to FILE, for replay with slotlab show");
+CLI::Option* add_trace(CLI::App& command, std::optional<std::string>& trace) {
+  return add_file_option(command, "--trace", trace,
+                         "Save the trace to FILE, for replay with slotlab show");
 }
 
 void add_junit(CLI::App& command, std::optional<std::string>& junit) {
   add_file_option(command, "--junit", junit, "Write the results to FILE as JUnit XML");
 }
 
-CLI::Option* add_fail_on(CLI::App& command, std::optional<std::string>& severity) {
-  const std::vector<std::string> names(sim::kSeverityNames.begin(), sim::kSeverityNames.end());
-  return command
-      .add_option("--fail-on", severity,
-                  "Mildest violation that fails: transient, documented or permanent (default)")
-      ->type_name("SEVERITY")
-      ->check(CLI::IsMember(names));
+CLI::Option* add_json(CLI::App& command, bool& json) {
+  return command.add_flag("--json", json, "Print the result as JSON");
 }
 
-void add_json(CLI::App& command, bool& json) {
-  command.add_flag("--json", json, "Print the result as JSON");
-}
-
-void mark_as_expert(CLI::App& command, const std::vector<std::string>& flags) {
+void move_to_group(CLI::App& command, const char* group, const std::vector<std::string>& flags) {
   for (const std::string& flag : flags) {
-    if (CLI::Option* const option = command.get_option_no_throw(flag)) option->group(kExpertGroup);
+    if (CLI::Option* const option = command.get_option_no_throw(flag)) option->group(group);
   }
 }
 

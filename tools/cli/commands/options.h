@@ -13,8 +13,7 @@
 namespace slotlab::cli {
 
 unsigned default_thread_count();  // One per CPU, at most 64.
-void add_threads(CLI::App& command, unsigned& threads);
-void add_search_kind(CLI::App& command, SearchOptions& search);
+CLI::Option* add_threads(CLI::App& command, unsigned& threads);
 // Adds --max-states, --max-memory and --max-time.
 void add_limits(CLI::App& command, SearchOptions& search);
 CLI::Option* add_duration(CLI::App& command, const char* flag, double& seconds, const char* help);
@@ -22,15 +21,15 @@ CLI::Option* add_duration(CLI::App& command, const char* flag, double& seconds, 
 void add_time(CLI::App& command, sim::Budget& budget);
 void add_dialect(CLI::App& command, std::optional<std::string>& dialect,
                  const std::string& help = "Server version to model (default: from the scenario)");
-void add_property(CLI::App& command, const std::string& flag, std::optional<std::string>& property,
-                  const std::string& description);
-void add_trace(CLI::App& command, std::optional<std::string>& trace);
+CLI::Option* add_property(CLI::App& command, std::optional<std::string>& property,
+                          const std::string& description);
+CLI::Option* add_trace(CLI::App& command, std::optional<std::string>& trace);
 void add_junit(CLI::App& command, std::optional<std::string>& junit);
-CLI::Option* add_fail_on(CLI::App& command, std::optional<std::string>& severity);
-void add_json(CLI::App& command, bool& json);
+CLI::Option* add_json(CLI::App& command, bool& json);
 
-// Moves `flags` to the help section "Expert options". Ignores a flag that the command lacks.
-void mark_as_expert(CLI::App& command, const std::vector<std::string>& flags);
+inline constexpr const char* kExpertGroup = "Expert options";
+// Moves `flags` to the help section `group`. Ignores a flag that the command lacks.
+void move_to_group(CLI::App& command, const char* group, const std::vector<std::string>& flags);
 
 inline constexpr std::uint64_t kMaxCountOption = 1'000'000'000'000'000'000;
 // Accepts an integer in [low, high], with an optional decimal suffix K, M or G.
@@ -42,6 +41,36 @@ struct CountRange {
   std::uint64_t min = 0, max = kMaxCountOption;  // Both inclusive.
 };
 
+// Adds the option `flag TYPE`, such as `--user NAME`.
+CLI::Option* add_value(CLI::App& command, const char* flag, const char* type, auto& value,
+                       const std::string& help) {
+  return command.add_option(flag, value, help)->type_name(type);
+}
+
+// Each occurrence of this option takes one value, so that a positional argument can follow.
+inline CLI::Option* add_repeatable(CLI::App& command, const char* flag, const char* type,
+                                   std::vector<std::string>& values, const std::string& help) {
+  return add_value(command, flag, type, values, help)->allow_extra_args(false);
+}
+
+// Adds an option that selects an enumerator by its name. `names` is indexed by Enum.
+template <class Enum>
+CLI::Option* add_enum(CLI::App& command, const char* flag, const char* type, auto& value,
+                      const auto& names, const char* help) {
+  const std::vector<std::string> choices(names.begin(), names.end());
+  const auto store = [&value, choices](const std::string& name) {
+    value = static_cast<Enum>(std::ranges::find(choices, name) - choices.begin());
+  };
+  CLI::Option* const option = command.add_option_function<std::string>(flag, store, help);
+  return option->type_name(type)->check(CLI::IsMember(choices));
+}
+
+CLI::Option* add_fail_on(CLI::App& command, auto& severity) {
+  return add_enum<sim::Severity>(
+      command, "--fail-on", "SEVERITY", severity, sim::kSeverityNames,
+      "Mildest violation that fails: transient, documented or permanent (default)");
+}
+
 // Adds the option `flag N`, whose value count_validator() converts.
 template <class Count>
 CLI::Option* add_count(CLI::App& command, const char* flag, Count& count, CountRange range,
@@ -51,7 +80,7 @@ CLI::Option* add_count(CLI::App& command, const char* flag, Count& count, CountR
 }
 
 CLI::Option* add_file_option(CLI::App& command, const char* flag, auto& path, const char* help) {
-  return command.add_option(flag, path, help)->type_name("FILE");
+  return add_value(command, flag, "FILE", path, help);
 }
 
 // Checks that no output file is also an input file or another output file.

@@ -135,7 +135,7 @@ void declare(CLI::App& command, RepairArguments& arguments) {
                "Timeout argument of MIGRATE (default: 5s)");
   add_duration(command, "--max-wait", arguments.max_wait,
                "Longest wait for nodes to converge (default: 30s)");
-  mark_as_expert(command, {"--batch", "--migrate-timeout", "--max-wait"});
+  move_to_group(command, kExpertGroup, {"--batch", "--migrate-timeout", "--max-wait"});
   command.add_flag("--explain", arguments.explain,
                    "Show the checks of each step, and counterexamples");
   add_json(command, arguments.json);

@@ -36,11 +36,8 @@ void wait_for_debugger(std::size_t event, const std::string& label,
 
 CLI::Option* add_server(CLI::App& command, std::vector<std::string>& values,
                         const std::string& purpose) {
-  return command
-      .add_option("--server", values,
-                  purpose + "; repeat with NAME= for each binary that the scenario names")
-      ->type_name("[NAME=]PATH")
-      ->allow_extra_args(false);  // One value each time, so that FILE can follow.
+  return add_repeatable(command, "--server", "[NAME=]PATH", values,
+                        purpose + "; repeat with NAME= for each binary that the scenario names");
 }
 
 cluster::ServerBinaries load_servers(const std::vector<std::string>& values) {

@@ -258,8 +258,7 @@ void declare(CLI::App& command, ShowOptions& options) {
                   "Trace file, or a scenario to show the run that slotlab check reports for it")
       ->required();
   CLI::Option* const format_option =
-      command.add_option("--format", options.format, "Output format (default: text)")
-          ->type_name("FORMAT")
+      add_value(command, "--format", "FORMAT", options.format, "Output format (default: text)")
           ->check(CLI::IsMember({"text", "html", "mermaid", "scenario"}));
   add_file_option(command, "-o,--out", options.out, "Write to FILE instead of standard output");
   CLI::Option* const open =
@@ -269,14 +268,13 @@ void declare(CLI::App& command, ShowOptions& options) {
   add_count(command, "--events", options.events, {.min = 1, .max = 1'000'000'000},
             "Maximum events with --seed (default: 200)")
       ->needs(seed);
-  add_property(command, "--property", options.property,
-               "Property to show and explain (default: as for slotlab check)");
-  command.get_option("--property")->excludes(seed);
+  add_property(command, options.property,
+               "Property to show and explain (default: as for slotlab check)")
+      ->excludes(seed);
   add_dialect(command, options.dialect);
   add_server(command, options.servers, "Server binary on which to replay a serve session");
   add_trace(command, options.trace);
-  add_json(command, options.json);
-  command.get_option("--json")->excludes(format_option)->excludes(open);
+  add_json(command, options.json)->excludes(format_option)->excludes(open);
 }
 
 }  // namespace

@@ -125,10 +125,8 @@ ExitStatus run_step(const StepOptions& options) {
 
 void declare(CLI::App& command, StepOptions& options) {
   command.add_option("FILE", options.file, "Scenario or trace file (default: six nodes)");
-  command
-      .add_option("--do", options.commands,
-                  "Run these commands, separated by ';', and exit (see --do help)")
-      ->type_name("COMMANDS");
+  add_value(command, "--do", "COMMANDS", options.commands,
+            "Run these commands, separated by ';', and exit (see --do help)");
   add_dialect(command, options.dialect);
 }
 

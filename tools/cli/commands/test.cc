@@ -26,7 +26,6 @@ struct TestOptions {
   std::vector<std::string> injected;  // --inject arguments
   std::optional<std::string> record;
   std::vector<std::string> servers;
-  std::optional<std::string> fail_on;
   ReportOptions report;
 };
 
@@ -54,7 +53,6 @@ ExitStatus test(const TestOptions& options) {
   test::ToolTestOptions campaign = options.campaign;
   campaign.scenario = scenario::load_for_serving(scenario::read_file(options.file), options.file);
   campaign.binaries = load_servers(options.servers);
-  campaign.fail_on = *sim::parse_severity(options.fail_on.value_or("permanent"));
   for (const std::string& arg : options.injected)
     campaign.requested.push_back(parse_injected_fault(arg, campaign.scenario));
   const test::CampaignResult result = run_with_progress(campaign);
@@ -73,11 +71,9 @@ ExitStatus test(const TestOptions& options) {
 void declare_requirements(CLI::App& command, TestOptions& options) {
   test::ToolTestOptions& campaign = options.campaign;
   CLI::Option* const goal =
-      command
-          .add_option("--goal", campaign.goal,
-                      "State that the program must reach, such as 'owner(0-99) = B', 'slots(D) >= "
-                      "4096', 'joined(D)', 'left(A1)' or 'unchanged' (default: any change)")
-          ->type_name("GOAL");
+      add_value(command, "--goal", "GOAL", campaign.goal,
+                "State that the program must reach, such as 'owner(0-99) = B', 'slots(D) >= "
+                "4096', 'joined(D)', 'left(A1)' or 'unchanged' (default: any change)");
   CLI::Option* const rerun = command.add_flag(
       "--rerun", campaign.rerun,
       "Start the program a second time in each run, and require it to finish its task");
@@ -89,18 +85,15 @@ void declare_requirements(CLI::App& command, TestOptions& options) {
       ->excludes(rerun);
   command.add_flag("--traffic", campaign.traffic,
                    "Add a client that reads and writes the scenario's keys during each run");
-  add_fail_on(command, options.fail_on);
+  add_fail_on(command, campaign.fail_on);
 }
 
 void declare_faults(CLI::App& command, TestOptions& options) {
   test::ToolTestOptions& campaign = options.campaign;
   add_count(command, "--faults", campaign.max_faults, {.min = 0, .max = 2},
             "Maximum number of faults per run, 0 to 2 (default: 1)");
-  command
-      .add_option("--inject", options.injected,
-                  "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)")
-      ->type_name("FAULT")
-      ->allow_extra_args(false);
+  add_repeatable(command, "--inject", "FAULT", options.injected,
+                 "Inject only this fault: '5 crash B' crashes B at command 5 (repeatable)");
   command.add_flag("--inject-hangs", campaign.inject_hangs,
                    "Also inject hangs: a node executes a command but never replies. Each such run "
                    "lasts until the program times out");
@@ -132,20 +125,17 @@ void declare(CLI::App& command, TestOptions& options) {
   declare_requirements(command, options);
   declare_faults(command, options);
   declare_test_limits(command, options.campaign);
-  command
-      .add_option("--record", options.record,
-                  "Write the program's commands to FILE as a scenario for 'slotlab check'")
-      ->type_name("FILE");
-  add_threads(command, options.campaign.threads);
+  add_file_option(command, "--record", options.record,
+                  "Write the program's commands to FILE as a scenario for 'slotlab check'");
   options.campaign.adds_threads = true;  // More threads than CPUs, unless --threads is given.
-  command.get_option("--threads")
+  add_threads(command, options.campaign.threads)
       ->description(
           "Number of parallel runs, 1 to 64 (default: one per CPU, or more for a program that "
           "mostly waits)")
       ->each([&options](const std::string&) { options.campaign.adds_threads = false; });
   add_junit(command, options.report.junit);
-  command.add_option("--sarif", options.report.sarif, "Write the violations to FILE as SARIF")
-      ->type_name("FILE");
+  add_file_option(command, "--sarif", options.report.sarif,
+                  "Write the violations to FILE as SARIF");
   add_dialect(command, options.campaign.dialect);
   add_server(command, options.servers, "Run this server binary instead of model nodes")
       ->excludes("--dialect");

@@ -43,57 +43,34 @@ std::string format_commented_scenario(const scenario::Scenario& scenario) {
 }  // namespace
 
 void add_fault_options(CLI::App& command, Variation& variation) {
-  const char* const group = "Faults (these replace the scenario's; NODE can be A,B or any)";
-  const auto add = [&](const char* flag, std::vector<std::string>& lists, const char* description) {
-    command.add_option(flag, lists, description)
-        ->type_name("NODE")
-        ->allow_extra_args(false)
-        ->group(group);
-  };
-  add("--crash", variation.crash, "The node crashes and stays down");
-  add("--restart", variation.restart, "The node crashes and restarts at any later time");
-  add("--pause", variation.pause, "The node stalls for a while");
-  add("--partition", variation.partition,
-      "The node is cut off for a while; with A,B only the link between these two fails");
-  command.add_flag("--abort", variation.abort, "The operator stops and never resumes")
-      ->group(group);
-  command
-      .add_option("--between", variation.between,
-                  "Faults occur only between these steps, such as 4,5, start,1 or 6,end")
-      ->type_name("STEPS")
-      ->group(group);
+  add_repeatable(command, "--crash", "NODE", variation.crash, "The node crashes and stays down");
+  add_repeatable(command, "--restart", "NODE", variation.restart,
+                 "The node crashes and restarts at any later time");
+  add_repeatable(command, "--pause", "NODE", variation.pause, "The node stalls for a while");
+  add_repeatable(command, "--partition", "NODE", variation.partition,
+                 "The node is cut off for a while; with A,B only the link between these two fails");
+  command.add_flag("--abort", variation.abort, "The operator stops and never resumes");
+  add_value(command, "--between", "STEPS", variation.between,
+            "Faults occur only between these steps, such as 4,5, start,1 or 6,end");
+  move_to_group(command, "Faults (these replace the scenario's; NODE can be A,B or any)",
+                {"--crash", "--restart", "--pause", "--partition", "--abort", "--between"});
 }
 
 void add_scenario_options(CLI::App& command, Variation& variation,
                           std::optional<std::string>& out) {
-  const char* const group = "Cluster and procedure";
-  command.add_option("--order", variation.order, "Run only these steps, such as 1,2,3,5,4,6")
-      ->type_name("STEPS")
-      ->group(group);
+  add_value(command, "--order", "STEPS", variation.order,
+            "Run only these steps, such as 1,2,3,5,4,6");
   add_count(command, "--masters", variation.masters, {.min = 2, .max = 25},
-            "Number of masters (default: 3)")
-      ->group(group);
+            "Number of masters (default: 3)");
   add_count(command, "--replicas", variation.replicas, {.min = 0, .max = 3},
-            "Replicas per master (default: 1)")
-      ->group(group);
-  command.add_option("--slots", variation.slots, "The slots to move, such as 0-99 (default: 7)")
-      ->type_name("RANGE")
-      ->group(group);
-  command
-      .add_flag("--atomic", variation.atomic,
-                "Use atomic migration: step 1 starts it, and step 2 waits for its end")
-      ->group(group);
-  add_file_option(command, "-o,--out", out, "Also save the scenario to FILE, as a starting point")
-      ->group(group);
-}
-
-void add_goal(CLI::App& command, std::optional<std::string>& goal) {
-  command
-      .add_option("--goal", goal,
-                  "Instead of checking the properties, find a run that reaches a state, such "
-                  "as 'A.owner(7) = B and B.state = down'")
-      ->type_name("GOAL")
-      ->excludes("--explain", "--property", "--out");
+            "Replicas per master (default: 1)");
+  add_value(command, "--slots", "RANGE", variation.slots,
+            "The slots to move, such as 0-99 (default: 7)");
+  command.add_flag("--atomic", variation.atomic,
+                   "Use atomic migration: step 1 starts it, and step 2 waits for its end");
+  add_file_option(command, "-o,--out", out, "Also save the scenario to FILE, as a starting point");
+  move_to_group(command, "Cluster and procedure",
+                {"--order", "--masters", "--replicas", "--slots", "--atomic", "--out"});
 }
 
 void save_scenario(const std::optional<std::string>& out, const CheckTarget& target,

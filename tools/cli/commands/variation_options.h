@@ -13,8 +13,6 @@ namespace slotlab::cli {
 void add_fault_options(CLI::App& command, Variation& variation);
 // Adds --order, --masters, --replicas, --slots, --atomic and --out.
 void add_scenario_options(CLI::App& command, Variation& variation, std::optional<std::string>& out);
-// Adds --goal. REQUIRES: the command has all other options of `check`.
-void add_goal(CLI::App& command, std::optional<std::string>& goal);
 
 // Writes the target's scenario to `out`, if that is set, with the bound of --delays.
 // ERRORS: throws InputError if the file cannot be written or the target is a textbook model.

@@ -35,13 +35,12 @@ struct CheckOptions {
   Variation variation;             // Changes to the scenario, such as --crash and --order.
   std::optional<std::string> out;  // Output path for the scenario.
   SearchOptions search;
-  std::optional<std::string> dialect;       // Overrides the scenario's dialects.
-  std::optional<std::string> trace;         // Output path for the trace.
-  std::optional<std::string> property;      // Property whose trace to report.
-  std::optional<std::string> goal;          // A state to reach; replaces the properties.
-  std::optional<std::string> junit, sarif;  // Output paths.
+  std::optional<std::string> dialect;   // Overrides the scenario's dialects.
+  std::optional<std::string> trace;     // Output path for the trace.
+  std::optional<std::string> property;  // Property whose trace to report.
+  std::optional<std::string> goal;      // A state to reach; replaces the properties.
+  ReportOptions report;
   bool explain = false;
-  bool json = false;
   bool quiet = false;
   bool verbose = false;
   bool all_nodes = false;  // Do not prune the masters that the scenario does not involve.
@@ -92,8 +91,8 @@ ServerReport replay_counterexamples(const CheckOptions& options, const CheckTarg
 ExitStatus replay_trace_and_report(const CheckOptions& options) {
   const Interrupt interrupt;
   const CaseReport report = options.server->replay_trace(options.paths.front());
-  write_out(options.json ? format_json(report_to_json(*report.result))
-                         : report.details + (options.quiet ? "" : report.server->method));
+  write_out(options.report.json ? format_json(report_to_json(*report.result))
+                                : report.details + (options.quiet ? "" : report.server->method));
   return to_exit_status(report.status);
 }
 
@@ -135,8 +134,8 @@ CheckResult search_and_analyze(const CheckOptions& options, CheckTarget& target,
   }
   CheckResult result = check_target(target, options.search, context);
   result.selected_property = selected;
-  const bool prints_answer = !options.quiet && !options.json;
-  const bool shows_causes = prints_answer || options.json;
+  const bool prints_answer = !options.quiet && !options.report.json;
+  const bool shows_causes = prints_answer || options.report.json;
   if (shows_causes) explain_violations(target, options.search.budget, result);
   if (prints_answer) add_advice(target, options.search, result, answer);
   if (options.explain) {
@@ -156,7 +155,7 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   }
   if (options.trace) save_reported_trace(*options.trace, target, result);
   const ServerReport server = replay_counterexamples(options, target, result);
-  if (options.json) {
+  if (options.report.json) {
     Report report = summarize_check(target, result);
     if (options.server) add_server_result(report, server);
     if (options.explain)
@@ -215,7 +214,7 @@ CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options
   CaseResult result = check_case(test_case, options.search, /*prune=*/!options.all_nodes, context);
   AnswerParts answer{.suggests_trace = false, .verbose = options.verbose};
   const bool has_failed = result.status != CaseStatus::passed;
-  if (result.target && (options.explain || options.json || has_failed)) {
+  if (result.target && (options.explain || options.report.json || has_failed)) {
     explain_violations(*result.target, options.search.budget, result.check);  // Finds the causes.
   }
   if (result.target && options.explain) {
@@ -244,15 +243,16 @@ CaseReport run_suite_case(const SuiteCase& test_case, const CheckOptions& option
 
 // Rejects a report path that names a scenario in an input directory. The general check,
 // require_distinct_files(), compares only the arguments themselves.
-void validate_report_path(std::string_view flag, const std::string& path,
+void validate_report_path(std::string_view flag, const std::optional<std::string>& path,
                           const std::vector<std::string>& inputs) {
-  require_writable(flag, path);
+  if (!path) return;
+  require_writable(flag, *path);
   std::error_code ignored;
-  if (!std::filesystem::exists(path, ignored)) return;
+  if (!std::filesystem::exists(*path, ignored)) return;
   for (const std::string& file : find_scenario_files(inputs)) {
-    if (!std::filesystem::equivalent(path, file, ignored)) continue;
+    if (!std::filesystem::equivalent(*path, file, ignored)) continue;
     throw InputError(
-        fmt::format("{}: {}: this file is also an input; choose another path", flag, path));
+        fmt::format("{}: {}: this file is also an input; choose another path", flag, *path));
   }
 }
 
@@ -271,8 +271,8 @@ void validate_suite_options(const CheckOptions& options) {
                     "--junit or --sarif",
                     flag));
   }
-  if (options.junit) validate_report_path("--junit", *options.junit, options.paths);
-  if (options.sarif) validate_report_path("--sarif", *options.sarif, options.paths);
+  validate_report_path("--junit", options.report.junit, options.paths);
+  validate_report_path("--sarif", options.report.sarif, options.paths);
 }
 
 ExitStatus check_as_suite(const CheckOptions& options) {
@@ -286,13 +286,9 @@ ExitStatus check_as_suite(const CheckOptions& options) {
   for (const SuiteCase& test_case : suite.cases) {
     const CaseReport& report = reports.emplace_back(run_suite_case(test_case, options));
     const bool should_print = !options.quiet || report.status != CaseStatus::passed;
-    if (should_print && !options.json) write_out(format_case_report(report, columns));
+    if (should_print && !options.report.json) write_out(format_case_report(report, columns));
   }
-  const std::vector<TestReportCase> cases = to_test_cases(reports);
-  if (options.junit) write_file("--junit", *options.junit, format_junit_xml(cases));
-  if (options.sarif) write_file("--sarif", *options.sarif, format_json(make_sarif_report(cases)));
-  write_out(options.json ? format_json(report_to_json(summarize_suite(suite, reports)))
-                         : format_suite_totals(suite, reports));
+  write_report(summarize_suite(suite, reports), options.report);
   return to_exit_status(combine_case_statuses(reports));
 }
 
@@ -337,8 +333,7 @@ ExitStatus check_each_dialect(const CheckOptions& options) {
     results.push_back(
         check_target(target, options.search, progress.make_context(target.dialect + ": ")));
   }
-  return write_report(make_dialects_report(dialects, results),
-                      {.json = options.json, .junit = {}, .sarif = {}});
+  return write_report(make_dialects_report(dialects, results), options.report);
 }
 
 ExitStatus run_check(const CheckOptions& given) {
@@ -346,7 +341,8 @@ ExitStatus run_check(const CheckOptions& given) {
   options.search.allow_bounded = true;  // Permits delay bounding and random walks.
   options.search.needs_graph = options.explain;
   if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
-  const bool is_single = options.paths.size() <= 1 && !options.junit && !options.sarif &&
+  const bool is_single = options.paths.size() <= 1 && !options.report.junit &&
+                         !options.report.sarif &&
                          std::ranges::none_of(options.paths, is_scenario_directory);
   const bool has_dialect_list = options.dialect && options.dialect->find(',') != std::string::npos;
   if (!options.server_options.servers.empty()) {
@@ -379,15 +375,15 @@ void declare(CLI::App& command, CheckOptions& options) {
   auto* quiet = command.add_flag("--quiet", options.quiet, "Print only verdicts and assumptions");
   command.add_flag("--verbose", options.verbose, "Also print every verdict, event and bound")
       ->excludes(quiet);
-  add_json(command, options.json);
+  add_json(command, options.report.json);
   add_fault_options(command, options.variation);
   add_scenario_options(command, options.variation, options.out);
   auto* explain_flag = command.add_flag("--explain", options.explain,
                                         "Also compare all violating runs with all safe runs");
   add_property(command, options.property,
                "Property whose trace to print, explain and save (default: a violated property)");
-  add_junit(command, options.junit);
-  add_file_option(command, "--sarif", options.sarif, "Write the failures to FILE as SARIF");
+  add_junit(command, options.report.junit);
+  add_file_option(command, "--sarif", options.report.sarif, "Write the failures to FILE as SARIF");
   add_enum<SearchKind>(
       command, "--search", "KIND", options.search.kind, kSearchKinds,
       "Search the reduced (exact) or unreduced (full) state space; verdicts are equal "

@@ -17,7 +17,6 @@
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/compare_report.h"
 #include "tools/cli/report/json_report.h"
-#include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
 
@@ -31,12 +30,9 @@ struct CompareArguments {
   std::vector<std::string> paths;  // the new side; only transcripts may have several
   std::optional<std::string> against;
   std::vector<std::string> accepted;  // the names of differences that do not fail
-  std::string only;
-  std::optional<std::size_t> walks;
-  std::optional<std::string> junit;
-  std::uint64_t seed = 1;
-  unsigned threads = 1;
-  bool fails_fast = false, debugs = false, json = false;
+  compare::CompareOptions options;    // run_compare() adds the sides and `accepted`
+  ReportOptions report;
+  bool debugs = false;
 };
 
 compare::Side load_recordings(const std::vector<std::string>& paths) {
@@ -94,7 +90,7 @@ CompareInvocation describe_invocation(const CompareArguments& args) {
   std::string command = "slotlab compare";
   for (const std::string& path : args.paths) command += " " + shell_quote(path);
   if (args.against) command += " --against " + shell_quote(*args.against);
-  if (args.seed != 1) command += fmt::format(" --seed {}", args.seed);
+  if (args.options.seed != 1) command += fmt::format(" --seed {}", args.options.seed);
   const std::string new_name = args.paths[0] + (args.paths.size() > 1 ? " and others" : "");
   return {new_name, args.against.value_or(kMeasuredModel), command, args.accepted};
 }
@@ -119,30 +115,22 @@ ExitStatus run_compare(const CompareArguments& args) {
     throw InputError("compare: expected NEW --against OLD, or a transcript file or directory");
   }
   const Interrupt interrupt;
-  if (args.junit) require_writable("--junit", *args.junit);
-  compare::CompareOptions options{.old_side = load_side(args.against.value_or(kMeasuredModel)),
-                                  .new_side = load_new_side(args),
-                                  .accepted = {args.accepted.begin(), args.accepted.end()},
-                                  .only = args.only,
-                                  .walks = args.walks,
-                                  .seed = args.seed,
-                                  .stops_early = args.fails_fast,
-                                  .threads = args.threads,
-                                  .interrupt = &Interrupt::flag()};
+  args.report.check_files();
+  compare::CompareOptions options = args.options;
+  options.old_side = load_side(args.against.value_or(kMeasuredModel));
+  options.new_side = load_new_side(args);
+  options.accepted.insert(args.accepted.begin(), args.accepted.end());
+  options.interrupt = &Interrupt::flag();
   validate_sides(options);
   if (args.debugs && !options.new_side.binary) {
     throw InputError("--debug: the new side must be a binary");
   }
   if (args.debugs) options.on_stop = wait_for_debugger;
   const compare::Comparison result = [&] {  // The progress line is erased when this returns.
-    ProgressLine progress(/*enabled=*/!args.json && !args.debugs);
+    ProgressLine progress(/*enabled=*/!args.report.json && !args.debugs);
     return compare::compare_sides(options, progress.make_context());
   }();
-  const CompareInvocation invocation = describe_invocation(args);
-  if (args.junit) write_file("--junit", *args.junit, format_comparison_junit(result, invocation));
-  write_out(args.json ? format_json(comparison_to_json(result, invocation))
-                      : format_comparison(result, invocation));
-  return to_exit_status(result.status);
+  return write_report(make_compare_report(result, describe_invocation(args)), args.report);
 }
 
 void declare_compare_options(CLI::App& command, CompareArguments& args) {
@@ -155,20 +143,20 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
   add_repeatable(command, "--accept", "NAME", args.accepted,
                  "Allow a difference or an incomplete run, by its name in the report")
       ->delimiter(',');
-  command.add_flag("--fail-fast", args.fails_fast,
+  command.add_flag("--fail-fast", args.options.stops_early,
                    "Stop at the first difference, unless any is accepted");
-  add_value(command, "--only", "RUN", args.only,
+  add_value(command, "--only", "RUN", args.options.only,
             "Execute one run, or one group: probe, directed, generated, timed, transcript, "
             "walk, or a recorded server");
   command.add_flag("--debug", args.debugs,
                    "Pause NEW before the first difference, and print the commands that attach gdb");
-  add_count(command, "--walks", args.walks, {.min = 0, .max = 1'000'000},
+  add_count(command, "--walks", args.options.walks, {.min = 0, .max = 1'000'000},
             "Number of random walks (default: the 2 of 20 that cover most)");
-  add_junit(command, args.junit);
-  add_count(command, "--seed", args.seed, {.min = 0},
+  add_junit(command, args.report.junit);
+  add_count(command, "--seed", args.options.seed, {.min = 0},
             "Seed of the first walk, and of latencies and timers (default: 1)");
-  add_json(command, args.json);
-  add_threads(command, args.threads)
+  add_json(command, args.report.json);
+  add_threads(command, args.options.threads)
       ->description("Runs to execute in parallel, 1 to 64 (default: one per CPU)")
       ->group(command.get_option("--against")->get_group());  // Not an expert option here.
 }

@@ -133,7 +133,7 @@ ExitStatus run_crash_points(const CrashPointsOptions& options) {
     report = make_grid_report(
         target, grid, {search.max_delays, make_check_command(options, loaded), options.verbose});
   }
-  return write_report(report, {.json = options.json, .junit = {}, .sarif = {}});
+  return write_report(report, {.json = options.json});
 }
 
 void declare_crash_points_options(CLI::App& command, CrashPointsOptions& options) {

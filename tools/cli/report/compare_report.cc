@@ -14,9 +14,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/compare/suite.h"
-#include "tools/cli/report/ci_formats.h"
 #include "tools/cli/report/colour.h"
-#include "tools/cli/report/report.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/wrap.h"
 
@@ -275,8 +273,6 @@ Json change_to_json(const Change& change, const CompareInvocation& invocation) {
   return json;
 }
 
-}  // namespace
-
 std::string format_comparison(const Comparison& result, const CompareInvocation& invocation) {
   std::string verdict = yellow("INCONCLUSIVE");
   if (result.status == Status::failed) verdict = red("DIFFERENT");
@@ -312,7 +308,9 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
   return text + format_comparison_scope(result, invocation);
 }
 
-Json comparison_to_json(const Comparison& result, const CompareInvocation& invocation) {
+}  // namespace
+
+Report make_compare_report(const Comparison& result, const CompareInvocation& invocation) {
   Report report{.format = "slotlab-compare/3",
                 .status = result.status,
                 .assumptions = {{"sampled", "a fixed set of runs (not exhaustive)"}},
@@ -322,27 +320,23 @@ Json comparison_to_json(const Comparison& result, const CompareInvocation& invoc
                             {"events", result.events},
                             {"shared_crashes", result.shared_crashes},
                             {"unstable_runs", result.unstable_runs},
-                            {"interrupted", result.is_interrupted}}};
+                            {"interrupted", result.is_interrupted}},
+                .text = format_comparison(result, invocation)};
   if (result.has_recordings()) report.details["replies_and_views"] = result.replies_and_views;
   for (const auto& [run, reason] : result.incomplete_runs)
     report.unchecked.push_back(run + ": " + reason);
-  Json json = report_to_json(report);
-  for (const Change& change : result.changes) {
-    json["findings"].push_back(change_to_json(change, invocation));
-  }
-  return json;
-}
 
-std::string format_comparison_junit(const Comparison& result, const CompareInvocation& invocation) {
-  std::vector<TestReportCase> cases(1);
-  cases[0].file = "coverage";
-  cases[0].text = cases[0].note = format_comparison_scope(result, invocation);
+  TestReportCase& coverage = report.cases.emplace_back();
+  coverage.file = "coverage";
+  coverage.text = coverage.note = format_comparison_scope(result, invocation);
   if (result.status == Status::inconclusive) {
-    cases[0].status = ExitStatus::inconclusive;
-    cases[0].summary = describe_comparison_verdict(result);
+    coverage.status = ExitStatus::inconclusive;
+    coverage.summary = describe_comparison_verdict(result);
   }
   for (const Change& change : result.changes) {
-    TestReportCase& test_case = cases.emplace_back();
+    // A change has other keys than a ReportedFinding, so this replaces the common list.
+    report.details["findings"].push_back(change_to_json(change, invocation));
+    TestReportCase& test_case = report.cases.emplace_back();
     test_case.file = change.kind;
     test_case.status = change.is_accepted ? ExitStatus::success : ExitStatus::failure;
     test_case.summary = printable(summarize_change(change));
@@ -350,7 +344,7 @@ std::string format_comparison_junit(const Comparison& result, const CompareInvoc
         format_change(change, invocation, /*shows_run=*/true, result.new_side.binary.has_value());
     if (change.is_accepted) test_case.note = "accepted";
   }
-  return format_junit_xml(cases);
+  return report;
 }
 
 std::string format_measured_dialect(const MeasuredDialect& dialect) {

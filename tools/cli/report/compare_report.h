@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "tools/analysis/compare/compare.h"
-#include "tools/cli/report/json_report.h"
+#include "tools/cli/report/report.h"
 
 namespace slotlab::cli {
 
@@ -15,13 +15,8 @@ struct CompareInvocation {
   std::vector<std::string> accepted;
 };
 
-std::string format_comparison(const compare::Comparison& result,
-                              const CompareInvocation& invocation);
-// Returns a "slotlab-compare/3" object.
-Json comparison_to_json(const compare::Comparison& result, const CompareInvocation& invocation);
-// Returns JUnit XML with one test case per difference, and one for the coverage.
-std::string format_comparison_junit(const compare::Comparison& result,
-                                    const CompareInvocation& invocation);
+// Returns a "slotlab-compare/3" report, with a JUnit case per difference and one for the coverage.
+Report make_compare_report(const compare::Comparison& result, const CompareInvocation& invocation);
 
 // Returns a paragraph that says which part of the dialect was measured.
 std::string format_measured_dialect(const replay::MeasuredDialect& dialect);

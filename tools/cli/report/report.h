@@ -41,8 +41,8 @@ struct Report {
 };
 
 struct ReportOptions {
-  bool json = false;                        // Print JSON instead of text.
-  std::optional<std::string> junit, sarif;  // Output files.
+  bool json = false;                                  // Print JSON instead of text.
+  std::optional<std::string> junit = {}, sarif = {};  // Output files.
 
   // Call it before the analysis. ERRORS: throws InputError; see cli::require_writable().
   void check_files() const;

@@ -92,10 +92,39 @@ Status to_status(CaseStatus status) {
   return status == CaseStatus::inconclusive ? Status::inconclusive : Status::failed;
 }
 
-// Adds a failed case's findings to `summary`. Lists an inconclusive or invalid case as unchecked.
+std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports) {
+  std::string text;
+  for (const std::string& file : suite.omitted) {
+    text += fmt::format("NOT CHECKED   {} (large; pass its path to check it)\n", file);
+  }
+  text += fmt::format("\n{} passed, {} failed",
+                      format_count(count_cases(reports, CaseStatus::passed), "case"),
+                      count_cases(reports, CaseStatus::failed));
+  if (const auto count = count_cases(reports, CaseStatus::inconclusive)) {
+    text += fmt::format(", {} inconclusive", count);
+  }
+  if (const auto count = count_cases(reports, CaseStatus::bad_input)) {
+    text += fmt::format(", {} bad input", count);
+  }
+  if (const auto replays = count_replays(reports)) {
+    text += fmt::format("\nReplays on the server: {} confirmed, {} diverged, {} inconclusive",
+                        replays->confirmed, replays->diverged, replays->inconclusive);
+  }
+  return text + "\n";
+}
+
+// Adds the JUnit case, and the findings of a failure. An inconclusive or invalid case is unchecked.
 void add_case_result(const CaseReport& report, Report& summary) {
-  if (report.status == CaseStatus::passed) return;
   const SuiteCase& test_case = report.test_case;
+  summary.cases.push_back({.file = test_case.file,
+                           .dialect = test_case.dialect.value_or(""),
+                           .status = to_exit_status(report.status),
+                           .summary = report.summary,
+                           .text = strip_colours(report.details),
+                           .line = report.line,
+                           .note = report.note,
+                           .severity = report.severity});
+  if (report.status == CaseStatus::passed) return;
   if (report.status != CaseStatus::failed) {
     summary.unchecked.push_back(test_case.file + ": " + report.summary);
     return;
@@ -167,27 +196,6 @@ std::string format_case_report(const CaseReport& report, std::size_t file_column
                      report.statistics, indent_details(report.details));
 }
 
-std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports) {
-  std::string text;
-  for (const std::string& file : suite.omitted) {
-    text += fmt::format("NOT CHECKED   {} (large; pass its path to check it)\n", file);
-  }
-  text += fmt::format("\n{} passed, {} failed",
-                      format_count(count_cases(reports, CaseStatus::passed), "case"),
-                      count_cases(reports, CaseStatus::failed));
-  if (const auto count = count_cases(reports, CaseStatus::inconclusive)) {
-    text += fmt::format(", {} inconclusive", count);
-  }
-  if (const auto count = count_cases(reports, CaseStatus::bad_input)) {
-    text += fmt::format(", {} bad input", count);
-  }
-  if (const auto replays = count_replays(reports)) {
-    text += fmt::format("\nReplays on the server: {} confirmed, {} diverged, {} inconclusive",
-                        replays->confirmed, replays->diverged, replays->inconclusive);
-  }
-  return text + "\n";
-}
-
 CaseStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
   CaseStatus worst = CaseStatus::passed;  // then inconclusive, failed and bad_input
   for (const CaseReport& report : reports) worst = std::max(worst, report.status);
@@ -201,7 +209,8 @@ CaseStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
 Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports) {
   Report summary{.format = "slotlab-suite/3",
                  .status = to_status(combine_case_statuses(reports)),
-                 .assumptions = {{"cases", "those of each case"}}};
+                 .assumptions = {{"cases", "those of each case"}},
+                 .text = format_suite_totals(suite, reports)};
   for (const CaseReport& report : reports) add_case_result(report, summary);
   for (const std::string& file : suite.omitted) summary.unchecked.push_back(file + ": too large");
   Json& json = summary.details;
@@ -225,21 +234,6 @@ Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& report
          {"check", report.result ? report_to_json(*report.result) : Json()}});
   }
   return summary;
-}
-
-std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports) {
-  std::vector<TestReportCase> cases;
-  for (const CaseReport& report : reports) {
-    cases.push_back({.file = report.test_case.file,
-                     .dialect = report.test_case.dialect.value_or(""),
-                     .status = to_exit_status(report.status),
-                     .summary = report.summary,
-                     .text = strip_colours(report.details),
-                     .line = report.line,
-                     .note = report.note,
-                     .severity = report.severity});
-  }
-  return cases;
 }
 
 ExitStatus to_exit_status(CaseStatus status) {

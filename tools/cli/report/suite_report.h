@@ -35,12 +35,9 @@ void add_server_report(CaseReport& report, ServerReport server);
 
 // Cases are printed as they finish, so the caller supplies the width of the file column.
 std::string format_case_report(const CaseReport& report, std::size_t file_columns);
-// Lists the files that were skipped as too large, and the number of cases with each status.
-std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports);
 CaseStatus combine_case_statuses(const std::vector<CaseReport>& reports);
+// The text lists the files that were skipped as too large, and counts the cases of each status.
 Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports);
-// Converts to the input of the JUnit and SARIF reports.
-std::vector<TestReportCase> to_test_cases(const std::vector<CaseReport>& reports);
 ExitStatus to_exit_status(CaseStatus status);
 
 }  // namespace slotlab::cli

@@ -2,50 +2,44 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <utility>
+#include "sim/base/text.h"
 
 namespace slotlab::cli {
 
 namespace {
 
-// Fills lines with unbreakable pieces. Trailing spaces do not count towards the width.
-class LineWrapper {
- public:
-  LineWrapper(const std::string& prefix, std::size_t columns)
-      : indent_(prefix.size(), ' '), line_(prefix), columns_(columns) {}
+std::string finish_line(const std::string& line) {
+  return line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
+}
 
-  void add(const std::string& piece) {
+// Fills lines with unbreakable parts. Trailing spaces do not count towards the width.
+std::string fill_lines(const std::string& prefix, const auto& parts, const char* separator,
+                       std::size_t columns) {
+  std::string text, line = prefix;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const std::string piece = std::string(parts[i]) + (i + 1 < parts.size() ? separator : "");
     const std::size_t size = piece.find_last_not_of(' ') + 1;  // 0 if it has only spaces
-    const bool has_text = line_.size() > indent_.size();
-    if (has_text && line_.size() + size > columns_) end_line();
-    line_ += piece;
+    const bool has_text = line.size() > prefix.size();
+    if (has_text && line.size() + size > columns) {
+      text += finish_line(line);
+      line.assign(prefix.size(), ' ');
+    }
+    line += piece;
   }
-  void end_line() {
-    output_ += line_.substr(0, line_.find_last_not_of(' ') + 1) + "\n";
-    line_ = indent_;
-  }
-  std::string finish() {
-    end_line();
-    return std::move(output_);
-  }
-
- private:
-  std::string indent_, output_, line_;
-  std::size_t columns_;
-};
+  return text + finish_line(line);
+}
 
 }  // namespace
 
 std::string wrap_text(const std::string& prefix, const std::string& text, std::size_t columns) {
-  LineWrapper lines(prefix, columns);
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find_first_of(" \n", begin), text.size());
-    lines.add(text.substr(begin, end - begin) + " ");
-    if (end < text.size() && text[end] == '\n') lines.end_line();
-    begin = end + 1;
+  const std::string indent(prefix.size(), ' ');
+  std::string_view words = text;
+  if (words.ends_with(' ')) words.remove_suffix(1);  // No empty word follows it.
+  std::string wrapped;
+  for (const std::string_view paragraph : split(words, '\n')) {
+    wrapped += fill_lines(wrapped.empty() ? prefix : indent, split(paragraph, ' '), " ", columns);
   }
-  return lines.finish();
+  return wrapped;
 }
 
 std::string format_labelled_paragraph(const std::string& label, const std::string& text) {
@@ -53,11 +47,7 @@ std::string format_labelled_paragraph(const std::string& label, const std::strin
 }
 
 std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts) {
-  LineWrapper lines(prefix, /*columns=*/100);
-  for (std::size_t i = 0; i < parts.size(); ++i) {
-    lines.add(parts[i] + (i + 1 < parts.size() ? ", " : ""));
-  }
-  return lines.finish();
+  return fill_lines(prefix, parts, ", ", /*columns=*/100);
 }
 
 }  // namespace slotlab::cli

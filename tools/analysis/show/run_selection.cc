@@ -85,19 +85,15 @@ std::string describe_absence_of_violation(const CheckResult& result, sim::Verdic
   return fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));
 }
 
-sim::Trace make_property_trace(const CheckTarget& target, CheckResult result, std::size_t index) {
-  result.selected_property = index;  // make_trace() returns the run of that property
-  return *make_trace(target, result);
-}
-
 // Returns the counterexample or witness that `check` prints, or else the last witness, or else a
 // run in virtual time. Only a counterexample has a verdict.
-SelectedRun choose_run(const CheckTarget& target, const CheckResult& result) {
+SelectedRun choose_run(const CheckTarget& target, CheckResult result) {
   std::optional<std::size_t> index = find_displayed_property(result);
   if (!index) index = find_last_witness(result.search);
   if (!index) return simulate_timed_run(target, /*seed=*/1, kDefaultTimedEvents);
   const sim::PropertyResult& property = result.search.properties[*index];
-  const sim::Trace trace = make_property_trace(target, result, *index);
+  result.selected_property = index;  // make_trace() returns the run of that property
+  const sim::Trace trace = *make_trace(target, result);
   if (!result.violations[*index])
     return {.trace = trace, .origin = fmt::format("a witness for '{}'", property.name)};
   return {.trace = trace,

@@ -130,7 +130,12 @@ CheckResult search_and_analyze(const CheckOptions& options, CheckTarget& target,
   ProgressLine progress(!options.quiet);
   AnalysisContext context = progress.make_context();
   if (!options.quiet) {
-    context.on_violation = [&](const auto& property) { progress.print_violation(property); };
+    context.on_violation = [&](const sim::PropertyResult& property) {
+      progress.clear();
+      write_err(fmt::format(
+          "slotlab: found a {} violation of {}; Ctrl-C ends the search and reports it\n",
+          sim::severity_name(*property.severity), property.name));
+    };
   }
   CheckResult result = check_target(target, options.search, context);
   result.selected_property = selected;

@@ -16,7 +16,6 @@
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
 #include "tools/cli/report/compare_report.h"
-#include "tools/cli/report/json_report.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/shell_quote.h"
 

@@ -98,26 +98,18 @@ Items list_textbook_models() {
   return items;
 }
 
-std::vector<protocol::Dialect> list_dialects() {
-  std::vector<protocol::Dialect> dialects;
-  for (const std::string& name : protocol::dialect_names()) {
-    dialects.push_back(*protocol::find_dialect(name));
-  }
-  return dialects;
-}
-
 protocol::Rule rule_at(std::size_t index) { return static_cast<protocol::Rule>(index); }
 
 // Formats a column per dialect and two rows per rule: where it applies, then its description.
 std::string format_dialect_matrix() {
-  const std::vector<protocol::Dialect> dialects = list_dialects();
+  const std::vector<std::string> dialects = protocol::dialect_names();
   std::vector<TableRow> rows = {TableRow{"rule"}};
-  for (const protocol::Dialect& dialect : dialects) rows.front().push_back(dialect.name);
+  for (const std::string& name : dialects) rows.front().push_back(name);
   for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
     TableRow& row = rows.emplace_back();
     row.emplace_back(protocol::rule_name(rule_at(r)));
-    for (const protocol::Dialect& dialect : dialects) {
-      row.emplace_back(dialect.has(rule_at(r)) ? "yes" : "-");
+    for (const std::string& name : dialects) {
+      row.emplace_back(protocol::find_dialect(name)->has(rule_at(r)) ? "yes" : "-");
     }
     rows.push_back({"", std::string(protocol::rule_description(rule_at(r)))});
   }
@@ -133,15 +125,15 @@ std::string format_dialect_names() {
 }
 
 Json dialects_to_json() {
-  std::vector<protocol::Dialect> dialects = list_dialects();
-  dialects.push_back(*protocol::find_dialect(protocol::kHandoverDialect));
+  std::vector<std::string> dialects = protocol::dialect_names();
+  dialects.emplace_back(protocol::kHandoverDialect);
   Json json = Json::array();
   for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
     Json row{{"rule", protocol::rule_name(rule_at(r))},
              {"description", protocol::rule_description(rule_at(r))},
              {"decides_ownership", protocol::rule_affects_ownership(rule_at(r))}};
-    for (const protocol::Dialect& dialect : dialects)
-      row["dialects"][dialect.name] = dialect.has(rule_at(r));
+    for (const std::string& name : dialects)
+      row["dialects"][name] = protocol::find_dialect(name)->has(rule_at(r));
     json.push_back(row);
   }
   return json;

@@ -39,15 +39,6 @@ std::string format_crash(const crash_points::CrashSpec& crash) {
   return fmt::format("{}{} {}", crash.process, role, crash_kind_name(crash.kind));
 }
 
-// Returns the cell for a crash (the row) at a step (the column), or "-" if there is no such case.
-std::string format_cell_at(const CrashGrid& grid, std::size_t row, std::size_t column) {
-  for (std::size_t i = 0; i < grid.cells.size(); ++i) {
-    const crash_points::CrashPoint point = grid.points[i];
-    if (point.row == row && point.column == column) return format_grid_cell(grid.cells[i]);
-  }
-  return "-";
-}
-
 // Formats the columns from `column` on. Those that exceed kGridWidth go into further tables.
 std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
   TableRow headings = {"before or during step"};
@@ -63,8 +54,11 @@ std::string format_grid_tables(const CrashGrid& grid, std::size_t column = 0) {
     width += kCellGap + heading.size();
     if (width > kGridWidth && column > first_column) break;
     headings.push_back(heading);
-    for (std::size_t i = 0; i < rows.size(); ++i)
-      rows[i].push_back(format_cell_at(grid, i, column));
+    for (TableRow& row : rows) row.emplace_back("-");  // Stays if the grid has no such cell.
+    for (std::size_t i = 0; i < grid.cells.size(); ++i) {
+      const crash_points::CrashPoint point = grid.points[i];
+      if (point.column == column) rows[point.row].back() = format_grid_cell(grid.cells[i]);
+    }
   }
   rows.insert(rows.begin(), headings);
   const std::string table = format_table(rows, kCellGap);

@@ -45,13 +45,6 @@ AnalysisContext ProgressLine::make_context(const std::string& prefix) {
           .communicator = mpi_communicator()};
 }
 
-void ProgressLine::print_violation(const sim::PropertyResult& property) {
-  clear();
-  write_err(
-      fmt::format("slotlab: found a {} violation of {}; Ctrl-C ends the search and reports it\n",
-                  sim::severity_name(*property.severity), property.name));
-}
-
 void ProgressLine::show_text(const std::string& text) {
   if (!active_) return;
   shown_ = true;

@@ -21,9 +21,6 @@ class ProgressLine {
   AnalysisContext make_context(const std::string& prefix = {});
   bool is_active() const { return active_; }
   void show_text(const std::string& text);
-  // Prints a line that stays, even if standard error is not a terminal.
-  // REQUIRES: property.severity is set.
-  void print_violation(const sim::PropertyResult& property);
   void clear();
 
  private:

@@ -133,8 +133,7 @@ std::string format_causes(const RunGroup& group) {
       if (++counts[cause] == 1) causes.push_back(cause);
     }
   }
-  std::ranges::stable_sort(causes,
-                           [&](const auto& a, const auto& b) { return counts[a] > counts[b]; });
+  std::ranges::stable_sort(causes, std::greater(), [&](const auto& each) { return counts[each]; });
   if (group.size() > 1 && causes.size() > kMaxCausesShown) causes.resize(kMaxCausesShown);
   std::string text;
   for (const std::string& cause : causes) {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "models/node/migration/jobs.h"
+#include "models/node/ownership/slot_table.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 
@@ -19,9 +20,7 @@ struct FactWriter {
 
   std::string name(NodeId id) const { return id == kNoNode ? "none" : settings.directory[id].name; }
   std::string slot(std::size_t c) const {
-    SlotSet one;
-    one.add(static_cast<SlotClass>(c));
-    return protocol::format_slots(settings.slots, one);
+    return protocol::format_slots(settings.slots, make_set(static_cast<SlotClass>(c)));
   }
   sim::Fact& label(std::string subject, std::string value) {
     return facts.emplace_back(sim::make_labelled_fact(std::move(subject), std::move(value)));

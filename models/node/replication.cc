@@ -10,6 +10,7 @@
 
 #include "models/node/blocked_clients.h"
 #include "models/node/handover_hooks.h"
+#include "models/node/ownership/slot_table.h"
 #include "models/node/replication_history.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/packet.h"
@@ -212,9 +213,8 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
   data->keys = context.state.keys;
   for (const auto& [key, expiry] : context.state.expires) data->ttl_ms[key] = get_ttl(context, key);
   // A snapshot omits the slots that await a trim. SOURCE: Redis 8.6.2, rdbSaveDb.
-  const SlotSet& trimmed = context.state.jobs.pending_trims;
-  for (std::size_t c = trimmed.next(0); c != SlotSet::kNone; c = trimmed.next(c + 1)) {
-    for (const auto& [key, value] : std::exchange(data->keys[c], {})) data->ttl_ms.erase(key);
+  for (const SlotClass slot : to_list(context.state.jobs.pending_trims)) {
+    for (const auto& [key, value] : std::exchange(data->keys[slot], {})) data->ttl_ms.erase(key);
   }
   if (context.rule(Rule::setslot_replicated_first)) {
     context.memory().syncing.insert(request.replica);

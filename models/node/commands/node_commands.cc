@@ -48,9 +48,7 @@ void reset_cluster_state(Context& context) {
   }
   close_all_slots(context);
   reset_manual_failover(context);
-  for (std::size_t c = 0; c < context.slot_classes(); ++c) {
-    del_slot(context, static_cast<SlotClass>(c));
-  }
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) del_slot(context, slot);
   std::vector<NodeId> others;
   for (const auto& [node, record] : context.config().nodes) {
     if (node != context.me()) others.push_back(node);

@@ -76,8 +76,7 @@ Reply change_slots(Context& context, Change change, const RequestedSlots& reques
     if (requested.has(classes.range(slot).first)) slots.add(slot);
   }
   if (context.uses_handover()) return handover::assign_slots(context, slots);
-  for (std::size_t c = slots.next(0); c != SlotSet::kNone; c = slots.next(c + 1)) {
-    const auto slot = static_cast<SlotClass>(c);
+  for (const SlotClass slot : to_list(slots)) {
     context.config().importing_from[slot] = kNoNode;
     cancel_tasks(context, "slots configuration updated",
                  [&](const Job& job) { return job.slots.has(slot); });

@@ -270,10 +270,9 @@ void take_over(Context& context) {
   }
   set_node_as_master(context, context.me());
   stop_replicating(context);
-  const SlotSet taken = context.config().owner.slots_of(old_master);
-  for (std::size_t c = taken.next(0); c != SlotSet::kNone; c = taken.next(c + 1)) {
-    del_slot(context, static_cast<SlotClass>(c));
-    add_slot(context, context.me(), static_cast<SlotClass>(c));
+  for (const SlotClass slot : to_list(context.config().owner.slots_of(old_master))) {
+    del_slot(context, slot);
+    add_slot(context, context.me(), slot);
   }
   context.schedule_job_reconciliation();
   update_state(context);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "models/node/handover_hooks.h"
+#include "models/node/ownership/slot_table.h"
 #include "models/protocol/rules.h"
 
 namespace slotlab::node::handover {
@@ -23,18 +24,6 @@ inline bool is_ours(Context& context, SlotClass slot) {
 }
 inline void save(Context& context) {
   context.todo.save = context.todo.fsync = context.todo.update_state = true;
-}
-inline SlotSet make_set(SlotClass first, std::size_t count = 1) {
-  SlotSet slots;
-  slots.add(first, first + count);
-  return slots;
-}
-inline std::vector<SlotClass> to_list(const SlotSet& slots) {
-  std::vector<SlotClass> list;
-  for (std::size_t c = slots.next(0); c != SlotSet::kNone; c = slots.next(c + 1)) {
-    list.push_back(static_cast<SlotClass>(c));
-  }
-  return list;
 }
 
 // records.cc

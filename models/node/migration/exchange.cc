@@ -77,14 +77,6 @@ void send_rejection(Context& context, Sender from, const JobMessage& message,
   context.effects.send(from.actor, protocol::kMigration, std::move(rejection));
 }
 
-bool has_keys_in_slots(const Context& context, const SlotSet& slots) {
-  for (std::size_t i = 0; i < context.slot_classes(); ++i) {
-    const auto slot = static_cast<SlotClass>(i);
-    if (slots.has(slot) && has_keys(context.state, slot)) return true;
-  }
-  return false;
-}
-
 // Valkey: handles the snapshot with which a source starts a migration.
 void accept_snapshot(Context& context, Sender from, const JobMessage& message) {
   const NodeId source = message.job.initiator;
@@ -96,7 +88,7 @@ void accept_snapshot(Context& context, Sender from, const JobMessage& message) {
           .target = context.me(),
           .slots = message.slots,
           .phase = JobPhase::streaming};
-  if (has_keys_in_slots(context, message.slots)) {
+  if (has_keys_in_slots(context.state, message.slots)) {
     context.effects.note("migration rejected: the target already has keys in the slots");
     return send_job_message(context, job, Kind::close);
   }

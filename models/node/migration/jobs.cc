@@ -19,14 +19,6 @@
 namespace slotlab::node {
 namespace {
 
-template <class Visitor>
-void for_each_slot(const Context& context, const SlotSet& slots, Visitor visit) {
-  for (std::size_t i = 0; i < context.slot_classes(); ++i) {
-    const auto slot = static_cast<SlotClass>(i);
-    if (slots.has(slot)) visit(slot);
-  }
-}
-
 // Formats the suffix of a Redis task error: "(state: send-stream, rdb_channel_state: completed)".
 std::string format_state_suffix(const Context& context, const Job& job, std::string_view state) {
   const bool copied = !job.is_import || job.has_snapshot;
@@ -71,27 +63,24 @@ bool any_slot_open(const NodeState& state) {
 
 SlotSet to_slot_classes(const Context& context, const std::vector<protocol::SlotRange>& ranges) {
   SlotSet slots(context.slot_classes());
-  for (std::size_t i = 0; i < context.slot_classes(); ++i) {
-    const auto slot = static_cast<SlotClass>(i);
-    const protocol::SlotRange class_range = context.settings.slots.range(slot);
-    const bool covered = std::ranges::any_of(ranges, [&](const protocol::SlotRange& range) {
-      return range.first <= class_range.first && class_range.last <= range.last;
-    });
-    if (covered) slots.add(slot);
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    const SlotRange class_range = context.settings.slots.range(slot);
+    const auto covers_class = [&](SlotRange range) { return range.contains(class_range); };
+    if (std::ranges::any_of(ranges, covers_class)) slots.add(slot);
   }
   return slots;
 }
 
 std::string format_ranges(const Context& context, const SlotSet& slots) {
   std::vector<protocol::SlotRange> ranges;
-  for_each_slot(context, slots, [&](SlotClass slot) {
+  for (const SlotClass slot : to_list(slots)) {
     const protocol::SlotRange range = context.settings.slots.range(slot);
     if (!ranges.empty() && ranges.back().last + 1 == range.first) {
       ranges.back().last = range.last;
     } else {
       ranges.push_back(range);
     }
-  });
+  }
   std::string text;
   for (const protocol::SlotRange& range : ranges) {
     text += fmt::format("{}{}-{}", text.empty() ? "" : " ", range.first, range.last);
@@ -122,12 +111,12 @@ void send_job_message(Context& context, const Job& job, JobMessage::Kind kind, s
 void send_snapshot(Context& context, const Job& job) {
   auto message = make_job_message(job, JobMessage::Kind::snapshot);
   message->slots = job.slots;
-  for_each_slot(context, job.slots, [&](SlotClass slot) {
+  for (const SlotClass slot : to_list(job.slots)) {
     for (const auto& [key, value] : context.state.keys[slot]) {
       message->writes.push_back(
           {.slot = slot, .key = key, .value = value, .ttl_ms = get_ttl(context, key)});
     }
-  });
+  }
   context.effects.send(context.actor_of(job.peer()), protocol::kMigration, std::move(message));
 }
 
@@ -146,10 +135,10 @@ void replicate_job(Context& context, const Job& job) {
 }
 
 void take_slots(Context& context, Job& job) {
-  for_each_slot(context, job.slots, [&](SlotClass slot) {
+  for (const SlotClass slot : to_list(job.slots)) {
     del_slot(context, slot);
     add_slot(context, context.me(), slot);
-  });
+  }
   bump_config_epoch_without_consensus(context);
   context.todo.save = context.todo.fsync = true;
   // Redis keeps the old cluster size, and thus the old quorum, until another event updates it.
@@ -182,10 +171,10 @@ void cancel_job(Context& context, Job& job, std::string_view reason, std::string
 }
 
 void drop_keys(Context& context, const SlotSet& slots) {
-  for_each_slot(context, slots, [&](SlotClass slot) {
-    if (context.uses_handover() && handover::keeps_keys(context.state, slot)) return;
+  for (const SlotClass slot : to_list(slots)) {
+    if (context.uses_handover() && handover::keeps_keys(context.state, slot)) continue;
     if (context.config().owner[slot] != context.me()) delete_keys_in_slot(context, slot);
-  });
+  }
 }
 
 void trim(Context& context, const SlotSet& slots) {
@@ -194,21 +183,21 @@ void trim(Context& context, const SlotSet& slots) {
   const bool deferred =
       !is_source_driven(context) && (prevented || writes_are_paused(context.state));
   if (!deferred) return drop_keys(context, slots);
-  for_each_slot(context, slots, [&](SlotClass slot) {
+  for (const SlotClass slot : to_list(slots)) {
     // A pause defers the trim even if there are no keys.
     const bool is_needed = has_keys(context.state, slot) || !prevented;
-    if (context.config().owner[slot] == context.me() || !is_needed) return;
+    if (context.config().owner[slot] == context.me() || !is_needed) continue;
     jobs.pending_trims.add(slot);
-    if (!prevented) return;
+    if (!prevented) continue;
     for (const auto& [key, value] : context.state.keys[slot]) propagate_delete(context, slot, key);
-  });
+  }
 }
 
 // SOURCE: Redis 8.6.2, asmTrimSlotsIfNotOwned.
 void trim_leftover_keys(Context& context, SlotSet slots) {
-  for_each_slot(context, SlotSet(slots), [&](SlotClass slot) {
+  for (const SlotClass slot : to_list(slots)) {
     if (!has_keys(context.state, slot)) slots.remove(slot);
-  });
+  }
   trim(context, slots);
 }
 

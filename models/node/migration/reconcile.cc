@@ -9,6 +9,7 @@
 #include "models/node/failover/manual.h"
 #include "models/node/migration/exchange.h"
 #include "models/node/migration/jobs.h"
+#include "models/node/ownership/slot_table.h"
 #include "models/protocol/packet.h"
 
 namespace slotlab::node {
@@ -44,14 +45,6 @@ void reconcile_export(Context& context, Job& job) {
   job.target_disconnected = false;
 }
 
-bool owns_any(const Context& context, const SlotSet& slots) {
-  for (std::size_t i = 0; i < context.slot_classes(); ++i) {
-    const bool mine = context.state.config.owner[i] == context.state.config.me;
-    if (mine && slots.has(static_cast<SlotClass>(i))) return true;
-  }
-  return false;
-}
-
 // Redis only.
 void reconcile_task(Context& context, Job& job) {
   const bool replica = context.my_record().replica;
@@ -60,7 +53,7 @@ void reconcile_task(Context& context, Job& job) {
     job.phase = JobPhase::cancelled;  // no message is sent
     return trim_leftover_keys(context, job.slots);
   }
-  const bool any = owns_any(context, job.slots);
+  const bool any = context.config().owner.slots_of(context.me()).overlaps(job.slots);
   if (!job.is_import && !any && job.phase == JobPhase::granted) {
     job.phase = JobPhase::done;
     job.target_disconnected = false;
@@ -78,10 +71,7 @@ void reconcile_task(Context& context, Job& job) {
 bool awaits_trim(Context& context, const Job& job) {
   const JobPhase leaves_keys = job.is_import ? JobPhase::cancelled : JobPhase::done;
   if (is_source_driven(context) || job.phase != leaves_keys || job.peer() != kNoNode) return false;
-  for (std::size_t c = job.slots.next(0); c != SlotSet::kNone; c = job.slots.next(c + 1)) {
-    if (!context.state.keys[c].empty()) return true;
-  }
-  return false;
+  return has_keys_in_slots(context.state, job.slots);
 }
 
 }  // namespace

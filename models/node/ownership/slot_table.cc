@@ -15,8 +15,6 @@
 namespace slotlab::node {
 namespace {
 
-SlotClass slot_class(std::size_t i) { return static_cast<SlotClass>(i); }
-
 // A replica of a replica does not count. SOURCE: Redis 7.0.15, clusterMastersHaveSlaves.
 bool any_master_has_replicas(const NodeState& state) {
   const auto& nodes = state.config.nodes;
@@ -75,13 +73,17 @@ NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoc
     if (at == state.config.nodes.end() || at->second.config_epoch <= epoch) continue;
     const std::size_t end = owner.end_of(run);
     for (std::size_t c = slots.next(first); c < end; c = slots.next(c + 1)) {
-      if (!state.memory.not_claiming.has(slot_class(c))) return node;
+      if (!state.memory.not_claiming.has(static_cast<SlotClass>(c))) return node;
     }
   }
   return kNoNode;
 }
 
 bool has_keys(const NodeState& state, SlotClass slot) { return !state.keys[slot].empty(); }
+
+bool has_keys_in_slots(const NodeState& state, const SlotSet& slots) {
+  return std::ranges::any_of(to_list(slots), [&](SlotClass slot) { return has_keys(state, slot); });
+}
 
 bool add_slot(Context& context, NodeId node, SlotClass slot) {
   SIM_ASSERT(node != kNoNode);
@@ -106,17 +108,14 @@ bool del_slot(Context& context, SlotClass slot) {
 }
 
 void del_node_slots(Context& context, NodeId node) {
-  const SlotSet slots = context.config().owner.slots_of(node);
-  for (std::size_t c = slots.next(0); c != SlotSet::kNone; c = slots.next(c + 1)) {
-    del_slot(context, slot_class(c));
-  }
+  for (const SlotClass slot : to_list(context.config().owner.slots_of(node)))
+    del_slot(context, slot);
 }
 
 void move_node_slots(Context& context, NodeId from, NodeId to) {
-  const SlotSet slots = context.config().owner.slots_of(from);
-  for (std::size_t c = slots.next(0); c != SlotSet::kNone; c = slots.next(c + 1)) {
-    del_slot(context, slot_class(c));
-    add_slot(context, to, slot_class(c));
+  for (const SlotClass slot : to_list(context.config().owner.slots_of(from))) {
+    del_slot(context, slot);
+    add_slot(context, to, slot);
   }
   if (context.rule(Rule::open_slots_follow_failover)) retarget_open_slots(context, from, to);
   context.schedule_job_reconciliation();

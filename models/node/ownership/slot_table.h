@@ -6,6 +6,20 @@
 
 namespace slotlab::node {
 
+inline SlotSet make_set(SlotClass first, std::size_t count = 1) {
+  SlotSet slots;
+  slots.add(first, first + count);
+  return slots;
+}
+// Returns the members in ascending order.
+inline std::vector<SlotClass> to_list(const SlotSet& slots) {
+  std::vector<SlotClass> list;
+  for (std::size_t c = slots.next(0); c != SlotSet::kNone; c = slots.next(c + 1)) {
+    list.push_back(static_cast<SlotClass>(c));
+  }
+  return list;
+}
+
 // True if the slot is unassigned or, in dialects that track this, its owner no longer claims it.
 bool is_unclaimed(const Context& context, SlotClass slot);
 bool owns_slots(const NodeState& state, NodeId node);
@@ -14,6 +28,7 @@ bool owns_slots(const NodeState& state, NodeId node);
 NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch,
                         NodeId excluded = kNoNode);
 bool has_keys(const NodeState& state, SlotClass slot);
+bool has_keys_in_slots(const NodeState& state, const SlotSet& slots);
 
 // Assigns a slot. Returns false and changes nothing if it is already assigned.
 // SOURCE: Redis 7.0.15, clusterAddSlot in src/cluster.c.

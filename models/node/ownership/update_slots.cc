@@ -35,10 +35,8 @@ void schedule_config_update(Context& context) {
 // Adds a per-slot note, because the slots of one claim can have different outcomes.
 void note(Context& context, SlotClass slot, std::string_view reason) {
   if (!context.effects.wants_notes) return;
-  SlotSet one;
-  one.add(slot);
   context.effects.note("slot {}: " + std::string(reason),
-                       protocol::format_slots(context.settings.slots, one));
+                       protocol::format_slots(context.settings.slots, make_set(slot)));
 }
 
 void update_open_state_of_taken_slot(Update& update, SlotClass slot) {

@@ -144,10 +144,9 @@ void load_config(Context& context) {
 void verify_config_with_data(Context& context) {
   if (context.my_record().replica || context.uses_handover()) return;
   bool changed = false;
-  for (std::size_t i = 0; i < context.slot_classes(); ++i) {
-    const auto slot = static_cast<SlotClass>(i);
-    const NodeId owner = context.config().owner[i];
-    SlotMap::Reference importing_from = context.config().importing_from[i];
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    const NodeId owner = context.config().owner[slot];
+    SlotMap::Reference importing_from = context.config().importing_from[slot];
     if (!has_keys(context.state, slot) || owner == context.me() || importing_from != kNoNode) {
       continue;
     }

@@ -23,26 +23,8 @@ namespace slotlab::node {
 
 namespace {
 
-struct OwnedRange {
-  SlotRange range;
-  NodeId owner = kNoNode;
-};
-
-// Returns the maximal single-owner slot ranges in ascending order, omitting unassigned slots.
-std::vector<OwnedRange> owned_ranges(const Context& context) {
-  std::vector<OwnedRange> out;
-  const DurableState& config = context.state.config;
-  for (std::size_t c = 0; c < config.owner.size(); ++c) {
-    if (config.owner[c] == kNoNode) continue;
-    const SlotRange range = context.settings.slots.range(static_cast<SlotClass>(c));
-    if (!out.empty() && out.back().owner == config.owner[c] &&
-        out.back().range.last + 1 == range.first) {
-      out.back().range.last = range.last;
-    } else {
-      out.push_back({range, config.owner[c]});
-    }
-  }
-  return out;
+std::vector<SlotRange> owned_ranges(const Context& context, NodeId node) {
+  return to_slot_ranges(context.settings.slots, context.state.config.owner.slots_of(node));
 }
 
 std::vector<NodeId> replicas(const Context& context, NodeId master) {
@@ -92,10 +74,10 @@ Reply slots_node_entry(const Context& context, NodeId node) {
   return Reply::array(std::move(entry));
 }
 
-Reply slots_range_entry(const Context& context, const OwnedRange& owned) {
-  std::vector<Reply> entry = {Reply::integer(owned.range.first), Reply::integer(owned.range.last),
-                              slots_node_entry(context, owned.owner)};
-  for (const NodeId replica : replicas(context, owned.owner)) {
+Reply slots_range_entry(const Context& context, SlotRange range, NodeId owner) {
+  std::vector<Reply> entry = {Reply::integer(range.first), Reply::integer(range.last),
+                              slots_node_entry(context, owner)};
+  for (const NodeId replica : replicas(context, owner)) {
     if (context.state.config.nodes.at(replica).fail || awaits_first_write(context, replica))
       continue;
     entry.push_back(slots_node_entry(context, replica));
@@ -126,10 +108,9 @@ Reply shard_node(const Context& context, NodeId node) {
 
 Reply shard_entry(const Context& context, const std::vector<NodeId>& members) {
   std::vector<Reply> slots;
-  for (const OwnedRange& owned : owned_ranges(context)) {
-    if (owned.owner != members.front()) continue;
-    slots.push_back(Reply::integer(owned.range.first));
-    slots.push_back(Reply::integer(owned.range.last));
+  for (const SlotRange range : owned_ranges(context, members.front())) {
+    slots.push_back(Reply::integer(range.first));
+    slots.push_back(Reply::integer(range.last));
   }
   std::vector<Reply> nodes;
   for (const NodeId node : members) nodes.push_back(shard_node(context, node));
@@ -164,13 +145,14 @@ struct SlotCounts {
   std::uint32_t assigned = 0, ok = 0, pfail = 0, fail = 0;
 };
 
-SlotCounts count_slots(const Context& context) {
+SlotCounts count_slots(Context& context) {
   SlotCounts counts;
-  for (const OwnedRange& owned : owned_ranges(context)) {
-    const std::uint32_t size = 1u + owned.range.last - owned.range.first;
-    const NodeRecord& owner = context.state.config.nodes.at(owned.owner);
+  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
+    const NodeRecord* owner = context.find(context.config().owner[slot]);
+    if (owner == nullptr) continue;
+    const std::uint32_t size = context.settings.slots.size(slot);
     counts.assigned += size;
-    (owner.fail ? counts.fail : owner.pfail ? counts.pfail : counts.ok) += size;
+    (owner->fail ? counts.fail : owner->pfail ? counts.pfail : counts.ok) += size;
   }
   return counts;
 }
@@ -188,17 +170,16 @@ Reply cluster_nodes(Context& context, const Args&) {
 }
 
 Reply cluster_slots(Context& context, const Args&) {
-  std::vector<OwnedRange> all = owned_ranges(context);
-  if (!context.rule(Rule::slots_listed_in_order)) {
-    // Grouped by node, and only nodes flagged as masters.
-    std::erase_if(all, [&](const OwnedRange& owned) {
-      return context.state.config.nodes.at(owned.owner).replica;
-    });
-    std::stable_sort(all.begin(), all.end(),
-                     [](const OwnedRange& a, const OwnedRange& b) { return a.owner < b.owner; });
+  // Without the rule, ranges are grouped by node, and only nodes flagged as masters are listed.
+  const bool is_ordered = context.rule(Rule::slots_listed_in_order);
+  std::vector<std::pair<SlotRange, NodeId>> all;
+  for (const auto& [node, record] : context.config().nodes) {
+    if (!is_ordered && record.replica) continue;
+    for (const SlotRange range : owned_ranges(context, node)) all.emplace_back(range, node);
   }
+  if (is_ordered) std::ranges::sort(all);
   std::vector<Reply> entries;
-  for (const OwnedRange& owned : all) entries.push_back(slots_range_entry(context, owned));
+  for (const auto& [range, node] : all) entries.push_back(slots_range_entry(context, range, node));
   return Reply::array(std::move(entries));
 }
 

@@ -72,17 +72,8 @@ SlotSet to_slot_classes(const Context& context, const std::vector<protocol::Slot
 }
 
 std::string format_ranges(const Context& context, const SlotSet& slots) {
-  std::vector<protocol::SlotRange> ranges;
-  for (const SlotClass slot : to_list(slots)) {
-    const protocol::SlotRange range = context.settings.slots.range(slot);
-    if (!ranges.empty() && ranges.back().last + 1 == range.first) {
-      ranges.back().last = range.last;
-    } else {
-      ranges.push_back(range);
-    }
-  }
   std::string text;
-  for (const protocol::SlotRange& range : ranges) {
+  for (const SlotRange range : to_slot_ranges(context.settings.slots, slots)) {
     text += fmt::format("{}{}-{}", text.empty() ? "" : " ", range.first, range.last);
   }
   return text;

@@ -55,6 +55,19 @@ void erase_peer_state(Context& context, NodeId node) {
 
 }  // namespace
 
+std::vector<SlotRange> to_slot_ranges(const protocol::SlotClasses& classes, const SlotSet& slots) {
+  std::vector<SlotRange> ranges;
+  for (const SlotClass slot : to_list(slots)) {
+    const SlotRange range = classes.range(slot);
+    if (!ranges.empty() && ranges.back().last + 1 == range.first) {
+      ranges.back().last = range.last;
+    } else {
+      ranges.push_back(range);
+    }
+  }
+  return ranges;
+}
+
 bool is_unclaimed(const Context& context, SlotClass slot) {
   const NodeState& state = context.state;
   return state.config.owner[slot] == kNoNode ||

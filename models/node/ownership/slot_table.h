@@ -20,6 +20,8 @@ inline std::vector<SlotClass> to_list(const SlotSet& slots) {
   return list;
 }
 
+// Returns the maximal ranges of `slots` in ascending order.
+std::vector<SlotRange> to_slot_ranges(const protocol::SlotClasses& classes, const SlotSet& slots);
 // True if the slot is unassigned or, in dialects that track this, its owner no longer claims it.
 bool is_unclaimed(const Context& context, SlotClass slot);
 bool owns_slots(const NodeState& state, NodeId node);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "models/node/handover_hooks.h"
+#include "models/node/ownership/slot_table.h"
 #include "models/node/served_settings.h"
 #include "models/protocol/rules.h"
 #include "sim/random/random.h"
@@ -67,24 +68,9 @@ Epoch reported_epoch(const DurableState& config, const NodeSettings& settings,
 std::string format_node_slots(const DurableState& config, const NodeSettings& settings,
                               NodeId node) {
   std::string text;
-  std::optional<SlotRange> run;
-  const auto flush = [&] {
-    if (!run) return;
-    text += run->first == run->last ? fmt::format(" {}", run->first)
-                                    : fmt::format(" {}-{}", run->first, run->last);
-    run.reset();
-  };
-  for (std::size_t c = 0; c < config.owner.size(); ++c) {
-    if (config.owner[c] != node) continue;
-    const SlotRange range = settings.slots.range(static_cast<SlotClass>(c));
-    if (run && run->last + 1 == range.first) {
-      run->last = range.last;
-    } else {
-      flush();
-      run = range;
-    }
+  for (const auto [first, last] : to_slot_ranges(settings.slots, config.owner.slots_of(node))) {
+    text += first == last ? fmt::format(" {}", first) : fmt::format(" {}-{}", first, last);
   }
-  flush();
   return text;
 }
 

@@ -44,12 +44,6 @@ bool is_reply_packet(Context& context, const Packet& packet, std::uint8_t stream
   return context.settings.streams == 1 || stream == protocol::kReplies;
 }
 
-// A node in a handshake has a random ID on a server, so it is not found by its real one.
-bool is_known(Context& context, NodeId node) {
-  const NodeRecord* record = context.find(node);
-  return record != nullptr && !record->handshake;
-}
-
 // Applies the header fields common to all packet types.
 void apply_header(const IncomingPacket& in) {
   Context& context = in.context;
@@ -136,7 +130,7 @@ void apply_liveness(const IncomingPacket& in) {
 
 void start_following(Context& context, NodeId sender, NodeId master) {
   NodeRecord& record = *context.find(sender);
-  if (!is_known(context, master)) {
+  if (!is_known_node(context.state, master)) {
     context.effects.note("the sender's master is not known");
     return;
   }
@@ -186,7 +180,8 @@ bool demote_sender(const IncomingPacket& in) {
   Context& context = in.context;
   const NodeId master = in.header().replica_of;
   const bool stays_in_shard = context.rule(Rule::same_shard_keeps_slots) &&
-                              is_known(context, master) && same_shard(context, master, in.sender);
+                              is_known_node(context.state, master) &&
+                              same_shard(context, master, in.sender);
   if (!stays_in_shard) {
     del_node_slots(context, in.sender);
     context.effects.note("a demoted master lost its slots");
@@ -354,7 +349,7 @@ std::vector<MessageHandler> bus_messages() {
 void receive_packet(Context& context, Sender from, const Packet& packet) {
   if (context.state.jobs.debug_flags.drop_packets)
     return context.effects.note("packet dropped by the DEBUG filter");
-  const bool known = is_known(context, packet.header.sender);
+  const bool known = is_known_node(context.state, packet.header.sender);
   if (packet.header.sender == context.me()) {
     context.effects.note("packet ignored: the sender has this node's ID");
     return;

@@ -27,14 +27,6 @@ std::vector<SlotRange> owned_ranges(const Context& context, NodeId node) {
   return to_slot_ranges(context.settings.slots, context.state.config.owner.slots_of(node));
 }
 
-std::vector<NodeId> replicas(const Context& context, NodeId master) {
-  std::vector<NodeId> out;
-  for (const auto& [node, record] : context.state.config.nodes) {
-    if (record.replica && record.master == master) out.push_back(node);
-  }
-  return out;
-}
-
 std::int64_t reported_offset(const Context& context, NodeId node) {
   const bool mine = node == context.state.config.me;
   return static_cast<std::int64_t>(mine ? context.state.memory.offset
@@ -77,7 +69,7 @@ Reply slots_node_entry(const Context& context, NodeId node) {
 Reply slots_range_entry(const Context& context, SlotRange range, NodeId owner) {
   std::vector<Reply> entry = {Reply::integer(range.first), Reply::integer(range.last),
                               slots_node_entry(context, owner)};
-  for (const NodeId replica : replicas(context, owner)) {
+  for (const NodeId replica : find_replicas(context.state, owner)) {
     if (context.state.config.nodes.at(replica).fail || awaits_first_write(context, replica))
       continue;
     entry.push_back(slots_node_entry(context, replica));
@@ -127,7 +119,7 @@ std::vector<std::vector<NodeId>> shards(const Context& context) {
     for (const auto& [node, record] : nodes) {
       if (record.replica || record.handshake) continue;
       out.push_back({node});
-      for (const NodeId replica : replicas(context, node)) out.back().push_back(replica);
+      for (const NodeId replica : find_replicas(context.state, node)) out.back().push_back(replica);
     }
     return out;
   }
@@ -155,13 +147,6 @@ SlotCounts count_slots(Context& context) {
     (owner->fail ? counts.fail : owner->pfail ? counts.pfail : counts.ok) += size;
   }
   return counts;
-}
-
-Epoch my_epoch(const Context& context) {
-  const auto& nodes = context.state.config.nodes;
-  const NodeRecord& me = nodes.at(context.state.config.me);
-  const auto master = nodes.find(me.master);
-  return me.replica && master != nodes.end() ? master->second.config_epoch : me.config_epoch;
 }
 
 Reply cluster_nodes(Context& context, const Args&) {
@@ -198,7 +183,7 @@ Reply cluster_info(Context& context, const Args&) {
       "cluster_stats_messages_sent:0\r\ncluster_stats_messages_received:0\r\n",
       context.memory().state_ok ? "ok" : "fail", slots.assigned, slots.ok, slots.pfail, slots.fail,
       context.config().nodes.size(), context.memory().size, context.config().current_epoch,
-      my_epoch(context));
+      find_shard_epoch(context.config(), context.my_record()));
   text += context.settings.dialect.text(protocol::ServerString::end_of_info);
   return Reply::bulk(std::move(text)).as(Reply::WireType::verbatim);
 }
@@ -208,7 +193,7 @@ Reply cluster_replicas(Context& context, const Args& args) {
   if (node == kNoNode) return unknown_node(args[2]);
   if (context.find(node)->replica) return err("The specified node is not a master");
   std::vector<Reply> lines;
-  for (const NodeId replica : replicas(context, node)) {
+  for (const NodeId replica : find_replicas(context.state, node)) {
     lines.push_back(Reply::bulk(format_node_line(context.config(), context.settings, replica)));
   }
   return Reply::array(std::move(lines));

@@ -18,13 +18,6 @@ namespace {
 
 enum class Change : std::uint8_t { bind, unbind };
 
-std::optional<NodeId> find_slot_owner(const Context& context, Slot slot) {
-  const auto slot_class = context.settings.slots.find_class(slot);
-  if (!slot_class) return std::nullopt;  // slots outside the scenario are unassigned
-  const NodeId owner = context.state.config.owner[*slot_class];
-  return owner == kNoNode ? std::nullopt : std::optional(owner);
-}
-
 // The slots in a command's arguments. Uses a bitmap because a command may list every slot.
 class RequestedSlots {
  public:
@@ -41,7 +34,7 @@ class RequestedSlots {
 
 std::optional<Reply> check_slot(const Context& context, Change change, Slot slot,
                                 RequestedSlots& requested) {
-  const bool bound = find_slot_owner(context, slot).has_value();
+  const bool bound = find_slot_owner(context, slot) != kNoNode;
   if (change == Change::bind && bound) return err(fmt::format("Slot {} is already busy", slot));
   if (change == Change::unbind && !bound) {
     return err(fmt::format("Slot {} is already unassigned", slot));

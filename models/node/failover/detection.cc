@@ -131,11 +131,9 @@ void on_fail_report(Context& context, NodeId failing, NodeId reporter) {
 
 void on_fail_packet(Context& context, NodeId sender, NodeId failed) {
   if (failed == context.me()) return context.effects.note("FAIL ignored: refers to this node");
-  const NodeRecord* record = context.find(failed);
-  if (record == nullptr || record->handshake) {
+  if (!is_known_node(context.state, failed))
     return context.effects.note("FAIL ignored: unknown node");
-  }
-  if (record->fail) return context.effects.note("FAIL ignored: already failed");
+  if (context.find(failed)->fail) return context.effects.note("FAIL ignored: already failed");
   set_failed(context, failed);
   context.effects.note("marks {} FAIL: reported by {}", node_name(context, failed),
                        node_name(context, sender));

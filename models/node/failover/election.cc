@@ -21,15 +21,12 @@ namespace {
 // Counts the other failed masters whose replicas hold their elections first.
 std::uint8_t failed_master_rank(const NodeState& state, const NodeSettings& settings) {
   if (!settings.dialect.has(Rule::shard_ids)) return 0;  // ranked by shard ID
-  const auto& nodes = state.config.nodes;
-  const auto find_creator = [&](NodeId member) {  // see protocol::ShardId
+  const auto find_creator = [&](NodeId member) {         // see protocol::ShardId
     return static_cast<NodeId>(index(find_shard(state, member)) % settings.directory.count());
   };
   std::uint8_t rank = 0;
-  for (const auto& [node, record] : nodes) {
-    const bool has_replicas = std::ranges::any_of(
-        nodes, [master = node](const auto& entry) { return entry.second.master == master; });
-    if (record.fail && has_replicas && is_voter(state, node) &&
+  for (const auto& [node, record] : state.config.nodes) {
+    if (record.fail && count_known_replicas(state, node) > 0 && is_voter(state, node) &&
         settings.directory.has_smaller_id(find_creator(node), find_creator(state.config.me))) {
       ++rank;
     }
@@ -92,10 +89,8 @@ void request_votes(Context& context) {
 // Without clocks, the cooldown is tracked only among competing replicas. That of a single replica
 // ends before its next automatic election.
 bool tracks_vote_cooldown(Context& context, NodeId master) {
-  const auto is_candidate = [&](const auto& entry) { return entry.second.master == master; };
   return context.rule(Rule::votes_rate_limited) &&
-         (context.settings.timed_guards ||
-          std::ranges::count_if(context.config().nodes, is_candidate) > 1);
+         (context.settings.timed_guards || count_known_replicas(context.state, master) > 1);
 }
 
 }  // namespace
@@ -163,11 +158,8 @@ std::uint8_t election_rank(const NodeState& state, const NodeSettings& settings)
 }
 
 bool is_best_replica(const NodeState& state, const NodeSettings& settings) {
-  const auto& nodes = state.config.nodes;
-  const NodeId master = nodes.at(state.config.me).master;
-  const auto replicas = std::ranges::count_if(
-      nodes, [&](const auto& entry) { return entry.second.master == master; });
-  return state.memory.has_flagged_master && replicas == 1 &&
+  const NodeId master = state.config.nodes.at(state.config.me).master;
+  return state.memory.has_flagged_master && count_known_replicas(state, master) == 1 &&
          failed_master_rank(state, settings) == 0;
 }
 

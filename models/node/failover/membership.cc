@@ -106,9 +106,7 @@ void forget_node(Context& context, NodeId node) {
 
 void process_forgotten(Context& context, const protocol::Packet& packet) {
   for (const NodeId node : packet.forgotten) {
-    // A node in handshake has a random ID on a server, so it is not found by its real one.
-    const NodeRecord* record = context.find(node);
-    if (record == nullptr || record->handshake) continue;
+    if (!is_known_node(context.state, node)) continue;
     if (node == context.me()) {
       context.effects.note("forgotten node ignored: refers to this node");
     } else if (node == context.my_record().master) {

@@ -16,14 +16,6 @@ namespace {
 
 constexpr std::size_t kMigrationBarrier = 1;
 
-std::vector<NodeId> find_replicas(const NodeState& state, NodeId master) {
-  std::vector<NodeId> replicas;
-  for (const auto& [node, record] : state.config.nodes) {
-    if (record.replica && record.master == master) replicas.push_back(node);
-  }
-  return replicas;
-}
-
 // Counts the replicas that are not FAIL, indexed by their master's NodeId.
 // SOURCE: Redis 7.0.15, clusterCountNonFailingSlaves.
 std::array<std::size_t, 256> count_working_replicas(const NodeState& state) {

@@ -9,6 +9,7 @@
 
 #include "models/node/migration/admission.h"
 #include "models/node/migration/commands.h"
+#include "models/node/ownership/slot_table.h"
 #include "models/node/replies.h"
 #include "models/node/serving/keyspace.h"
 
@@ -32,13 +33,9 @@ struct ArgParser {
   bool is_number() const {
     return position < args.size() && read_number<std::int64_t>(args[position]).has_value();
   }
-  NodeId slot_owner(std::uint32_t slot) const {
-    const auto class_index = context.settings.slots.find_class(static_cast<Slot>(slot));
-    return class_index ? context.state.config.owner[*class_index] : kNoNode;
-  }
   bool check_owner(const SlotRange& range, std::optional<NodeId>& owner) {
-    for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      const NodeId current_owner = slot_owner(slot);
+    for (Slot slot = range.first; slot <= range.last; ++slot) {
+      const NodeId current_owner = find_slot_owner(context, slot);
       if (current_owner == kNoNode) return fail(fmt::format("Slot {} has no node served.", slot));
       if (owner && *owner != current_owner) return fail("Requested slots span multiple shards");
       owner = current_owner;
@@ -81,8 +78,8 @@ struct MigrationGroup {
 bool check_not_migrating(ArgParser& in, const MigrationGroup& group,
                          const std::vector<MigrationGroup>& before) {
   for (const SlotRange& range : group.ranges) {
-    for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      const auto class_index = in.context.settings.slots.find_class(static_cast<Slot>(slot));
+    for (Slot slot = range.first; slot <= range.last; ++slot) {
+      const auto class_index = in.context.settings.slots.find_class(slot);
       const bool busy = std::ranges::any_of(in.context.state.jobs.list, [&](const Job& job) {
         return !job.is_import && !is_finished(job.phase) && job.slots.has(*class_index);
       });

@@ -9,6 +9,7 @@
 
 #include "models/node/migration/commands.h"
 #include "models/node/migration/exchange.h"
+#include "models/node/ownership/slot_table.h"
 #include "models/node/replies.h"
 
 namespace slotlab::node {
@@ -61,9 +62,8 @@ std::optional<Reply> check_owners(const Context& context, const std::vector<Slot
       return err(
           fmt::format("overlapping import exists for slot range: {}-{}", range.first, range.last));
     }
-    for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      const auto class_index = context.settings.slots.find_class(static_cast<Slot>(slot));
-      const NodeId current_owner = class_index ? context.state.config.owner[*class_index] : kNoNode;
+    for (Slot slot = range.first; slot <= range.last; ++slot) {
+      const NodeId current_owner = find_slot_owner(context, slot);
       if (current_owner == kNoNode) return err(fmt::format("slot has no owner: {}", slot));
       if (owner && *owner != current_owner) return err("slots belong to different source nodes");
       owner = current_owner;
@@ -159,9 +159,8 @@ Reply trim_slots(Context& context, const Args& args) {
   std::vector<SlotRange> ranges;
   if (auto rejection = read_ranges(args, 3, ranges)) return *std::move(rejection);
   for (const SlotRange& range : ranges) {
-    for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      const auto class_index = context.settings.slots.find_class(static_cast<Slot>(slot));
-      if (!class_index || context.state.config.owner[*class_index] != context.me()) continue;
+    for (Slot slot = range.first; slot <= range.last; ++slot) {
+      if (find_slot_owner(context, slot) != context.me()) continue;
       return err(fmt::format("the slot {} is served by this node", slot));
     }
   }

@@ -52,12 +52,6 @@ std::string format_unknown_node(const Context& context, Action action,
   return format_dialect_text(context, ServerString::unknown_source, {args[4], args[3]});
 }
 
-// Returns the record for `id`, or nullptr if the node is unknown or still in a handshake.
-const NodeRecord* find_node_record(Context& context, const std::string& id) {
-  const NodeRecord* record = context.find(context.settings.directory.by_id(id));
-  return record == nullptr || record->handshake ? nullptr : record;
-}
-
 // Parses the optional trailing "TIMEOUT ms".
 // SOURCE: Valkey 8.0.1, clusterParseSetSlotCommand.
 std::optional<Reply> parse_timeout(const std::vector<std::string>& args, Request& request) {
@@ -164,10 +158,9 @@ ParseResult parse_setslot(Context& context, const std::vector<std::string>& args
   Request request{.slot = *slot, .action = *action};
   if (const auto text = check_ownership(context, request)) return make_parse_error(*text);
   if (*action != Action::stable) {
-    if (find_node_record(context, args[4]) == nullptr) {
+    request.node = find_known_node(context.state, context.settings, args[4]);
+    if (request.node == kNoNode)
       return make_parse_error(format_unknown_node(context, *action, args));
-    }
-    request.node = context.settings.directory.by_id(args[4]);
     if (const auto text = check_target(context, request)) return make_parse_error(*text);
   }
   if (context.rule(Rule::setslot_takes_timeout)) {
@@ -234,8 +227,7 @@ bool replicate_first(Context& context, const std::vector<std::string>& args,
     return false;
   }
   // An attached replica counts only while the node table lists some replica of this master.
-  const auto is_mine = [&](const auto& entry) { return entry.second.master == context.me(); };
-  if (std::ranges::none_of(context.config().nodes, is_mine)) return false;
+  if (count_known_replicas(context.state, context.me()) == 0) return false;
   PendingSetslot pending{.args = args,
                          .caller = context.caller.actor,
                          .connection = context.caller.connection,

@@ -92,6 +92,11 @@ NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoc
   return kNoNode;
 }
 
+NodeId find_slot_owner(const Context& context, Slot slot) {
+  const auto slot_class = context.settings.slots.find_class(slot);
+  return slot_class ? context.state.config.owner[*slot_class] : kNoNode;
+}
+
 bool has_keys(const NodeState& state, SlotClass slot) { return !state.keys[slot].empty(); }
 
 bool has_keys_in_slots(const NodeState& state, const SlotSet& slots) {
@@ -144,8 +149,7 @@ void close_all_slots(Context& context) {
 void record_master(Context& context, NodeId node, NodeId master) {
   const NodeId previous = std::exchange(context.find(node)->master, master);
   if (master != kNoNode) clear_migrate_target(context, node);
-  const auto is_replica = [&](const auto& entry) { return entry.second.master == previous; };
-  if (previous != kNoNode && std::ranges::none_of(context.config().nodes, is_replica)) {
+  if (previous != kNoNode && count_known_replicas(context.state, previous) == 0) {
     clear_migrate_target(context, previous);
   }
 }
@@ -213,6 +217,29 @@ void del_node(Context& context, NodeId node) {
     if (record.master == node) record.master = kNoNode;
   }
   context.config().nodes.erase(node);
+}
+
+bool is_known_node(const NodeState& state, NodeId node) {
+  const auto at = state.config.nodes.find(node);
+  return at != state.config.nodes.end() && !at->second.handshake;
+}
+
+std::vector<NodeId> find_replicas(const NodeState& state, NodeId master) {
+  std::vector<NodeId> replicas;
+  for (const auto& [node, record] : state.config.nodes) {
+    if (record.replica && record.master == master) replicas.push_back(node);
+  }
+  return replicas;
+}
+
+std::ptrdiff_t count_known_replicas(const NodeState& state, NodeId master) {
+  return std::ranges::count_if(state.config.nodes,
+                               [&](const auto& entry) { return entry.second.master == master; });
+}
+
+Epoch find_shard_epoch(const DurableState& config, const NodeRecord& record) {
+  const bool has_master = record.replica && config.nodes.contains(record.master);
+  return has_master ? config.nodes.at(record.master).config_epoch : record.config_epoch;
 }
 
 NodeId top_master(const NodeState& state, NodeId node) {

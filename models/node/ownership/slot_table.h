@@ -29,6 +29,8 @@ bool owns_slots(const NodeState& state, NodeId node);
 // `excluded` and slots that their owner no longer claims.
 NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch,
                         NodeId excluded = kNoNode);
+// Returns kNoNode if the slot is unassigned or outside the scenario.
+NodeId find_slot_owner(const Context& context, Slot slot);
 bool has_keys(const NodeState& state, SlotClass slot);
 bool has_keys_in_slots(const NodeState& state, const SlotSet& slots);
 
@@ -76,6 +78,13 @@ void set_my_master(Context& context, SetMyMaster to);
 // SOURCE: Redis 7.0.15, clusterDelNode.
 void del_node(Context& context, NodeId node);
 
+// False for a node in a handshake, which has a random ID on a server.
+bool is_known_node(const NodeState& state, NodeId node);
+// The replicas of `master` in the local view, in ascending order.
+std::vector<NodeId> find_replicas(const NodeState& state, NodeId master);
+std::ptrdiff_t count_known_replicas(const NodeState& state, NodeId master);
+// Returns the config epoch of a replica's master, if that is known, or else the node's own.
+Epoch find_shard_epoch(const DurableState& config, const NodeRecord& record);
 // Follows the replication chain in the local view to its root. Returns `node` if it is a master.
 NodeId top_master(const NodeState& state, NodeId node);
 // Returns the shard ID of a known node. For a random ID, which replicas copy, returns its master.

@@ -148,9 +148,7 @@ void detect_slotless_successor(Update& update) {
   Context& context = update.context;
   if (!context.rule(Rule::slotless_master_failover) || update.new_master != kNoNode) return;
   const NodeRecord& mine = context.my_record();
-  const NodeRecord* master = context.find(mine.master);
-  const Epoch shard_epoch =
-      mine.replica && master != nullptr ? master->config_epoch : mine.config_epoch;
+  const Epoch shard_epoch = find_shard_epoch(context.config(), mine);
   if (mine.master != update.sender && update.claimed.empty() && update.in_my_shard &&
       !owns_slots(context.state, context.me()) && shard_epoch < update.epoch) {
     update.new_master = update.sender;

@@ -16,8 +16,6 @@ namespace {
 
 enum class Form : std::uint8_t { reply, file };
 
-bool has_shard_ids(const NodeSettings& settings) { return settings.dialect.has(Rule::shard_ids); }
-
 std::string format_node_address(const NodeSettings& settings, NodeId node, const NodeRecord& record,
                                 Form form) {
   const protocol::Identity& identity = settings.directory[node];
@@ -27,7 +25,7 @@ std::string format_node_address(const NodeSettings& settings, NodeId node, const
   std::string text =
       fmt::format(fmt::runtime(settings.dialect.text(protocol::ServerString::node_address)), ip,
                   port, bus_port);
-  const bool has_aux_fields = form == Form::file && has_shard_ids(settings);
+  const bool has_aux_fields = form == Form::file && settings.dialect.has(Rule::shard_ids);
   if (has_aux_fields || !identity.hostname.empty()) text += "," + identity.hostname;
   if (has_aux_fields) {
     const NodeId shard = record.shard == kNoNode ? node : record.shard;
@@ -53,15 +51,6 @@ std::string format_node_flags(const NodeRecord& record, bool myself) {
   add(record.no_addr, "noaddr");
   add(record.no_failover, "nofailover");
   return text.empty() ? "noflags" : text;
-}
-
-Epoch reported_epoch(const DurableState& config, const NodeSettings& settings,
-                     const NodeRecord& record) {
-  if (!record.replica || !settings.dialect.has(Rule::replica_epoch_is_masters)) {
-    return record.config_epoch;
-  }
-  const auto master = config.nodes.find(record.master);
-  return master == config.nodes.end() ? record.config_epoch : master->second.config_epoch;
 }
 
 // Formats the slots of `node` as " 0-5 9", merging adjacent classes.
@@ -94,13 +83,15 @@ std::string format_line(const DurableState& config, const NodeSettings& settings
                         Form form) {
   const NodeRecord& record = config.nodes.at(node);
   const bool myself = node == config.me;
+  const bool shows_masters_epoch = settings.dialect.has(Rule::replica_epoch_is_masters);
+  const Epoch epoch = shows_masters_epoch ? find_shard_epoch(config, record) : record.config_epoch;
   const bool linked = myself || !(record.pfail || record.fail || record.no_addr);
   return fmt::format(
       "{} {} {} {} 0 0 {} {}{}{}", settings.directory[node].id,
       format_node_address(settings, node, record, form), format_node_flags(record, myself),
-      record.master == kNoNode ? "-" : settings.directory[record.master].id,
-      reported_epoch(config, settings, record), linked ? "connected" : "disconnected",
-      format_node_slots(config, settings, node), myself ? format_open_slots(config, settings) : "");
+      record.master == kNoNode ? "-" : settings.directory[record.master].id, epoch,
+      linked ? "connected" : "disconnected", format_node_slots(config, settings, node),
+      myself ? format_open_slots(config, settings) : "");
 }
 
 // A server lists the nodes in the order of a hash table with a random key, so the order differs

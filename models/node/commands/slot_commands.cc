@@ -1,6 +1,7 @@
 // CLUSTER ADDSLOTS, DELSLOTS, their RANGE variants, FLUSHSLOTS and the per-slot key queries.
 // SOURCE: Redis 7.0.15, clusterCommand and checkSlotAssignmentsOrReply in src/cluster.c.
 #include <fmt/format.h>
+#include <bitset>
 
 #include "models/node/commands/cluster_commands.h"
 #include "models/node/handover_hooks.h"
@@ -19,18 +20,7 @@ namespace {
 enum class Change : std::uint8_t { bind, unbind };
 
 // The slots in a command's arguments. Uses a bitmap because a command may list every slot.
-class RequestedSlots {
- public:
-  bool add(Slot slot) {  // returns false for a duplicate
-    if (requested_[slot]) return false;
-    requested_[slot] = true;
-    return true;
-  }
-  bool has(Slot slot) const { return requested_[slot]; }
-
- private:
-  std::vector<bool> requested_ = std::vector<bool>(protocol::kSlots);
-};
+using RequestedSlots = std::bitset<protocol::kSlots>;
 
 std::optional<Reply> check_slot(const Context& context, Change change, Slot slot,
                                 RequestedSlots& requested) {
@@ -39,34 +29,23 @@ std::optional<Reply> check_slot(const Context& context, Change change, Slot slot
   if (change == Change::unbind && !bound) {
     return err(fmt::format("Slot {} is already unassigned", slot));
   }
-  if (!requested.add(slot)) return err(fmt::format("Slot {} specified multiple times", slot));
+  if (requested[slot]) return err(fmt::format("Slot {} specified multiple times", slot));
+  requested.set(slot);
   return std::nullopt;
 }
 
 // Rejects a command that covers only part of a slot class. SlotClasses splits at every slot that
 // the scenario's commands mention, so this affects only commands from outside the scenario.
-std::optional<Reply> check_whole_classes(const Context& context, const RequestedSlots& requested) {
-  const protocol::SlotClasses& classes = context.settings.slots;
-  for (std::size_t c = 0; c < classes.count(); ++c) {
-    const SlotRange range = classes.range(static_cast<SlotClass>(c));
-    std::uint32_t count = 0;
-    for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      count += requested.has(static_cast<Slot>(slot)) ? 1u : 0u;
-    }
-    if (count != 0 && count != 1u + range.last - range.first) {
+Reply change_slots(Context& context, Change change, const RequestedSlots& requested) {
+  SlotSet slots;
+  for (SlotClass slot_class = 0; slot_class < context.slot_classes(); ++slot_class) {
+    const SlotRange range = context.settings.slots.range(slot_class);
+    for (Slot slot = range.first; slot <= range.last; ++slot) {
+      if (requested[slot] == requested[range.first]) continue;
       return err(fmt::format("slots {}-{} are one class in this scenario and change together",
                              range.first, range.last));
     }
-  }
-  return std::nullopt;
-}
-
-Reply change_slots(Context& context, Change change, const RequestedSlots& requested) {
-  if (const auto rejection = check_whole_classes(context, requested)) return *rejection;
-  const protocol::SlotClasses& classes = context.settings.slots;
-  SlotSet slots;
-  for (SlotClass slot = 0; slot < classes.count(); ++slot) {
-    if (requested.has(classes.range(slot).first)) slots.add(slot);
+    if (requested[range.first]) slots.add(slot_class);
   }
   if (context.uses_handover()) return handover::assign_slots(context, slots);
   for (const SlotClass slot : to_list(slots)) {
@@ -121,9 +100,8 @@ Reply change_slot_ranges(Context& context, const Args& args) {
   }
   RequestedSlots requested;
   for (const SlotRange& range : ranges) {
-    for (std::uint32_t slot = range.first; slot <= range.last; ++slot) {
-      const auto rejection = check_slot(context, change, static_cast<Slot>(slot), requested);
-      if (rejection) return *rejection;
+    for (Slot slot = range.first; slot <= range.last; ++slot) {
+      if (const auto rejection = check_slot(context, change, slot, requested)) return *rejection;
     }
   }
   return change_slots(context, change, requested);

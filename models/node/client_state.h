@@ -83,7 +83,6 @@ struct Migration {
   std::vector<std::string> keys;      // awaiting a reply, in order; may contain duplicates
   std::vector<Args> preamble;         // AUTH and SELECT, sent before the keys
   std::uint8_t preamble_replies = 0;  // number of preamble replies received
-  bool has_keys_option = false;       // the command uses the KEYS option
   bool copy = false;
   bool replace = false;
   bool retried = false;             // all commands were resent after a connection reset
@@ -98,9 +97,9 @@ struct Migration {
   std::vector<Args> remaining_commands;  // queued after the MIGRATE
   std::vector<Reply> replies;            // replies to the commands before the MIGRATE
   auto members() const {
-    return std::tie(caller, phase, address, target, slot, keys, preamble, preamble_replies,
-                    has_keys_option, copy, replace, retried, key_reply_received, preamble_failed,
-                    timeout_ms, error, deleted_keys, in_exec, remaining_commands, replies);
+    return std::tie(caller, phase, address, target, slot, keys, preamble, preamble_replies, copy,
+                    replace, retried, key_reply_received, preamble_failed, timeout_ms, error,
+                    deleted_keys, in_exec, remaining_commands, replies);
   }
   bool operator==(const Migration&) const = default;
 };

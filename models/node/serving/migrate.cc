@@ -28,36 +28,28 @@ constexpr std::uint8_t kConnectionIdModulus = 8;
 
 constexpr sim::Duration kTick = sim::milliseconds(1);
 
-struct Options {
-  bool copy = false, replace = false;
-  std::vector<std::string> keys;
-  bool has_keys_option = false;
-  Args auth;  // the AUTH command to send, or empty
-};
-
-std::optional<Reply> read_options(const Context& context, const Args& args, Options& options) {
+std::optional<Reply> read_options(const Context& context, const Args& args, Migration& migration) {
   const bool legacy = !context.rule(Rule::extended_command_options);
-  options.keys = {args[3]};
+  migration.keys = {args[3]};
   for (std::size_t i = 6; i < args.size(); ++i) {
     const std::string arg = to_lower(args[i]);
     const std::size_t remaining = args.size() - i - 1;
     if (arg == "copy") {
-      options.copy = true;
+      migration.copy = true;
     } else if (arg == "replace") {
-      options.replace = true;
+      migration.replace = true;
     } else if (arg == "auth" && !legacy && remaining >= 1) {
-      options.auth = {"AUTH", args[i + 1]};
+      migration.preamble = {Args{"AUTH", args[i + 1]}};
       i += 1;
     } else if (arg == "auth2" && !legacy && remaining >= 2) {
-      options.auth = {"AUTH", args[i + 1], args[i + 2]};
+      migration.preamble = {Args{"AUTH", args[i + 1], args[i + 2]}};
       i += 2;
     } else if (arg == "keys") {
       if (!args[3].empty()) {
         return err(
             "When using MIGRATE KEYS option, the key argument must be set to the empty string");
       }
-      options.has_keys_option = true;
-      options.keys.assign(args.begin() + static_cast<std::ptrdiff_t>(i) + 1, args.end());
+      migration.keys.assign(args.begin() + static_cast<std::ptrdiff_t>(i) + 1, args.end());
       return std::nullopt;
     } else {
       return err("syntax error");
@@ -334,25 +326,19 @@ void on_peer_disconnected(Context& context, Sender from, const protocol::Disconn
 }
 
 Reply migrate(Context& context, const Args& args) {
-  Options options;
-  if (auto rejection = read_options(context, args, options)) return *std::move(rejection);
+  Migration migration;
+  if (auto rejection = read_options(context, args, migration)) return *std::move(rejection);
   const auto timeout = read_number<std::int64_t>(args[5]);
   const auto db = read_number<std::int64_t>(args[4]);
   if (!timeout || !db) return not_an_integer();
-  Migration migration;
   migration.caller = context.caller;
-  for (const std::string& key : options.keys) {
-    if (read_key(context, key) != nullptr) migration.keys.push_back(key);
-  }
+  std::erase_if(migration.keys,
+                [&](const std::string& key) { return read_key(context, key) == nullptr; });
   if (migration.keys.empty()) return Reply::status("NOKEY");
   migration.slot = *find_key_class(context.settings, migration.keys.front());
   migration.target = find_target_actor(context.settings, args[1], args[2]);
   migration.address = format_target(context.settings, migration.target, args);
-  migration.has_keys_option = options.has_keys_option;
-  migration.copy = options.copy;
-  migration.replace = options.replace;
   migration.timeout_ms = *timeout <= 0 ? 1000 : static_cast<std::uint64_t>(*timeout);
-  if (!options.auth.empty()) migration.preamble.push_back(options.auth);
   if (*db != 0) migration.preamble.push_back({"SELECT", std::to_string(*db)});
   context.memory().migration = std::move(migration);
   if (is_self_migration(context.state, context.settings)) {

@@ -205,63 +205,40 @@ WaitState wait_state(const NodeState& state, const NodeSettings& settings) {
   return connecting ? WaitState::connection : WaitState::replies;
 }
 
-sim::EnabledStep make_migrate_step(const NodeState& state, StepKind kind, sim::Guard guard,
-                                   sim::Duration delay) {
-  return {.code = make_step(kind),
-          .guard = guard,
-          .peer = state.memory.migration->target,
-          .stream = protocol::kData,
-          .delay_min = delay,
-          .delay_max = delay};
-}
+// One way in which a wait ends.
+struct MigrateStep {
+  StepKind kind;
+  WaitState waiting_for;
+  sim::Guard guard;
+  std::optional<sim::Duration> delay = {};  // nullopt: the command's timeout
+};
 
-sim::Duration migrate_timeout(const NodeState& state) {
-  return sim::milliseconds(state.memory.migration->timeout_ms);
-}
+constexpr MigrateStep kMigrateSteps[] = {
+    {StepKind::migrate_connect, WaitState::connection, sim::Guard::can_connect, sim::Duration{}},
+    {StepKind::migrate_refused, WaitState::no_target, sim::Guard::none, kTick},
+    {StepKind::migrate_refused, WaitState::connection, sim::Guard::dead, kTick},
+    {StepKind::migrate_connect_timeout, WaitState::connection, sim::Guard::unresponsive},
+    {StepKind::migrate_read_timeout, WaitState::myself, sim::Guard::none},
+    {StepKind::migrate_read_timeout, WaitState::replies, sim::Guard::unresponsive},
+    {StepKind::migrate_slow_target, WaitState::replies, sim::Guard::reachable},
+    {StepKind::migrate_reset, WaitState::replies, sim::Guard::dead, kTick}};
 
-void enable_connect(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  if (wait_state(state, settings) != WaitState::connection) return;
-  out.push_back(make_migrate_step(state, StepKind::migrate_connect, sim::Guard::can_connect, {}));
-}
-
-void enable_connection_refused(const NodeState& state, const NodeSettings& settings,
-                               EnabledSteps& out) {
-  const WaitState waiting_for = wait_state(state, settings);
-  if (waiting_for != WaitState::no_target && waiting_for != WaitState::connection) return;
-  const sim::Guard guard =
-      waiting_for == WaitState::no_target ? sim::Guard::none : sim::Guard::dead;
-  out.push_back(make_migrate_step(state, StepKind::migrate_refused, guard, kTick));
-}
-
-void enable_connect_timeout(const NodeState& state, const NodeSettings& settings,
-                            EnabledSteps& out) {
-  if (wait_state(state, settings) != WaitState::connection) return;
-  out.push_back(make_migrate_step(state, StepKind::migrate_connect_timeout,
-                                  sim::Guard::unresponsive, migrate_timeout(state)));
-}
-
-void enable_read_timeout(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
-  const WaitState waiting_for = wait_state(state, settings);
-  if (waiting_for != WaitState::myself && waiting_for != WaitState::replies) return;
-  const sim::Guard guard =
-      waiting_for == WaitState::myself ? sim::Guard::none : sim::Guard::unresponsive;
-  out.push_back(
-      make_migrate_step(state, StepKind::migrate_read_timeout, guard, migrate_timeout(state)));
-}
-
-void enable_slow_target_timeout(const NodeState& state, const NodeSettings& settings,
-                                EnabledSteps& out) {
-  if (wait_state(state, settings) != WaitState::replies) return;
-  if (settings.migrate_timeout_budget == sim::kNoBudget) return;
-  out.push_back(make_migrate_step(state, StepKind::migrate_slow_target, sim::Guard::reachable,
-                                  migrate_timeout(state)));
-  out.back().budget = settings.migrate_timeout_budget;
-}
-
-void enable_connection_reset(const NodeState& state, const NodeSettings& settings,
-                             EnabledSteps& out) {
-  if (wait_state(state, settings) != WaitState::replies) return;
-  out.push_back(make_migrate_step(state, StepKind::migrate_reset, sim::Guard::dead, kTick));
+template <StepKind kind>
+void enable_migrate_step(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
+  const Migration& migration = *state.memory.migration;
+  const bool needs_budget = kind == StepKind::migrate_slow_target;
+  if (needs_budget && settings.migrate_timeout_budget == sim::kNoBudget) return;
+  for (const MigrateStep& step : kMigrateSteps) {
+    if (step.kind != kind || step.waiting_for != wait_state(state, settings)) continue;
+    const sim::Duration delay = step.delay.value_or(sim::milliseconds(migration.timeout_ms));
+    out.push_back({.code = make_step(kind),
+                   .guard = step.guard,
+                   .peer = migration.target,
+                   .stream = protocol::kData,
+                   .budget = needs_budget ? settings.migrate_timeout_budget : sim::kNoBudget,
+                   .delay_min = delay,
+                   .delay_max = delay});
+  }
 }
 
 void take_migrate_step(Context& context, sim::StepCode code) {
@@ -300,6 +277,11 @@ std::string format_migrate_step(const NodeState& state, const NodeSettings&, sim
     default:
       return fmt::format("loses its connection to {}", target);
   }
+}
+
+template <StepKind kind>
+TimerHandler make_migrate_handler() {
+  return {kind, enable_migrate_step<kind>, take_migrate_step, format_migrate_step, true};
 }
 
 void on_target_reply(Context& context, Sender from, const protocol::ReplyMessage& message) {
@@ -359,16 +341,12 @@ std::vector<CommandSpec> migrate_commands() {
 }
 
 std::vector<TimerHandler> migrate_steps() {
-  static constexpr auto make_handler = [](StepKind kind,
-                                          decltype(TimerHandler::append_enabled) append_enabled) {
-    return TimerHandler{kind, append_enabled, take_migrate_step, format_migrate_step, true};
-  };
-  return {make_handler(StepKind::migrate_connect, enable_connect),
-          make_handler(StepKind::migrate_refused, enable_connection_refused),
-          make_handler(StepKind::migrate_connect_timeout, enable_connect_timeout),
-          make_handler(StepKind::migrate_read_timeout, enable_read_timeout),
-          make_handler(StepKind::migrate_slow_target, enable_slow_target_timeout),
-          make_handler(StepKind::migrate_reset, enable_connection_reset)};
+  return {make_migrate_handler<StepKind::migrate_connect>(),
+          make_migrate_handler<StepKind::migrate_refused>(),
+          make_migrate_handler<StepKind::migrate_connect_timeout>(),
+          make_migrate_handler<StepKind::migrate_read_timeout>(),
+          make_migrate_handler<StepKind::migrate_slow_target>(),
+          make_migrate_handler<StepKind::migrate_reset>()};
 }
 
 std::vector<MessageHandler> migrate_messages() {

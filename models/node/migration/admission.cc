@@ -8,7 +8,7 @@
 
 namespace slotlab::node {
 
-std::string check_import(const Context& context, const SlotSet& slots, NodeId source) {
+std::string check_migration_allowed(const Context& context) {
   const NodeState& state = context.state;
   if (state.config.nodes.at(context.me()).replica) {
     return "Slot migration can only be used on primary nodes.";
@@ -16,7 +16,12 @@ std::string check_import(const Context& context, const SlotSet& slots, NodeId so
   if (!state.config.importing_from.is_all(kNoNode)) {
     return "Slots are being manually imported";
   }
-  if (any_slot_open(state)) return "Slots are being manually migrated";
+  return any_slot_open(state) ? "Slots are being manually migrated" : "";
+}
+
+std::string check_import(const Context& context, const SlotSet& slots, NodeId source) {
+  const NodeState& state = context.state;
+  if (std::string reason = check_migration_allowed(context); !reason.empty()) return reason;
   if (!state.config.nodes.contains(source)) return "Target node does not know the source node";
   if (source == context.me()) return "Source node is target node itself";
   const bool overlaps = std::ranges::any_of(state.jobs.list, [&](const Job& job) {

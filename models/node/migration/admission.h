@@ -8,6 +8,8 @@
 
 namespace slotlab::node {
 
+// Valkey: returns the reason why this node can neither import nor export, or an empty string.
+std::string check_migration_allowed(const Context& context);
 // Valkey: returns the reason to reject an import of `slots` from `source`, or an empty string.
 std::string check_import(const Context& context, const SlotSet& slots, NodeId source);
 

@@ -115,20 +115,8 @@ bool read_group(ArgParser& in, std::vector<MigrationGroup>& groups) {
   return true;
 }
 
-std::optional<Reply> check_migration_allowed(const Context& context) {
-  const NodeState& state = context.state;
-  if (state.config.nodes.at(context.me()).replica) {
-    return err("Slot migration can only be used on primary nodes.");
-  }
-  if (!state.config.importing_from.is_all(kNoNode)) {
-    return err("Slots are being manually imported");
-  }
-  if (any_slot_open(state)) return err("Slots are being manually migrated");
-  return std::nullopt;
-}
-
 Reply migrate_slots(Context& context, const Args& args) {
-  if (auto rejection = check_migration_allowed(context)) return *std::move(rejection);
+  if (const auto reason = check_migration_allowed(context); !reason.empty()) return err(reason);
   ArgParser in{context, args, 2};
   std::vector<MigrationGroup> groups;
   while (in.position < args.size()) {
@@ -205,7 +193,7 @@ Reply establish(Context& context, const Args& args) {
   std::optional<NodeId> source, owner;
   std::vector<SlotRange> ranges;
   bool has_name = false;
-  if (auto rejection = check_migration_allowed(context)) return *std::move(rejection);
+  if (const auto reason = check_migration_allowed(context); !reason.empty()) return err(reason);
   while (in.position < args.size()) {
     if (in.has("SOURCE") && in.position + 1 < args.size()) {
       source = find_known_node(context.state, context.settings, args[in.position + 1]);

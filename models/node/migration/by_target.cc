@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "models/node/migration/admission.h"
 #include "models/node/migration/commands.h"
 #include "models/node/migration/exchange.h"
 #include "models/node/ownership/slot_table.h"
@@ -77,10 +78,8 @@ Reply import(Context& context, const Args& args) {
   if (args.size() % 2 == 0) return migration_arity_error();
   std::vector<SlotRange> ranges;
   if (auto rejection = read_ranges(args, 3, ranges)) return *std::move(rejection);
-  if (context.my_record().replica) return err("slot migration not allowed on replica.");
-  if (any_slot_open(context.state)) {
-    return err("all slot states must be STABLE to start a slot migration task.");
-  }
+  // check_owners() checks the slots, range by range.
+  if (const auto reason = check_task_slots(context, {}); !reason.empty()) return err(reason);
   SlotSet slots = to_slot_classes(context, ranges);
   if (auto rejection = check_owners(context, ranges, slots)) return *std::move(rejection);
   std::vector<Job>& list = context.state.jobs.list;

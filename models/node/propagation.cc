@@ -111,14 +111,4 @@ void propagate_job(Context& context, const Job& job) {
   propagate(context, std::move(message));
 }
 
-std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& args) {
-  if (!context.memory().attached.empty()) {
-    ReplicatedCommand command;
-    command.kind = ReplicatedCommand::Kind::setslot;
-    command.args = args;
-    propagate(context, std::move(command));
-  }
-  return context.memory().offset;
-}
-
 }  // namespace slotlab::node

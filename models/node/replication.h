@@ -31,8 +31,6 @@ void propagate_delete(Context& context, SlotClass slot, const std::string& key);
 void replicate_delete(Context& context, SlotClass slot, const std::string& key);
 // Appends a command to the stream, if this master has one.
 void propagate_command(Context& context, protocol::ReplicatedCommand command);
-// Replicates a SETSLOT. Returns the offset that the replicas must acknowledge.
-std::uint64_t propagate_setslot(Context& context, const std::vector<std::string>& args);
 
 // Replicates the status of a migration job.
 void propagate_job(Context& context, const Job& job);

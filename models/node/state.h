@@ -127,8 +127,7 @@ struct ManualFailover {
 // A SETSLOT whose client is blocked until the replicas have executed it (Valkey 8.0).
 struct PendingSetslot {
   std::vector<std::string> args;
-  sim::ActorId caller = sim::kNoActor;
-  std::uint32_t connection = 0;
+  Caller caller = {};
   std::uint64_t timeout_ms = 0;  // 0: none
   std::uint8_t timer = 0;        // unique among the pending commands
   std::uint64_t offset = 0;      // replication offset that the replicas must acknowledge
@@ -147,8 +146,7 @@ struct PendingSetslot {
   Purpose purpose = Purpose::setslot;
   SlotSet slots = {};  // those whose record has not changed since
   auto members() const {
-    return std::tie(args, caller, connection, timeout_ms, timer, offset, needed, acknowledged,
-                    purpose, slots);
+    return std::tie(args, caller, timeout_ms, timer, offset, needed, acknowledged, purpose, slots);
   }
   bool operator==(const PendingSetslot&) const = default;
 };

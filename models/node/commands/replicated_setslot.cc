@@ -24,10 +24,6 @@
 namespace slotlab::node {
 namespace {
 
-Caller make_caller(const PendingSetslot& pending) {
-  return {.actor = pending.caller, .connection = pending.connection};
-}
-
 void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& command) {
   if (apply_replicated(context, command) != ApplyResult::run_setslot) return;
   if (context.uses_handover()) return handover::apply_update(context, *command.handover);
@@ -71,7 +67,7 @@ void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& a
   std::erase_if(pending, is_ready);
   // The newest comes first. SOURCE: Valkey 9.1.0, blockClientForReplicaAck in src/blocked.c.
   std::ranges::reverse(ready);
-  for (const PendingSetslot& each : ready) finish_setslot(context, make_caller(each), each.args);
+  for (const PendingSetslot& each : ready) finish_setslot(context, each.caller, each.args);
 }
 
 void enable_setslot_timeouts(const NodeState& state, const NodeSettings& settings,
@@ -96,7 +92,7 @@ void on_setslot_timeout(Context& context, sim::StepCode code) {
   pending.erase(position);
   if (context.uses_handover()) return handover::fail_wait(context, expired);
   context.effects.note("SETSLOT timed out: the replicas did not acknowledge it");
-  send_reply(context, make_caller(expired),
+  send_reply(context, expired.caller,
              Reply::error("NOREPLICAS Not enough good replicas to write."));
 }
 

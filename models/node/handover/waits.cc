@@ -58,14 +58,10 @@ bool has_reached(const NodeState& state, NodeId member, std::uint64_t offset) {
   return offset <= (memory.acknowledged.contains(member) ? memory.acknowledged.at(member) : 0);
 }
 
-Caller get_caller(const PendingSetslot& pending) {
-  return {pending.caller, pending.connection, pending.purpose == Purpose::restore};
-}
-
 // OK must mean that a new record survives this node.
 void reply_once_replicated(Context& context, const PendingSetslot& pending) {
-  if (pending.caller == sim::kNoActor) return;
-  wait_for_shard(context, Purpose::setslot, {}, pending.timeout_ms, get_caller(pending));
+  if (pending.caller.actor == sim::kNoActor) return;
+  wait_for_shard(context, Purpose::setslot, {}, pending.timeout_ms, pending.caller);
 }
 
 bool needs_promise(Context& context, const SlotSet& slots) {
@@ -84,8 +80,9 @@ void hand_over(Context& context, const PendingSetslot& pending) {
     has_left = mine.is_cancelled || is_dissolved(context.state, mine.target);
     has_left ? create_assignment(context, slot) : create_record(context, slot, mine.target);
   }
-  if (!has_left || pending.caller == sim::kNoActor) return reply_once_replicated(context, pending);
-  send_reply(context, get_caller(pending), err("The destination has left its shard"));
+  if (!has_left || pending.caller.actor == sim::kNoActor)
+    return reply_once_replicated(context, pending);
+  send_reply(context, pending.caller, err("The destination has left its shard"));
 }
 
 // A new record of any of the slots, or another node's attempt, has emptied `pending.slots`.
@@ -112,7 +109,7 @@ void finish_wait(Context& context, const PendingSetslot& pending) {
   switch (pending.purpose) {
     case Purpose::setslot:
     case Purpose::restore:
-      return send_reply(context, get_caller(pending), Reply::ok());
+      return send_reply(context, pending.caller, Reply::ok());
     case Purpose::hand_over:
       return hand_over(context, pending);
     case Purpose::reassign:
@@ -205,8 +202,7 @@ bool can_redirect(const NodeState& state, const NodeSettings& settings, SlotClas
 void wait_for_shard(Context& context, Purpose purpose, const SlotSet& slots,
                     std::uint64_t timeout_ms, const Caller& caller) {
   add_pending(context, {.args = {find_row(purpose).subject},
-                        .caller = caller.actor,
-                        .connection = caller.connection,
+                        .caller = caller,
                         .timeout_ms = timeout_ms,
                         .offset = context.memory().offset,
                         .acknowledged = {},
@@ -257,14 +253,14 @@ bool is_outdated(const NodeState& state, const sim::Message& sent) {
 }
 
 void fail_wait(Context& context, const PendingSetslot& pending) {
-  if (pending.caller != sim::kNoActor) {
+  if (pending.caller.actor != sim::kNoActor) {
     Reply error = make_no_replicas_error();
     if (pending.purpose == Purpose::reassign) {
       error = err("Not every node has confirmed that the slot's shard is gone");
     } else if (pending.purpose == Purpose::hand_over && needs_promise(context, pending.slots)) {
       error = err("Not every member of the destination's shard is reachable");
     }
-    send_reply(context, get_caller(pending), error);
+    send_reply(context, pending.caller, error);
   } else if (Job* job = find_active_job(context, pending.slots)) {
     fail_job(context, *job, "Not every member of the shard is reachable (the slots may yet move)");
   }

@@ -22,17 +22,9 @@ namespace {
 using Request = SetslotRequest;
 using Action = Request::Action;
 
-// A request or an error reply.
-struct ParseResult {
-  Request request = {};
-  std::optional<Reply> error = {};
-};
-
-ParseResult make_parse_error(std::string_view text) { return {.error = err(text)}; }
-
 // Returns the action, or nullopt for an invalid keyword or argument count. Dialects that support
 // TIMEOUT accept extra arguments.
-std::optional<Action> parse_action(const Context& context, const std::vector<std::string>& args) {
+std::optional<Action> parse_action(const Context& context, const Args& args) {
   const std::string keyword = to_lower(args[3]);
   const bool allows_extra_args = context.rule(Rule::setslot_takes_timeout);
   const auto fits = [&](std::size_t n) {
@@ -45,8 +37,7 @@ std::optional<Action> parse_action(const Context& context, const std::vector<std
   return std::nullopt;
 }
 
-std::string format_unknown_node(const Context& context, Action action,
-                                const std::vector<std::string>& args) {
+std::string format_unknown_node(const Context& context, Action action, const Args& args) {
   if (action == Action::node) return "Unknown node " + args[4];
   if (action == Action::migrating) return "I don't know about node " + args[4];
   return format_dialect_text(context, ServerString::unknown_source, {args[4], args[3]});
@@ -54,7 +45,7 @@ std::string format_unknown_node(const Context& context, Action action,
 
 // Parses the optional trailing "TIMEOUT ms".
 // SOURCE: Valkey 8.0.1, clusterParseSetSlotCommand.
-std::optional<Reply> parse_timeout(const std::vector<std::string>& args, Request& request) {
+std::optional<Reply> parse_timeout(const Args& args, Request& request) {
   const std::size_t at = request.action == Action::stable ? 4 : 5;
   if (args.size() <= at || to_lower(args[at]) != "timeout") return std::nullopt;
   if (args.size() == at + 1) return err("Missing timeout value");
@@ -143,30 +134,26 @@ std::optional<std::string> check_no_redis_tasks(const Context& context, protocol
       number);
 }
 
-ParseResult parse_setslot(Context& context, const std::vector<std::string>& args) {
-  if (const auto text = check_no_valkey_jobs(context)) return make_parse_error(*text);
+// Fills `request`, or returns an error reply.
+std::optional<Reply> parse_setslot(Context& context, const Args& args, Request& request) {
+  if (const auto text = check_no_valkey_jobs(context)) return err(*text);
   const std::optional<protocol::Slot> number = protocol::parse_slot(args[2]);
-  if (!number) return make_parse_error("Invalid or out of range slot");
+  if (!number) return err("Invalid or out of range slot");
   const std::optional<SlotClass> slot = find_single_slot_class(context, *number);
   if (!slot)
-    return {.error = unmodelled_err(
-                fmt::format("slot {} is not modelled individually in this scenario", *number))};
-  if (const auto text = check_no_redis_tasks(context, *number, *slot))
-    return make_parse_error(*text);
+    return unmodelled_err(
+        fmt::format("slot {} is not modelled individually in this scenario", *number));
+  if (const auto text = check_no_redis_tasks(context, *number, *slot)) return err(*text);
   const std::optional<Action> action = parse_action(context, args);
-  if (!action) return make_parse_error(format_dialect_text(context, ServerString::setslot_action));
-  Request request{.slot = *slot, .action = *action};
-  if (const auto text = check_ownership(context, request)) return make_parse_error(*text);
+  if (!action) return err(format_dialect_text(context, ServerString::setslot_action));
+  request = {.slot = *slot, .action = *action};
+  if (const auto text = check_ownership(context, request)) return err(*text);
   if (*action != Action::stable) {
     request.node = find_known_node(context.state, context.settings, args[4]);
-    if (request.node == kNoNode)
-      return make_parse_error(format_unknown_node(context, *action, args));
-    if (const auto text = check_target(context, request)) return make_parse_error(*text);
+    if (request.node == kNoNode) return err(format_unknown_node(context, *action, args));
+    if (const auto text = check_target(context, request)) return err(*text);
   }
-  if (context.rule(Rule::setslot_takes_timeout)) {
-    if (auto error = parse_timeout(args, request)) return {.error = std::move(error)};
-  }
-  return {.request = request};
+  return context.rule(Rule::setslot_takes_timeout) ? parse_timeout(args, request) : std::nullopt;
 }
 
 void close_import(Context& context, const Request& request) {
@@ -220,21 +207,21 @@ void execute(Context& context, const Request& request) {
 }
 
 // Replicates the command and blocks its client. Returns false if there is no need to wait.
-bool replicate_first(Context& context, const std::vector<std::string>& args,
-                     const Request& request) {
+bool replicate_first(Context& context, const Args& args, const Request& request) {
   if (!context.rule(Rule::setslot_replicated_first) || context.my_record().replica ||
       count_setslot_replicas(context.state) == 0 || context.in_exec) {
     return false;
   }
   // An attached replica counts only while the node table lists some replica of this master.
   if (count_known_replicas(context.state, context.me()) == 0) return false;
-  PendingSetslot pending{.args = args,
-                         .caller = context.caller.actor,
-                         .connection = context.caller.connection,
-                         .timeout_ms = request.timeout_ms,
-                         .acknowledged = {}};
+  PendingSetslot pending{
+      .args = args, .caller = context.caller, .timeout_ms = request.timeout_ms, .acknowledged = {}};
   pending.needed = static_cast<std::uint8_t>(count_setslot_replicas(context.state));
-  pending.offset = propagate_setslot(context, args);
+  protocol::ReplicatedCommand command;
+  command.kind = protocol::ReplicatedCommand::Kind::setslot;
+  command.args = args;
+  propagate_command(context, std::move(command));
+  pending.offset = context.memory().offset;
   add_pending(context, std::move(pending));
   context.reply_later = true;
   context.effects.note("SETSLOT waits for the replicas");
@@ -252,26 +239,26 @@ void add_pending(Context& context, PendingSetslot pending) {
   all.push_back(std::move(pending));
 }
 
-Reply setslot(Context& context, const std::vector<std::string>& args) {
+Reply setslot(Context& context, const Args& args) {
   if (context.my_record().replica) {
     return err("Please use SETSLOT only with masters.");
   }
-  ParseResult parsed = parse_setslot(context, args);
-  if (parsed.error) return *std::move(parsed.error);
-  if (context.uses_handover()) return handover::set_slot(context, parsed.request);
-  if (replicate_first(context, args, parsed.request)) return Reply::nil();
-  execute(context, parsed.request);
+  Request request;
+  if (auto rejection = parse_setslot(context, args, request)) return *std::move(rejection);
+  if (context.uses_handover()) return handover::set_slot(context, request);
+  if (replicate_first(context, args, request)) return Reply::nil();
+  execute(context, request);
   return Reply::ok();
 }
 
-Reply run_setslot_now(Context& context, const std::vector<std::string>& args) {
-  ParseResult parsed = parse_setslot(context, args);
-  if (parsed.error) return *std::move(parsed.error);
-  execute(context, parsed.request);
+Reply run_setslot_now(Context& context, const Args& args) {
+  Request request;
+  if (auto rejection = parse_setslot(context, args, request)) return *std::move(rejection);
+  execute(context, request);
   return Reply::ok();
 }
 
-Reply resume_setslot(Context& context, const std::vector<std::string>& args) {
+Reply resume_setslot(Context& context, const Args& args) {
   if (context.my_record().replica) {
     return err("Please use SETSLOT only with masters.");
   }

@@ -37,9 +37,7 @@ void record_interrupted_clients(NodeState& state) {
     if (!caller.is_node) state.interrupted_clients.insert(caller.actor);
   };
   for (const PendingSetslot& pending : state.memory.pending) {
-    if (pending.caller == sim::kNoActor) continue;
-    record(
-        {.actor = pending.caller, .is_node = pending.purpose == PendingSetslot::Purpose::restore});
+    if (pending.caller.actor != sim::kNoActor) record(pending.caller);
   }
   for (const WaitingCommand& waiting : state.memory.waiting) record(waiting.caller);
   for (const auto& [number, wait] : state.memory.waits) record(wait.caller);

@@ -187,7 +187,7 @@ TEST(Startup, LosesKeysWithoutAof) {
 TEST(ProcessKill, FailsAllPendingClientCalls) {
   TestNode a(A);
   const std::set<sim::ActorId> clients = {sim::ActorId{100}, sim::ActorId{101}, sim::ActorId{102}};
-  a.state.memory.pending.emplace_back().caller = sim::ActorId{100};
+  a.state.memory.pending.emplace_back().caller.actor = sim::ActorId{100};
   a.state.memory.waiting = {
       {.caller = {.actor = sim::ActorId{101}}, .args = {"GET", "k"}},
       {.caller = {.actor = to_actor(B), .is_node = true}, .args = {"RESTORE"}}};

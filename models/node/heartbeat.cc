@@ -161,17 +161,12 @@ void broadcast_packet(Context& context, const Packet& packet) {
   }
 }
 
-namespace {
-
-PacketType pong_type(const Context& context) {
-  return context.settings.heartbeats == Heartbeats::merged ? PacketType::heartbeat
-                                                           : PacketType::pong;
+PacketType select_heartbeat(const Context& context, PacketType type) {
+  return context.settings.heartbeats == Heartbeats::merged ? PacketType::heartbeat : type;
 }
 
-}  // namespace
-
 void broadcast_pong(Context& context) {
-  Packet pong = build_packet(context, pong_type(context));
+  Packet pong = build_packet(context, select_heartbeat(context, PacketType::pong));
   for (const auto& [id, record] : context.config().nodes) {
     if (id == context.me() || record.handshake || record.no_addr) continue;
     set_receiver_fields(context, pong, id);
@@ -193,7 +188,8 @@ void broadcast_pong_to_local_replicas(Context& context) {
   for (const auto& [id, record] : context.config().nodes) {
     if (id == context.me() || record.handshake || record.no_addr) continue;
     if (!record.replica || record.master != master) continue;
-    send_packet(context, id, build_packet(context, pong_type(context), id));
+    send_packet(context, id,
+                build_packet(context, select_heartbeat(context, PacketType::pong), id));
   }
 }
 

@@ -8,6 +8,8 @@
 namespace slotlab::node {
 
 bool is_heartbeat(protocol::PacketType type);  // only these packets have gossip
+// Returns `type`, which is PING or PONG, or the merged heartbeat that replaces it in this run.
+PacketType select_heartbeat(const Context& context, PacketType type);
 // Builds a packet from the current state. The gossip section of a PING, PONG or MEET depends on the
 // receiver `to`.
 // SOURCE: Redis 7.0.15, clusterBuildMessageHdr in src/cluster.c.

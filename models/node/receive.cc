@@ -106,9 +106,7 @@ bool apply_identity(const IncomingPacket& in) {
     context.effects.note("another node replies at this address: the old node is flagged noaddr");
     if (!context.uses_handover() || record.fail) continue;
     on_fail_packet(context, context.me(), id);  // SOURCE: valkey#1191
-    Packet failure = build_packet(context, PacketType::fail);
-    failure.subject = id;
-    broadcast_packet(context, failure);
+    broadcast_fail(context, id);
   }
   if (sender_record != nullptr) return true;
   context.effects.note("heartbeat ignored: the sender is not known");
@@ -242,17 +240,13 @@ void apply_collision(const IncomingPacket& in) {
   handle_config_epoch_collision(in.context, in.sender);
 }
 
-void apply_shard(const IncomingPacket& in) {
-  if (in.packet.shard != kNoNode) set_shard(in.context, in.sender, in.packet.shard);
-}
-
 void handle_ping_or_meet(const IncomingPacket& in) {
   Context& context = in.context;
   const PacketType type = in.header().type;
   const bool is_for_former_id = context.uses_handover() && in.packet.subject != in.header().sender;
   if (type == PacketType::meet && in.sender == kNoNode) {
     const bool is_first = context.find(in.header().sender) == nullptr;
-    start_handshake(context, in.header().sender, HandshakeType::ping);
+    start_handshake(context, in.header().sender, PacketType::ping);
     context.todo.save = true;
     // Such a server ties the link to the new record, and therefore trusts the gossip.
     if (is_first && context.rule(Rule::meet_without_inbound_link)) {
@@ -289,7 +283,7 @@ void apply_heartbeat(const IncomingPacket& in) {
   }
   apply_collision(in);
   process_gossip(in.context, in.sender, in.packet);
-  apply_shard(in);
+  if (in.packet.shard != kNoNode) set_shard(in.context, in.sender, in.packet.shard);
   process_forgotten(in.context, in.packet);
 }
 

@@ -202,7 +202,7 @@ Reply meet(Context& context, const Args& args) {
   if (node == kNoNode) {
     context.effects.note("MEET: no node has this address");
   } else {
-    start_handshake(context, node, HandshakeType::meet);
+    start_handshake(context, node, PacketType::meet);
   }
   return Reply::ok();
 }

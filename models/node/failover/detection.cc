@@ -44,12 +44,6 @@ void clear_failed(Context& context, NodeId node) {
   context.todo.save = true;
 }
 
-void broadcast_fail(Context& context, NodeId failed) {
-  protocol::Packet packet = build_packet(context, protocol::PacketType::fail);
-  packet.subject = failed;
-  broadcast_packet(context, packet);
-}
-
 // Promotes PFAIL to FAIL if a quorum of masters has reported the node.
 void mark_node_as_failing_if_needed(Context& context, NodeId node) {
   const NodeRecord& record = context.config().nodes.at(node);
@@ -104,6 +98,12 @@ void drop_omitted_reports(Context& context, NodeId sender, const protocol::Packe
 }
 
 }  // namespace
+
+void broadcast_fail(Context& context, NodeId failed) {
+  protocol::Packet packet = build_packet(context, protocol::PacketType::fail);
+  packet.subject = failed;
+  broadcast_packet(context, packet);
+}
 
 void suspect(Context& context, NodeId node) {
   NodeRecord& record = context.config().nodes.at(node);

@@ -18,6 +18,9 @@ void suspect(Context& context, NodeId node);
 // SOURCE: Redis 7.0.15, clusterNodeAddFailureReport and markNodeAsFailingIfNeeded.
 void on_fail_report(Context& context, NodeId failing, NodeId reporter);
 
+// Sends a FAIL packet about `failed` to all peers.
+void broadcast_fail(Context& context, NodeId failed);
+
 // Handles a FAIL packet about `failed`. It needs no quorum and is not forwarded.
 // SOURCE: Redis 7.0.15, clusterProcessPacket (FAIL).
 void on_fail_packet(Context& context, NodeId sender, NodeId failed);

@@ -11,8 +11,7 @@ namespace slotlab::node {
 namespace {
 
 void send_heartbeat_now(Context& context, NodeId to, std::uint8_t stream) {
-  const bool merged = context.settings.heartbeats == Heartbeats::merged;
-  const auto type = merged ? protocol::PacketType::heartbeat : protocol::PacketType::ping;
+  const PacketType type = select_heartbeat(context, PacketType::ping);
   send_packet(context, to, build_packet(context, type, to), stream);
 }
 

@@ -26,19 +26,15 @@ void remove_node(Context& context, NodeId node) {
 
 }  // namespace
 
-void start_handshake(Context& context, NodeId node, HandshakeType handshake_type) {
+void start_handshake(Context& context, NodeId node, PacketType type) {
   if (node == context.me()) return context.effects.note("handshake: the peer is this node");
   if (const NodeRecord* record = context.find(node)) {
     return context.effects.note(record->handshake ? "handshake: already in progress"
                                                   : "handshake: already known");
   }
-  NodeRecord record;
-  record.handshake = true;
-  context.config().nodes.emplace(node, record);
-  const PacketType type = handshake_type == HandshakeType::meet ? PacketType::meet
-                          : context.settings.heartbeats == Heartbeats::merged
-                              ? PacketType::heartbeat
-                              : PacketType::ping;
+  SIM_ASSERT(type == PacketType::ping || type == PacketType::meet);
+  context.config().nodes[node].handshake = true;
+  if (type == PacketType::ping) type = select_heartbeat(context, type);
   send_packet(context, node, build_packet(context, type, node));
   context.effects.note("handshake with {}", context.settings.directory[node].name);
 }
@@ -76,7 +72,7 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
     return context.effects.note("gossip ignored: the node is blacklisted");
   }
   if (!context.rule(Rule::gossip_adds_nodes)) {
-    return start_handshake(context, entry.node, HandshakeType::meet);
+    return start_handshake(context, entry.node, PacketType::meet);
   }
   if (context.find(entry.node) != nullptr) {
     // A server would have two records, under the real and the handshake ID, until the next reply

@@ -10,13 +10,11 @@
 
 namespace slotlab::node {
 
-// The packet that opens a handshake. MEET makes the peer start a handshake too.
-enum class HandshakeType : std::uint8_t { meet, ping };
-
 // Adds `node` with the handshake flag and sends the first packet. Does nothing if `node` is this
-// node, is already known or is in a handshake.
+// node, is already known or is in a handshake. `type` is PING, or MEET, which makes the peer start
+// a handshake too.
 // SOURCE: Redis 7.0.15, clusterStartHandshake in src/cluster.c.
-void start_handshake(Context& context, NodeId node, HandshakeType handshake_type);
+void start_handshake(Context& context, NodeId node, PacketType type);
 
 // Returns the node ID for a handshake with an address, or kNoNode if no node has that address. A
 // hard reset changes the ID but not the address, so this is the first of that server's IDs that

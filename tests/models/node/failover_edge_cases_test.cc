@@ -206,7 +206,7 @@ TEST(Handshake, StartsWithPingToUnknownNode) {
     TestOptions options = failover_options("redis-7.2");
     options.heartbeats = kind;
     Harness a(A, options);
-    a.run_handler([](Context& context) { start_handshake(context, D, HandshakeType::ping); });
+    a.run_handler([](Context& context) { start_handshake(context, D, PacketType::ping); });
     EXPECT_TRUE(a.record(D).handshake);
     EXPECT_EQ(a.record(D).shard, kNoNode);
     ASSERT_EQ(a.sent_to(D).size(), 1u);

@@ -17,18 +17,21 @@ bool keeps_epoch(Context& context) {
 
 }  // namespace
 
-Epoch max_epoch(const NodeState& state) {
-  Epoch max = state.config.current_epoch;
-  for (const auto& [id, record] : state.config.nodes) max = std::max(max, record.config_epoch);
+Epoch greatest_config_epoch(const DurableState& config) {
+  Epoch max = 0;
+  for (const auto& [id, record] : config.nodes) max = std::max(max, record.config_epoch);
   return max;
 }
 
 bool bump_config_epoch_without_consensus(Context& context) {
   NodeRecord& mine = context.my_record();
   if (keeps_epoch(context)) return false;
+  // SOURCE: Redis 7.0.15, clusterGetMaxEpoch in src/cluster.c.
+  const Epoch max_epoch =
+      std::max(context.config().current_epoch, greatest_config_epoch(context.config()));
   // A new term must exceed the last one, which can have this replica's epoch.
   const bool starts_term = context.uses_handover() && mine.replica;
-  if (!starts_term && mine.config_epoch != 0 && mine.config_epoch == max_epoch(context.state)) {
+  if (!starts_term && mine.config_epoch != 0 && mine.config_epoch == max_epoch) {
     context.effects.note("epoch kept: already the greatest");
     return false;
   }

@@ -7,9 +7,8 @@
 
 namespace slotlab::node {
 
-// Returns the maximum of the current epoch and all known config epochs.
-// SOURCE: Redis 7.0.15, clusterGetMaxEpoch in src/cluster.c.
-Epoch max_epoch(const NodeState& state);
+// Returns the maximum of all known config epochs.
+Epoch greatest_config_epoch(const DurableState& config);
 
 // Assigns a new config epoch unless this node's epoch is non-zero and already the greatest. Returns
 // true (BUMPED) after scheduling a save with fsync, or false (STILL) if nothing changed.

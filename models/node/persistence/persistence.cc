@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replica_validity.h"
 #include "models/node/replication_history.h"
@@ -13,12 +14,6 @@
 
 namespace slotlab::node {
 namespace {
-
-Epoch greatest_config_epoch(const DurableState& config) {
-  Epoch max = 0;
-  for (const auto& [id, record] : config.nodes) max = std::max(max, record.config_epoch);
-  return max;
-}
 
 // A replica's own epoch is neither saved (7.0 and later write its master's) nor loaded.
 void reset_replica_epochs(DurableState& config, const NodeSettings& settings) {

@@ -11,7 +11,8 @@
 #include <boost/asio/ssl.hpp>
 #include <boost/asio/write.hpp>
 
-#include "models/protocol/resp.h"
+#include "models/protocol/reply_reader.h"
+#include "sim/base/text.h"
 
 namespace slotlab::cluster {
 
@@ -69,13 +70,12 @@ void verify_server_name(SSL* connection, const std::vector<std::string>& names) 
                                     fmt::join(names, " or ")));
 }
 
-}  // namespace
-
-// A byte stream with deadlines. Asio's synchronous operations cannot time out, so each method
-// starts an asynchronous operation and waits for it.
-class Connection::Stream {
+// Asio's synchronous operations cannot time out, so each method starts an asynchronous operation
+// and waits for it.
+class SocketSession final : public Session {
  public:
-  explicit Stream(os::Milliseconds timeout) : timeout_(timeout) {}
+  SocketSession(os::Milliseconds timeout, std::string password)
+      : timeout_(timeout), password_(std::move(password)) {}
 
   void connect(const std::string& host, std::uint16_t port) {
     error_code error;
@@ -109,6 +109,47 @@ class Connection::Stream {
     if (options.verify_name) verify_server_name(tls_->native_handle(), names);
   }
 
+  std::vector<Reply> call_all(const std::vector<protocol::Args>& commands,
+                              sim::Duration grace) override {
+    std::vector<Reply> replies;
+    replies.reserve(commands.size());
+    bytes_ = 0;
+    first_value_ = reader_.value_count();
+    for (std::size_t first = 0; first < commands.size(); first += kPipelineDepth) {
+      const std::size_t end = std::min(first + kPipelineDepth, commands.size());
+      std::string batch;
+      for (std::size_t i = first; i < end; ++i) protocol::append_request(batch, commands[i]);
+      write(batch, static_cast<os::Milliseconds>(grace.us / 1000));
+      for (std::size_t i = first; i < end; ++i) {
+        Reply& reply = replies.emplace_back(read_reply());
+        if (reply.is_error()) remove_password(commands[i], reply.text);
+      }
+    }
+    return replies;
+  }
+
+ private:
+  Reply read_reply() try {
+    while (true) {
+      std::optional<Reply> reply = reader_.next();
+      const std::size_t values = reader_.value_count() - first_value_;
+      if (values > kMaxReplyValues) throw ConnectionError("the reply is too large");
+      if (reply) return std::move(*reply);
+      if (bytes_ > kMaxReplyBytes) throw ConnectionError("the reply is too large");
+      receive();
+    }
+  } catch (const protocol::ProtocolError& error) {
+    throw ConnectionError(error.what());
+  }
+
+  void remove_password(const protocol::Args& command, std::string& error) const {
+    if (password_.empty() || std::ranges::count(command, password_) == 0) return;
+    // This error quotes the arguments and may truncate the password, so remove all that follows.
+    constexpr std::string_view kUnknown = "unknown command";
+    if (const auto at = error.find(kUnknown); at != error.npos) error.resize(at + kUnknown.size());
+    replace_all(error, password_, "<password>");
+  }
+
   // Sends `bytes`. All reads until the next write share one deadline: the timeout plus `grace`.
   void write(const std::string& bytes, os::Milliseconds grace) {
     restart_deadline();
@@ -122,8 +163,8 @@ class Connection::Stream {
     deadline_ += grace;
   }
 
-  // Returns at least one byte.
-  std::string read() {
+  // Feeds at least one byte to `reader_`.
+  void receive() {
     std::array<char, 65536> chunk;
     if (tls_) {
       tls_->async_read_some(asio::buffer(chunk), Completion{this});
@@ -136,15 +177,15 @@ class Connection::Stream {
       throw ConnectionError("the server closed the connection");
     }
     throw_if_failed(error, "cannot read the reply");
-    return std::string(chunk.data(), transferred_);
+    bytes_ += transferred_;
+    reader_.feed({chunk.data(), transferred_});
   }
 
- private:
   struct Completion {
-    Stream* stream;
+    SocketSession* session;
     void operator()(const error_code& error, std::size_t transferred = 0) const {
-      stream->result_ = error;
-      stream->transferred_ = transferred;
+      session->result_ = error;
+      session->transferred_ = transferred;
     }
   };
 
@@ -163,6 +204,7 @@ class Connection::Stream {
   }
 
   os::Milliseconds timeout_;
+  std::string password_;
   os::Milliseconds deadline_ = 0;
   asio::io_context io_;
   tcp::socket socket_{io_};
@@ -170,54 +212,23 @@ class Connection::Stream {
   std::optional<asio::ssl::stream<tcp::socket&>> tls_;
   std::optional<error_code> result_;
   std::size_t transferred_ = 0;
+  protocol::ReplyReader reader_;
+  std::size_t bytes_ = 0;        // received in the current call
+  std::size_t first_value_ = 0;  // reader_.value_count() at the start of the current call
 };
 
-Connection::Connection(const std::string& host, std::uint16_t port, os::Milliseconds timeout,
-                       const std::optional<TlsOptions>& tls) {
-  try {
-    stream_ = std::make_unique<Stream>(timeout);
-    stream_->connect(host, port);
-    if (tls) stream_->start_tls(host, *tls);
-  } catch (const boost::system::system_error& error) {  // for example, too many open files
-    throw ConnectionError(error.code().message());
-  }
-}
+}  // namespace
 
-Connection::~Connection() = default;
-
-Reply Connection::read_reply() {
-  try {
-    while (true) {
-      std::optional<Reply> reply = reader_.next();
-      const std::size_t values = reader_.value_count() - first_value_;
-      if (values > kMaxReplyValues) throw ConnectionError("the reply is too large");
-      if (reply) return std::move(*reply);
-      if (bytes_ > kMaxReplyBytes) throw ConnectionError("the reply is too large");
-      const std::string chunk = stream_->read();
-      bytes_ += chunk.size();
-      reader_.feed(chunk);
-    }
-  } catch (const protocol::ProtocolError& error) {
-    throw ConnectionError(error.what());
-  }
-}
-
-Reply Connection::call(const std::vector<std::string>& args) { return call_all({args}).front(); }
-
-std::vector<Reply> Connection::call_all(const std::vector<std::vector<std::string>>& commands,
-                                        os::Milliseconds grace) {
-  std::vector<Reply> replies;
-  replies.reserve(commands.size());
-  bytes_ = 0;
-  first_value_ = reader_.value_count();
-  for (std::size_t first = 0; first < commands.size(); first += kPipelineDepth) {
-    const std::size_t end = std::min(first + kPipelineDepth, commands.size());
-    std::string batch;
-    for (std::size_t i = first; i < end; ++i) protocol::append_request(batch, commands[i]);
-    stream_->write(batch, grace);
-    while (replies.size() < end) replies.push_back(read_reply());
-  }
-  return replies;
+std::unique_ptr<Session> open_session(const std::string& host, std::uint16_t port,
+                                      os::Milliseconds timeout,
+                                      const std::optional<TlsOptions>& tls,
+                                      const std::string& password) try {
+  auto session = std::make_unique<SocketSession>(timeout, password);
+  session->connect(host, port);
+  if (tls) session->start_tls(host, *tls);
+  return session;
+} catch (const boost::system::system_error& error) {  // for example, too many open files
+  throw ConnectionError(error.code().message());
 }
 
 }  // namespace slotlab::cluster

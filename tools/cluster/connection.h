@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "models/protocol/command.h"
-#include "models/protocol/reply_reader.h"
+#include "models/protocol/resp.h"
 #include "sim/os/clock.h"
+#include "sim/time/instant.h"
 
 namespace slotlab::cluster {
 
@@ -29,34 +29,31 @@ struct TlsOptions {
   bool verify_name = true;  // the certificate chain is always verified
 };
 
-class Connection {
+// One connection. It never reconnects, so all replies come from one server process,
+// and state such as SELECT and MULTI persists.
+class Session {
  public:
-  // Connects, using TLS if `tls` is set. `timeout` applies separately to each connection attempt,
-  // to the handshake, and to sending and to receiving each batch of up to 500 commands.
-  // ERRORS: throws ConnectionError on failure.
-  Connection(const std::string& host, std::uint16_t port, os::Milliseconds timeout,
-             const std::optional<TlsOptions>& tls = {});
-  ~Connection();
-  Connection(const Connection&) = delete;
-  Connection& operator=(const Connection&) = delete;
+  virtual ~Session() = default;
 
-  // ERRORS: throws ConnectionError if the reply is late or malformed, or exceeds 64 MB, 500,000
-  // values or 16 levels of nesting. The connection is unusable afterwards.
-  protocol::Reply call(const std::vector<std::string>& args);
-  // Like call(), but pipelines independent commands. Returns the replies in order. `grace` is
-  // added to the timeout for replies.
-  std::vector<protocol::Reply> call_all(const std::vector<std::vector<std::string>>& commands,
-                                        os::Milliseconds grace = 0);
-
- private:
-  class Stream;  // keeps Asio and OpenSSL out of this header
-
-  protocol::Reply read_reply();
-
-  std::unique_ptr<Stream> stream_;
-  protocol::ReplyReader reader_;
-  std::size_t bytes_ = 0;        // received in the current call
-  std::size_t first_value_ = 0;  // reader_.value_count() at the start of the current call
+  // Sends the commands in a pipeline and returns their replies, including error replies. `grace` is
+  // added to the timeout, for commands that block, such as MIGRATE and WAIT.
+  // ERRORS: throws ConnectionError if a reply is missing. The commands may have been
+  // executed, and the session must not be used again.
+  virtual std::vector<protocol::Reply> call_all(const std::vector<protocol::Args>& commands,
+                                                sim::Duration grace = {}) = 0;
+  protocol::Reply call(const protocol::Args& args, sim::Duration grace = {}) {
+    return std::move(call_all({args}, grace).front());
+  }
 };
+
+// Connects, using TLS if `tls` is set. `timeout` applies separately to each connection attempt, to
+// the handshake, and to sending and to receiving each batch of up to 500 commands. `password` is
+// not sent; it is removed from error replies.
+// ERRORS: throws ConnectionError on failure. So does a call whose replies are late or malformed, or
+// exceed 64 MB, 500,000 values or 16 levels of nesting.
+std::unique_ptr<Session> open_session(const std::string& host, std::uint16_t port,
+                                      os::Milliseconds timeout,
+                                      const std::optional<TlsOptions>& tls,
+                                      const std::string& password);
 
 }  // namespace slotlab::cluster

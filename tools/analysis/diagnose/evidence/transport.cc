@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/base/text.h"
 #include "sim/parallel/worker_pool.h"
 
 namespace slotlab::repair {
@@ -14,46 +13,14 @@ using protocol::Reply;
 
 constexpr std::size_t kMaxParallelNodes = 32;
 
-os::Milliseconds to_wall_time(sim::Duration time) {
-  return static_cast<os::Milliseconds>(time.us / 1000);
-}
-
-class SocketSession final : public Session {
- public:
-  SocketSession(const Address& address, const ConnectionOptions& options,
-                const std::optional<cluster::TlsOptions>& tls)
-      : connection_(address.host, address.port, options.timeout, tls),
-        password_(options.password) {}
-
-  std::vector<Reply> call_all(const std::vector<Args>& commands, sim::Duration grace) override {
-    std::vector<Reply> replies = connection_.call_all(commands, to_wall_time(grace));
-    for (std::size_t i = 0; i < replies.size(); ++i) {
-      if (replies[i].is_error()) remove_password(commands[i], replies[i].text);
-    }
-    return replies;
-  }
-
- private:
-  void remove_password(const Args& command, std::string& error) const {
-    if (password_.empty() || std::ranges::count(command, password_) == 0) return;
-    // This error quotes the arguments and may truncate the password, so remove all that follows.
-    constexpr std::string_view kUnknown = "unknown command";
-    if (const auto at = error.find(kUnknown); at != error.npos) error.resize(at + kUnknown.size());
-    replace_all(error, password_, "<password>");
-  }
-
-  cluster::Connection connection_;
-  std::string password_;
-};
-
 class SocketTransport final : public Transport {
  public:
   explicit SocketTransport(ConnectionOptions options) : options_(std::move(options)) {}
 
   std::unique_ptr<Session> connect(const Address& address) override {
     const Address target = map_address(address);
-    auto session =
-        std::make_unique<SocketSession>(target, options_, make_tls_options(address, target));
+    auto session = cluster::open_session(target.host, target.port, options_.timeout,
+                                         make_tls_options(address, target), options_.password);
     Args auth = migrate_auth();
     if (auth.empty()) return session;
     auth.front() = "AUTH";  // the command takes the same arguments as MIGRATE's AUTH and AUTH2
@@ -62,7 +29,9 @@ class SocketTransport final : public Transport {
     throw ConnectionError("AUTH: " + (reply.is_error() ? reply.text : "unexpected reply"));
   }
 
-  void wait(sim::Duration time) override { os::sleep_ms(to_wall_time(time)); }
+  void wait(sim::Duration time) override {
+    os::sleep_ms(static_cast<os::Milliseconds>(time.us / 1000));
+  }
 
   void run_tasks(std::size_t count, const std::function<void(std::size_t)>& task) override {
     const std::size_t threads = std::clamp<std::size_t>(count, 1, kMaxParallelNodes);

@@ -16,22 +16,7 @@
 
 namespace slotlab::repair {
 
-// One authenticated connection. It never reconnects, so all replies come from one server process,
-// and state such as SELECT and MULTI persists.
-class Session {
- public:
-  virtual ~Session() = default;
-
-  // Sends the commands in a pipeline and returns their replies, including error replies. `grace` is
-  // added to the transport's timeout, for commands that block, such as MIGRATE and WAIT.
-  // ERRORS: throws cluster::ConnectionError if a reply is missing. The commands may have been
-  // executed, and the session must not be used again.
-  virtual std::vector<protocol::Reply> call_all(const std::vector<protocol::Args>& commands,
-                                                sim::Duration grace = {}) = 0;
-  protocol::Reply call(const protocol::Args& args, sim::Duration grace = {}) {
-    return std::move(call_all({args}, grace).front());
-  }
-};
+using cluster::Session;
 
 class Transport {
  public:
@@ -57,7 +42,7 @@ struct ConnectionOptions {
   std::optional<cluster::TlsOptions> tls = {};
   // Maps the HOST:PORT that a node announces to the address to connect to instead.
   std::map<std::string, Address> address_map = {};
-  os::Milliseconds timeout = 5000;  // see cluster::Connection
+  os::Milliseconds timeout = 5000;  // see cluster::open_session()
 };
 
 std::unique_ptr<Transport> make_socket_transport(ConnectionOptions options);

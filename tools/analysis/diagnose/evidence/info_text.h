@@ -14,6 +14,5 @@ inline constexpr std::int64_t kMaxKeyCount = std::int64_t{1} << 36;
 // Adds the fields of an INFO reply to `facts`. Stops and returns false at a field that the
 // diagnosis uses and whose value is malformed.
 bool read_info_text(std::string_view reply, NodeFacts& facts);
-bool read_info_line(std::string_view line, NodeFacts& facts);  // likewise, for the next line
 
 }  // namespace slotlab::repair

@@ -166,8 +166,7 @@ void query_status(Session& session, const View& view, NodeFacts& facts) {
 }
 
 void query_statistics(Session& session, NodeFacts& facts) {
-  const Reply stats = session.call({"INFO", "commandstats"});
-  for (const std::string_view line : split(stats.text, '\n')) read_info_line(line, facts);
+  read_info_text(session.call({"INFO", "commandstats"}).text, facts);
 }
 
 ReplicationState query_replication(Session& session) {

@@ -79,7 +79,7 @@ struct NodeFacts {
   bool loading = false;
   // The ids of the nodes in this node's shard, which show whether it has replaced a failed master.
   // Read only from a master that lists a failing master, on Valkey and since Redis 8.0.
-  std::optional<std::set<std::string>> shard = {};
+  std::set<std::string> shard = {};
   bool cannot_persist = false;      // a failed save or AOF write makes it reply MISCONF
   bool paused = false;              // by CLIENT PAUSE, a failover or a slot handover
   bool has_received_votes = false;  // since its start, as a replica in an election

@@ -7,21 +7,17 @@
 #include "models/protocol/slot_ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/diagnose/evidence/info_text.h"
+#include "tools/cluster/cluster.h"
 
 namespace slotlab::repair {
 namespace {
 
 using cluster::ConnectionError;
+using cluster::find_map_value;
 using protocol::Args;
+using protocol::find_info_field;
 using protocol::Reply;
 using protocol::Slot;
-
-// Appends the strings and numbers of a nested reply, in order.
-void append_scalars(const Reply& reply, std::vector<std::string>& values) {
-  if (reply.type == Reply::Type::integer) return values.push_back(std::to_string(reply.number));
-  if (reply.type != Reply::Type::array) return values.push_back(reply.text);
-  for (const Reply& item : reply.items) append_scalars(item, values);
-}
 
 // Returns an empty string if CONFIG is denied or renamed, or if there is no such parameter.
 std::string query_parameter(Session& session, const std::string& name) {
@@ -29,47 +25,37 @@ std::string query_parameter(Session& session, const std::string& name) {
   return reply.items.size() == 2 ? reply.items[1].text : "";
 }
 
+// Returns the entries of CLUSTER SHARDS for the nodes in the shard of `id`, by node id. Returns
+// none if the command fails or does not list that node.
+std::map<std::string, Reply> query_shard(Session& session, const std::string& id) {
+  const Reply shards = session.call({"CLUSTER", "SHARDS"});
+  for (const Reply& shard : shards.items) {
+    std::map<std::string, Reply> nodes;
+    for (const Reply& node : find_map_value(shard, "nodes").items)
+      nodes[find_map_value(node, "id").text] = node;
+    if (nodes.contains(id)) return nodes;
+  }
+  return {};
+}
+
 // Returns the port in CLUSTER SHARDS from which the bus port derives, or 0 if it is `self.port` or
 // unknown. Unlike CLUSTER NODES, that command lists both the TLS and the plain port.
 std::uint16_t infer_peer_port(Session& session, const protocol::NodeLine& self) {
   if (self.bus_port == self.port + kBusPortOffset) return 0;
-  std::vector<std::string> values;
-  append_scalars(session.call({"CLUSTER", "SHARDS"}), values);
-  std::string node_id;  // of the node whose fields are being read
-  for (std::size_t i = 0; i + 1 < values.size(); ++i) {
-    const std::string &field = values[i], &value = values[i + 1];
-    if (field == "id") node_id = value;
-    if (node_id != self.id || (field != "port" && field != "tls-port")) continue;
-    const auto port = read_number<std::uint16_t>(value);
-    if (port && *port + kBusPortOffset == self.bus_port) return *port;
+  const Reply node = query_shard(session, self.id)[self.id];
+  for (const char* field : {"port", "tls-port"}) {
+    const std::int64_t port = find_map_value(node, field).number;
+    if (port > 0 && port == self.bus_port - kBusPortOffset) return static_cast<std::uint16_t>(port);
   }
   return 0;
-}
-
-// Returns the ids in the shard of `id`, or nullopt if CLUSTER SHARDS fails or does not list it.
-std::optional<std::set<std::string>> query_shard(Session& session, const std::string& id) {
-  const Reply shards = session.call({"CLUSTER", "SHARDS"});
-  for (const Reply& shard : shards.items) {
-    std::vector<std::string> values;
-    append_scalars(shard, values);
-    std::set<std::string> ids;
-    for (std::size_t i = 0; i + 2 < values.size(); ++i) {
-      // Unlike the id of the shard, that of a node is followed by its port.
-      if (values[i] == "id" && values[i + 2].ends_with("port")) ids.insert(values[i + 1]);
-    }
-    if (ids.contains(id)) return ids;
-  }
-  return std::nullopt;
 }
 
 // Parses the field names and values of one job. Returns nullopt if an essential one is missing.
 // SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
 std::optional<MigrationJob> parse_job(const Reply& reply) {
-  std::vector<std::string> values;
-  append_scalars(reply, values);
   MigrationJob job;
-  for (std::size_t i = 0; i + 1 < values.size(); i += 2) {
-    const std::string &field = values[i], &value = values[i + 1];
+  for (std::size_t i = 0; i + 1 < reply.items.size(); i += 2) {
+    const std::string &field = reply.items[i].text, &value = reply.items[i + 1].text;
     if (field == "name" || field == "id") job.id = value;
     if (field == "source_node" || field == "source") job.source = value;
     if (field == "target_node" || field == "dest") job.target = value;
@@ -129,17 +115,14 @@ View query_view(Session& session, const Address& address) {
 
 void query_cluster_state(Session& session, View& view, NodeFacts& facts) {
   const std::string status = query(session, {"CLUSTER", "INFO"}, Reply::Type::bulk).text;
-  std::map<std::string_view, std::string_view> fields;
-  for (const std::string_view line : split(status, '\n')) {
-    if (const auto field = protocol::split_info_line(line)) fields[field->name] = field->value;
-  }
   // The server omits the counters that are 0.
-  facts.has_received_votes = fields.contains("cluster_stats_messages_auth-ack_received");
-  const auto epoch = read_number<std::uint32_t>(fields["cluster_current_epoch"]);
-  facts.cluster_down = fields["cluster_state"] == "fail";
-  if (!epoch || (!facts.cluster_down && fields["cluster_state"] != "ok")) {
+  facts.has_received_votes =
+      !find_info_field(status, "cluster_stats_messages_auth-ack_received").empty();
+  const auto epoch = read_number<std::uint32_t>(find_info_field(status, "cluster_current_epoch"));
+  const std::string state = find_info_field(status, "cluster_state");
+  facts.cluster_down = state == "fail";
+  if (!epoch || (!facts.cluster_down && state != "ok"))
     throw ConnectionError("CLUSTER INFO: unexpected reply");
-  }
   view.table.current_epoch = *epoch;
 }
 
@@ -155,7 +138,7 @@ void query_status(Session& session, const View& view, NodeFacts& facts) {
   const ServerRelease release = parse_release(facts.version);
   const bool reports_shards = release.product == "valkey" || release.is_at_least(8, 0);
   if (lists_failing_master && view.self()->master && reports_shards) {
-    facts.shard = query_shard(session, view.self()->id);  // shows whether it replaced that master
+    for (const auto& [id, node] : query_shard(session, view.self()->id)) facts.shard.insert(id);
   }
   if (facts.good_replicas) {  // INFO has this field only if min-replicas-to-write is set
     facts.required_replicas =

@@ -51,7 +51,7 @@ bool may_have_replaced(const Member& master, const Member& failed) {
   const bool is_newer_owner = master.is_owner() && master.line.epoch > failed.line.epoch;
   if (!lists_without_slots || !is_newer_owner) return false;
   const NodeFacts& facts = master.facts;
-  return facts.shard ? facts.shard->contains(failed.line.id) : facts.has_received_votes;
+  return facts.shard.empty() ? facts.has_received_votes : facts.shard.contains(failed.line.id);
 }
 
 class ViewMerger {

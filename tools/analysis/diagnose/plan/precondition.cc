@@ -117,7 +117,7 @@ class PreconditionCheck {
   bool has_replaced_target(const std::string& successor, const SlotStatus& status) const {
     if (status.migrating.contains(successor)) return false;  // it is the migration's source
     // With CLUSTER SHARDS, a successor is certain. Otherwise its keys or claim must confirm it.
-    if (topology_.at(successor).facts.shard) return true;
+    if (!topology_.at(successor).facts.shard.empty()) return true;
     return status.holders.contains(successor) || status.claimants.contains(successor);
   }
 

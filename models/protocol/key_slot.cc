@@ -22,4 +22,10 @@ Slot key_slot(std::string_view key) {
   return static_cast<Slot>(crc16(hash_tag(key)) & (kSlots - 1));
 }
 
+std::string find_hash_tag(SlotRange slots) {
+  unsigned tag = 0;
+  while (!slots.contains(key_slot(std::to_string(tag)))) ++tag;
+  return std::to_string(tag);
+}
+
 }  // namespace slotlab::protocol

@@ -16,5 +16,7 @@ std::string_view hash_tag(std::string_view key);
 
 // The key's slot, 0..16383. SOURCE: Redis 7.0.15, keyHashSlot in src/cluster.c.
 Slot key_slot(std::string_view key);
+// Returns the smallest decimal number that hashes to one of `slots`.
+std::string find_hash_tag(SlotRange slots);
 
 }  // namespace slotlab::protocol

@@ -42,14 +42,6 @@ void read_slots(const Value& value, NodeSpec& node) {
   }
 }
 
-// Returns the smallest decimal number that hashes to `slot`.
-std::string find_hash_tag(Slot slot) {
-  for (unsigned i = 0;; ++i) {
-    const std::string tag = std::to_string(i);
-    if (protocol::key_slot(tag) == slot) return tag;
-  }
-}
-
 void read_key_names(const Value& value, KeysInSlot& keys) {
   if (!value.is_list()) {
     // name_keys() fills in the names.
@@ -93,7 +85,7 @@ void name_keys(std::vector<NodeSpec>& nodes) {
         if (keys.names.empty() || !keys.names.front().value.empty()) continue;
         const Slot slot = keys.slot.value;
         std::size_t number = offsets.try_emplace({master, slot}, named[slot]).first->second;
-        const std::string tag = find_hash_tag(slot);
+        const std::string tag = protocol::find_hash_tag({slot, slot});
         for (auto& name : keys.names) name.value = fmt::format("k{}{{{}}}", ++number, tag);
         named[slot] = std::max(named[slot], number);
       }

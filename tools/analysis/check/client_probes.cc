@@ -15,9 +15,7 @@ namespace slotlab {
 namespace {
 
 client::Args make_new_key_write(protocol::Slot slot) {
-  unsigned tag = 0;  // the first number that hashes to the slot
-  while (protocol::key_slot(std::to_string(tag)) != slot) ++tag;
-  return {"SET", "new{" + std::to_string(tag) + "}", "1"};
+  return {"SET", "new{" + protocol::find_hash_tag({slot, slot}) + "}", "1"};
 }
 
 bool sends_any(const scenario::Scenario& scenario, const auto& matches) {

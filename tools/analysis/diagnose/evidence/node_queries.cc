@@ -4,7 +4,6 @@
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/server_text.h"
-#include "models/protocol/slot_ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/diagnose/evidence/info_text.h"
 #include "tools/cluster/cluster.h"
@@ -164,11 +163,9 @@ void query_write_pause(Session& session, const protocol::NodeLine& self, NodeFac
   if (self.slots.empty() || info_reports_pause) return;
   const protocol::SlotRange widest = std::ranges::max(
       self.slots, {}, [](const protocol::SlotRange& range) { return range.last - range.first; });
-  int tag = 0;  // must hash to an owned slot, so that the node does not redirect
-  while (!contains_slot(protocol::SlotRanges{widest}, protocol::key_slot(std::to_string(tag))))
-    ++tag;
+  const std::string tag = protocol::find_hash_tag(widest);  // so that the node does not redirect
   try {
-    session.call({"PFCOUNT", "slotlab-pause-probe{" + std::to_string(tag) + "}"});
+    session.call({"PFCOUNT", "slotlab-pause-probe{" + tag + "}"});
   } catch (const ConnectionError&) {
     facts.paused = true;
   }

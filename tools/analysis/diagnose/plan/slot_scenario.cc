@@ -111,9 +111,7 @@ class SlotScenarioBuilder {
 
   // Returns the unique key `number` (from 1), and the shared key 0 if duplicates are possible.
   scenario::KeysInSlot make_keys(int number) const {
-    int tag = 0;  // the smallest number that hashes to the slot
-    while (protocol::key_slot(std::to_string(tag)) != context_.slot) ++tag;
-    const std::string prefix = "{" + std::to_string(tag) + "}";
+    const std::string prefix = "{" + protocol::find_hash_tag(slot_range().value) + "}";
     scenario::KeysInSlot keys{.slot = {context_.slot}, .names = {}};
     keys.names.push_back({prefix + std::to_string(number)});
     if (status_.may_have_duplicates) keys.names.push_back({prefix + "0"});

@@ -13,7 +13,6 @@
 #include "models/protocol/nodes_text.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/write.h"
-#include "sim/base/quantities.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -23,13 +22,31 @@ using protocol::kSlots;
 using protocol::NodeLine;
 using protocol::SlotRange;
 
+struct Dump;
+
+// A node that some dump lists.
+struct ListedNode {
+  const Dump* dump = nullptr;      // its own dump, or else the first one that lists it
+  const NodeLine* line = nullptr;  // its line in `dump`
+  const ListedNode* master = nullptr;
+  std::string name = {};
+
+  bool has_own_dump() const { return line->myself; }
+  // Returns the dump that supplies its view. A node without its own prefers that of its master.
+  const Dump& select_view() const {
+    return !has_own_dump() && master && master->has_own_dump() ? *master->dump : *dump;
+  }
+};
+
+using OwnerTable = std::vector<const ListedNode*>;  // by slot; null if unassigned
+
 // A parsed dump, indexed by node id.
 struct Dump {
   std::string file;
   protocol::NodesText text;
   std::map<std::string, const NodeLine*> lines = {};  // by id
   const NodeLine* me = nullptr;
-  std::vector<int> owner = std::vector<int>(kSlots, -1);  // node index by slot; -1: unassigned
+  OwnerTable owner = OwnerTable(kSlots);
 
   const NodeLine* line(const std::string& id) const {
     const auto it = lines.find(id);
@@ -76,22 +93,22 @@ class DumpImporter {
     for (Dump& dump : dumps_) index(dump);
     out_.scenario.dialects = {{.value = options.dialect, .at = {}}};
     list_nodes();
-    name_nodes();
+    link_replicas();
+    assign_names();
+    add_node_notes();
     list_owners();
+    resolve_claims();
   }
 
   ImportResult run() {
     Scenario& scenario = out_.scenario;
     scenario.title =
-        fmt::format("Imported from CLUSTER NODES ({} of {} nodes)", dumps_.size(), ids_.size());
+        fmt::format("Imported from CLUSTER NODES ({} of {} nodes)", dumps_.size(), nodes_.size());
     scenario.description = "Explores the states reachable from the imported cluster state.";
     const std::vector<SlotRange> ranges = compute_modelled_ranges();
-    for (const std::string& id : ids_) scenario.nodes.push_back(make_node_spec(id, ranges));
+    for (const auto& [id, node] : nodes_) scenario.nodes.push_back(make_node_spec(node, ranges));
     set_current_epoch();
-    for (const std::string& id : ids_) {
-      const Dump* own = find_dump(id);
-      add_view(id, own ? *own : find_substitute_dump(id), ranges);
-    }
+    for (const auto& [id, node] : nodes_) add_view(node, ranges);
     add_check(scenario, sim::Modality::always, properties::kSlotHasOwner);
     add_check(scenario, sim::Modality::eventually_always, properties::kViewsAgree);
     add_check(scenario, sim::Modality::eventually_always, properties::kNoOpenSlots);
@@ -106,53 +123,32 @@ class DumpImporter {
  private:
   void add_note(std::string message) { out_.notes.push_back(std::move(message)); }
 
-  const Dump* find_dump(const std::string& id) const {
-    const auto it = by_id_.find(id);
-    return it == by_id_.end() ? nullptr : &dumps_[it->second];
-  }
+  const std::string& get_name(const std::string& id) const { return nodes_.at(id).name; }
 
   void list_nodes() {
-    std::set<std::string> all;
-    for (std::size_t i = 0; i < dumps_.size(); ++i) {
-      const auto [it, first] = by_id_.emplace(dumps_[i].me->id, i);
-      if (!first) {
-        fail(dumps_[i].file, dumps_[i].me->line,
-             fmt::format("'{}' is a dump of the same node", dumps_[it->second].file));
-      }
-      for (const auto& [id, line] : dumps_[i].lines) all.insert(id);
-      note_handshakes(dumps_[i]);
-    }
-    ids_.assign(all.begin(), all.end());
-    if (ids_.size() > kMaxNodes) {
-      fail(
-          dumps_.front().file, 0,
-          fmt::format("the dumps list {} nodes; at most {} are supported", ids_.size(), kMaxNodes));
-    }
-  }
-
-  void note_handshakes(const Dump& dump) {
-    const auto count = std::ranges::count_if(dump.text.nodes, &NodeLine::handshake);
-    if (count > 0)
-      add_note(fmt::format("{}: {} skipped.", dump.file,
-                           format_count(static_cast<std::uint64_t>(count), "handshake line")));
-  }
-
-  // Returns the node's own line, or its line in the first dump that lists it.
-  const NodeLine& baseline(const std::string& id) const {
-    if (const Dump* own = find_dump(id)) return *own->me;
     for (const Dump& dump : dumps_) {
-      if (const NodeLine* line = dump.line(id)) return *line;
+      const auto [entry, is_new] = nodes_.emplace(dump.me->id, ListedNode{&dump, dump.me});
+      if (is_new) continue;
+      fail(dump.file, dump.me->line,
+           fmt::format("'{}' is a dump of the same node", entry->second.dump->file));
     }
-    return *dumps_.front().me;  // unreachable: every id comes from a dump
+    for (const Dump& dump : dumps_) {
+      for (const auto& [id, line] : dump.lines) nodes_.try_emplace(id, ListedNode{&dump, line});
+    }
+    if (nodes_.size() > kMaxNodes) {
+      fail(dumps_.front().file, 0,
+           fmt::format("the dumps list {} nodes; at most {} are supported", nodes_.size(),
+                       kMaxNodes));
+    }
   }
 
   // Returns the id of the node's master, or "" for a master. Chains of replicas are collapsed, as
   // the servers would soon do.
   std::string find_master(const std::string& id) const {
-    const NodeLine* line = &baseline(id);
+    const NodeLine* line = nodes_.at(id).line;
     std::string master = line->replica ? line->master_id : std::string();
-    for (std::size_t i = 0; i < ids_.size() && std::ranges::binary_search(ids_, master); ++i) {
-      line = &baseline(master);
+    for (std::size_t i = 0; i < nodes_.size() && nodes_.contains(master); ++i) {
+      line = nodes_.at(master).line;
       if (!line->replica || line->master_id == id) break;
       master = line->master_id;
     }
@@ -172,84 +168,71 @@ class DumpImporter {
     return address;
   }
 
+  void link_replicas() {
+    for (auto& [id, node] : nodes_) {
+      const std::string master = find_master(id);
+      if (master.empty()) continue;
+      if (!nodes_.contains(master) || !find_master(master).empty()) {
+        fail(node.dump->file, node.line->line,
+             fmt::format("its master '{}' is a replica or appears in no dump; this initial state "
+                         "is not supported",
+                         master));
+      }
+      node.master = &nodes_.at(master);
+    }
+  }
+
   // By default, masters are A, B, C in the order of their ids, replicas A1, A2, B1.
   void assign_names() {
     std::size_t masters = 0;
-    for (const std::string& id : ids_) {
-      if (!find_master(id).empty()) continue;
-      names_[id] = masters < 26 ? std::string(1, static_cast<char>('A' + masters))
-                                : fmt::format("M{}-", masters + 1);
+    for (auto& [id, node] : nodes_) {
+      if (node.master) continue;
+      node.name = masters < 26 ? std::string(1, static_cast<char>('A' + masters))
+                               : fmt::format("M{}-", masters + 1);
       ++masters;
     }
-    std::map<std::string, int> replicas;
-    for (const std::string& id : ids_) {
-      const std::string master = find_master(id);
-      if (!master.empty()) names_[id] = fmt::format("{}{}", names_[master], ++replicas[master]);
-    }
-    for (const std::string& id : ids_) {
-      if (!options_.names.empty()) names_[id] = options_.names.at(id);
-      const std::string address = find_address(id);
-      if (!address.empty()) add_note(fmt::format("{} is {}.", names_[id], address));
+    std::map<const ListedNode*, int> replicas;  // by master
+    for (auto& [id, node] : nodes_) {
+      if (node.master) node.name = node.master->name + std::to_string(++replicas[node.master]);
+      if (!options_.names.empty()) node.name = options_.names.at(id);
     }
   }
 
-  void name_nodes() {
-    for (const std::string& id : ids_) {
-      const std::string master = find_master(id);
-      const bool known = std::ranges::binary_search(ids_, master);
-      if (master.empty() || (known && find_master(master).empty())) continue;
-      const Dump* own = find_dump(id);
-      fail(own ? own->file : dumps_.front().file, baseline(id).line,
-           fmt::format("its master '{}' is a replica or appears in no dump; this initial state is "
-                       "not supported",
-                       master));
+  void add_node_notes() {
+    for (const auto& [id, node] : nodes_) {
+      const std::string address = find_address(id);
+      if (!address.empty()) add_note(fmt::format("{} is {}.", node.name, address));
     }
-    assign_names();
-    for (const std::string& id : ids_) {
-      if (find_dump(id)) continue;
+    for (const auto& [id, node] : nodes_) {
+      if (node.has_own_dump()) continue;
       add_note(
           fmt::format("No dump from {} ({}): its state is taken from its peers, and its view is "
                       "copied from {}.",
-                      names_[id], id, names_[find_substitute_dump(id).me->id]));
+                      node.name, id, get_name(node.select_view().me->id)));
     }
-  }
-
-  // Returns the dump that supplies the view of a node without its own: its master's dump, or the
-  // first one that lists the node.
-  const Dump& find_substitute_dump(const std::string& id) const {
-    if (const Dump* dump = find_dump(find_master(id))) return *dump;
-    return *std::ranges::find_if(dumps_,
-                                 [&](const Dump& dump) { return dump.line(id) != nullptr; });
   }
 
   void list_owners() {
     for (Dump& dump : dumps_) {
-      for (std::size_t i = 0; i < ids_.size(); ++i) {
-        const NodeLine* line = dump.line(ids_[i]);
-        if (line == nullptr) continue;
+      for (const auto& [id, line] : dump.lines) {
+        const ListedNode* node = &nodes_.at(id);
         for (const SlotRange& range : line->slots) {
           for (std::size_t slot = range.first; slot <= range.last; ++slot) {
-            if (dump.owner[slot] < 0) dump.owner[slot] = static_cast<int>(i);
+            if (!dump.owner[slot]) dump.owner[slot] = node;
           }
         }
       }
     }
-    resolve_claims();
   }
 
   // The initial owner of a slot is the claimant with the highest config epoch. The claims of a node
   // without a dump come from the first dump that lists it.
   void resolve_claims() {
-    owner_.assign(kSlots, -1);
-    for (std::size_t i = 0; i < ids_.size(); ++i) {
-      const NodeLine& own_line = baseline(ids_[i]);
-      if (own_line.replica) continue;
-      for (const SlotRange& range : own_line.slots) {
+    for (const auto& [id, node] : nodes_) {
+      if (node.line->replica) continue;
+      for (const SlotRange& range : node.line->slots) {
         for (std::size_t slot = range.first; slot <= range.last; ++slot) {
-          const int other = owner_[slot];
-          const bool greater =
-              other < 0 || own_line.epoch > baseline(ids_[static_cast<std::size_t>(other)]).epoch;
-          if (greater) owner_[slot] = static_cast<int>(i);
+          if (!owner_[slot] || node.line->epoch > owner_[slot]->line->epoch) owner_[slot] = &node;
         }
       }
     }
@@ -280,8 +263,8 @@ class DumpImporter {
     bool can_extend = false;  // the last range ends at the previous slot and may be extended
     for (std::size_t slot = 0; slot < kSlots; ++slot) {
       if (!is_open(slot) && !requested_[slot] && !is_disputed(slot)) {
-        (owner_[slot] < 0 ? unassigned : undisputed) += 1;
-        if (owner_[slot] >= 0) has_anchor_.insert(owner_[slot]);
+        (owner_[slot] ? undisputed : unassigned) += 1;
+        if (owner_[slot]) has_anchor_.insert(owner_[slot]);
         can_extend = false;
         continue;
       }
@@ -306,27 +289,21 @@ class DumpImporter {
     return ranges;
   }
 
-  NodeSpec make_node_spec(const std::string& id, const std::vector<SlotRange>& ranges) {
+  NodeSpec make_node_spec(const ListedNode& node, const std::vector<SlotRange>& ranges) {
     NodeSpec spec;
-    spec.name = {.value = names_[id], .at = {}};
-    spec.id = {{.value = id, .at = {}}};
-    spec.no_failover = baseline(id).no_failover;
-    const std::string master = find_master(id);
-    if (!master.empty()) {
-      spec.replica_of = {{.value = names_[master], .at = {}}};
+    spec.name = {.value = node.name, .at = {}};
+    spec.id = {{.value = node.line->id, .at = {}}};
+    spec.no_failover = node.line->no_failover;
+    if (node.master) {
+      spec.replica_of = {{.value = node.master->name, .at = {}}};
       return spec;
     }
-    spec.epoch = {{.value = baseline(id).epoch, .at = {}}};
-    const int index = index_of(id);
+    spec.epoch = {{.value = node.line->epoch, .at = {}}};
     for (const SlotRange& range : ranges) {
-      if (owner_[range.first] == index) spec.slots.push_back({.value = range, .at = {}});
+      if (owner_[range.first] == &node) spec.slots.push_back({.value = range, .at = {}});
     }
-    spec.anchor = has_anchor_.contains(index);
+    spec.anchor = has_anchor_.contains(&node);
     return spec;
-  }
-
-  int index_of(const std::string& id) const {
-    return static_cast<int>(std::lower_bound(ids_.begin(), ids_.end(), id) - ids_.begin());
   }
 
   static Epoch max_config_epoch(const Dump& dump) {
@@ -353,33 +330,33 @@ class DumpImporter {
       add_note(fmt::format(
           "The current epoch of {} is not in its dump; assuming {}, the greatest config epoch "
           "that it knows.",
-          names_[dump.me->id], max_config_epoch(dump)));
+          get_name(dump.me->id), max_config_epoch(dump)));
     }
   }
 
-  // Adds a node's view, taken from its own dump or from a substitute.
-  void add_view(const std::string& viewer, const Dump& dump, const std::vector<SlotRange>& ranges) {
+  void add_view(const ListedNode& viewer, const std::vector<SlotRange>& ranges) {
+    const Dump& dump = viewer.select_view();
     ViewSpec view;
-    view.node = {.value = names_[viewer], .at = {}};
+    view.node = {.value = viewer.name, .at = {}};
     if (compute_current_epoch(dump) != cluster_epoch_)
       view.current_epoch = compute_current_epoch(dump);
-    for (const std::string& id : ids_) {
-      if (id == viewer) continue;
-      if (id == find_master(viewer) && dump.line(id) == nullptr) {
+    for (const auto& [id, peer] : nodes_) {
+      if (&peer == &viewer) continue;
+      if (&peer == viewer.master && dump.line(id) == nullptr) {
         add_note(fmt::format("{} does not know its master {}: the scenario assumes that it does.",
-                             names_[viewer], names_[id]));
+                             viewer.name, peer.name));
       } else {
         add_peer_differences(dump, id, view);
       }
     }
     for (const SlotRange& range : ranges) {
-      const int owner = dump.owner[range.first];
+      const ListedNode* owner = dump.owner[range.first];
       // Only a view can mention a slot that no node owns.
-      const bool kept = owner < 0 && options_.keep_unassigned && requested_[range.first];
+      const bool kept = !owner && options_.keep_unassigned && requested_[range.first];
       if (owner == owner_[range.first] && !kept) continue;
-      view.owners.push_back({{.value = range, .at = {}}, owner < 0 ? "" : name_at(owner)});
+      view.owners.push_back({{.value = range, .at = {}}, owner ? owner->name : ""});
     }
-    if (viewer == dump.me->id) {  // open slots and votes are not taken from a substitute
+    if (viewer.has_own_dump()) {  // open slots and votes are not taken from another node
       add_open_slots(dump, dump.me->migrating, view.migrating);
       add_open_slots(dump, dump.me->importing, view.importing);
       const Epoch voted = dump.text.last_vote_epoch.value_or(0);
@@ -390,8 +367,6 @@ class DumpImporter {
     if (!(view == empty_view)) out_.scenario.views.push_back(std::move(view));
   }
 
-  const std::string& name_at(int index) { return names_[ids_[static_cast<std::size_t>(index)]]; }
-
   void add_open_slots(const Dump& dump, const std::vector<protocol::OpenSlot>& open_slots,
                       std::vector<ViewSpec::SlotEntry>& out) {
     for (const protocol::OpenSlot& each : open_slots) {
@@ -401,26 +376,26 @@ class DumpImporter {
                          each.id));
       }
       const SlotRange range{each.slot, each.slot};
-      out.push_back({{.value = range, .at = {}}, names_[each.id]});
+      out.push_back({{.value = range, .at = {}}, get_name(each.id)});
     }
   }
 
   // Records where the dump's line for peer `id` differs from the entry under 'cluster'.
   void add_peer_differences(const Dump& dump, const std::string& id, ViewSpec& view) {
-    const std::string& name = names_[id];
+    const std::string& name = get_name(id);
     const NodeLine* line = dump.line(id);
     if (line == nullptr) {
       view.unknown.push_back(name);
       return;
     }
-    const NodeLine& own = baseline(id);
+    const NodeLine& own = *nodes_.at(id).line;
     if (!own.replica && !line->replica && line->epoch != own.epoch) {
       view.epochs.emplace_back(name, line->epoch);
     }
     if (!line->replica && own.replica) view.masters.push_back(name);
     if (line->replica && (!own.replica || line->master_id != own.master_id)) {
       const bool known = dump.line(line->master_id) != nullptr;
-      view.replicas.emplace_back(name, known ? names_[line->master_id] : std::string());
+      view.replicas.emplace_back(name, known ? get_name(line->master_id) : std::string());
     }
     if (line->pfail) view.suspects.push_back(name);
     if (line->fail) view.failed.push_back(name);
@@ -428,13 +403,11 @@ class DumpImporter {
 
   const ImportOptions& options_;
   std::vector<Dump> dumps_;
-  std::map<std::string, std::size_t> by_id_;  // index into dumps_
-  std::vector<std::string> ids_;              // all nodes, ascending
-  std::map<std::string, std::string> names_;  // by id
-  std::vector<int> owner_;                    // index into ids_ by slot; -1: unassigned
+  std::map<std::string, ListedNode> nodes_;  // by id
+  OwnerTable owner_ = OwnerTable(kSlots);
   std::set<protocol::Slot> open_;
   std::vector<bool> requested_ = std::vector<bool>(kSlots);
-  std::set<int> has_anchor_;
+  std::set<const ListedNode*> has_anchor_;
   Epoch cluster_epoch_ = 0;
   ImportResult out_;
 };

@@ -38,6 +38,7 @@ struct ImportResult {
   std::vector<std::string> notes;  // assumptions, as complete sentences
 };
 
+// Lines with the flag `handshake` are ignored.
 // ERRORS: throws InputError with file and line if a dump does not have exactly one `myself` line
 // or comes from the same node as another, or if there are more than 100 nodes.
 ImportResult import_tables(std::vector<NodesTable> tables, const ImportOptions& options);

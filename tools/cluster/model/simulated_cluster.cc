@@ -13,7 +13,6 @@
 namespace slotlab::cluster {
 namespace {
 
-constexpr sim::Duration kDrainTime = sim::milliseconds(5);  // delivers messages still in flight
 constexpr sim::Duration kStartupTimeout = sim::seconds(40);
 constexpr sim::Duration kNever = sim::seconds(1'000'000'000);  // operators await step_operator()
 // The limit per link. It is large because peers keep sending to a paused node.
@@ -234,12 +233,6 @@ bool SimulatedCluster::advance(sim::Duration time, const std::function<bool()>& 
   }
   driver_->run(time, record);
   return until && until();
-}
-
-bool SimulatedCluster::wait_until_stable(sim::Duration limit) {
-  const bool stable = cluster::wait_until_stable(*world_, *driver_, nodes(), limit, observer_);
-  if (stable) advance(kDrainTime);
-  return stable;
 }
 
 void SimulatedCluster::inject(const sim::Fault& fault) {

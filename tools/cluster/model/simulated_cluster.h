@@ -11,13 +11,15 @@
 #include <string>
 #include <vector>
 
+#include "models/node/node.h"
 #include "models/properties/registry.h"
 #include "models/protocol/command.h"
 #include "models/scenario/assumptions.h"
 #include "models/scenario/scenario.h"
+#include "sim/drive/timed.h"
+#include "sim/system/world.h"
 #include "tools/cluster/call_table.h"
 #include "tools/cluster/cluster.h"
-#include "tools/cluster/model/stability.h"
 
 namespace slotlab::cluster {
 
@@ -45,6 +47,11 @@ struct ClientEvent {
 // ERRORS: throws InputError for an unknown dialect.
 std::vector<scenario::Assumption> list_served_assumptions(scenario::Scenario scenario,
                                                           const std::string& dialect);
+
+const node::Node& get_node(const sim::World& world, sim::ActorId actor);
+
+// Returns true if the replica is attached to its master and has reached the master's offset.
+bool is_in_sync(const sim::World& world, const node::Node& replica);
 
 class SimulatedCluster final : public Cluster {
  public:
@@ -92,12 +99,14 @@ class SimulatedCluster final : public Cluster {
   sim::Status status(const std::string& node) const override;
   const node::Node& node(const std::string& name) const;
   const sim::World& world() const { return *world_; }
-  const NodeActors& nodes() const { return roles_->nodes; }
+  const std::vector<sim::ActorId>& nodes() const { return roles_->nodes; }
   const properties::ActorRolesPtr& roles() const { return roles_; }
   // Returns the actor that represents all external clients in the simulated system.
   sim::ActorId external_client() const { return external_client_; }
 
  private:
+  static constexpr sim::Duration kDrainTime = sim::milliseconds(5);  // for messages in flight
+
   sim::ActorId find_actor(const std::string& node) const { return nodes()[node_index(node)]; }
   ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
   void collect_replies();      // completes `calls_` from the new `events_`

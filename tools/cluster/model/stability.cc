@@ -1,9 +1,8 @@
-#include "tools/cluster/model/stability.h"
-
+// Implements Cluster::wait_until_stable() on the state of model nodes.
 #include <map>
 
 #include "sim/base/assert.h"
-#include "tools/cluster/cluster.h"
+#include "tools/cluster/model/simulated_cluster.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -26,7 +25,7 @@ ViewSignature make_signature(const Node& node) {
 }
 
 // Returns true if no failure detection, handshake or synchronization is visibly in progress.
-bool are_nodes_settled(const sim::World& world, const NodeActors& nodes) {
+bool are_nodes_settled(const sim::World& world, const std::vector<sim::ActorId>& nodes) {
   std::map<sim::ActorId, bool> fail_flags;  // by unavailable node; all views must agree on FAIL
   for (const sim::ActorId actor : nodes) {
     if (!is_live(world, actor)) continue;
@@ -70,30 +69,32 @@ bool is_in_sync(const sim::World& world, const Node& replica) {
   return is_attached && replica.state().memory.offset >= master.state().memory.offset;
 }
 
-bool wait_until_stable(const sim::World& world, sim::TimedDriver& driver, const NodeActors& nodes,
-                       sim::Duration limit, const sim::StepObserver& observer) {
+bool SimulatedCluster::wait_until_stable(sim::Duration limit) {
   std::map<sim::ActorId, ViewSignature> views;
-  for (const sim::ActorId actor : nodes) views[actor] = make_signature(get_node(world, actor));
-  sim::Instant last_event = driver.now(), last_change = driver.now();
-  const auto is_stable_at = [&](sim::Instant now) {
-    if (now - last_change >= kFallbackStablePeriod) return true;
-    return now - last_change >= kStablePeriod && are_nodes_settled(world, nodes);
+  for (const sim::ActorId actor : nodes()) views[actor] = make_signature(get_node(*world_, actor));
+  sim::Instant last_event = driver_->now(), last_change = driver_->now();
+  const auto is_stable_at = [&](sim::Instant time) {
+    if (time - last_change >= kFallbackStablePeriod) return true;
+    return time - last_change >= kStablePeriod && are_nodes_settled(*world_, nodes());
   };
   sim::RecordOptions record{.keep_steps = false, .until = {}, .observer = {}};
   record.observer = [&](const sim::World&, const sim::RunStep& step) {
     last_event = step.at;
     for (const sim::ActorId actor : step.event.touched) {  // those that it may have changed
       if (!views.contains(actor)) continue;                // It is a client or an operator.
-      ViewSignature view = make_signature(get_node(world, actor));
+      ViewSignature view = make_signature(get_node(*world_, actor));
       if (view != views[actor]) last_change = step.at;
       views[actor] = std::move(view);
     }
-    if (observer) observer(world, step);
+    if (observer_) observer_(*world_, step);
   };
   record.until = [&](const sim::World&) { return is_stable_at(last_event); };
-  const sim::RunResult run = driver.run(limit, record);
-  return run.stop_reason == sim::StopReason::condition_met ||
-         run.stop_reason == sim::StopReason::no_enabled_action || is_stable_at(run.end);
+  const sim::RunResult run = driver_->run(limit, record);
+  const bool stable = run.stop_reason == sim::StopReason::condition_met ||
+                      run.stop_reason == sim::StopReason::no_enabled_action ||
+                      is_stable_at(run.end);
+  if (stable) advance(kDrainTime);
+  return stable;
 }
 
 }  // namespace slotlab::cluster

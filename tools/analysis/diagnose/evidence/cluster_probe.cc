@@ -182,7 +182,6 @@ class ClusterProbe {
       if (!out_.nodes.contains(line.id) && !pending_[line.id].connected) pending_[line.id] = line;
     }
     if (!facts.version.empty()) out_.versions.insert(facts.version);
-    out_.other_databases = out_.other_databases || facts.uses_other_databases();
     // Both the source and the target list a job.
     for (const MigrationJob& job : probe.jobs) {
       if (std::ranges::count(out_.jobs, job.id, &MigrationJob::id) == 0) out_.jobs.push_back(job);

@@ -122,7 +122,6 @@ struct Evidence {
   std::vector<MigrationJob> jobs = {};
   std::string dialect = protocol::kDefaultDialect;  // the rules that the model uses
   std::set<std::string> versions = {};              // as reported: "redis-7.0.15"
-  bool other_databases = false;                     // some node has keys outside database 0
   std::vector<std::string> migrate_auth = {};  // for display: AUTH <password>, with placeholders
   std::vector<std::string> unknown = {};       // why the result cannot be OK; no final periods
 

@@ -19,12 +19,11 @@ bool is_handshake(const NodeLine& line) { return line.handshake && !line.myself;
 // All lines about one node id.
 struct NodeLines {
   const View* own_view = nullptr;
-  const NodeLine* own = nullptr;
   std::vector<const NodeLine*> others;
 
   // The node's own line, or else the one with the greatest epoch, preferably with a master id.
   const NodeLine& best() const {
-    if (own != nullptr) return *own;
+    if (own_view != nullptr) return *own_view->self();
     return **std::ranges::max_element(others, {}, [](const NodeLine* line) {
       return std::pair(line->epoch, !line->master_id.empty());
     });
@@ -84,7 +83,6 @@ class ViewMerger {
       NodeLines& lines = lines_[line.id];
       if (line.myself) {
         lines.own_view = &view;
-        lines.own = &line;
       } else {
         lines.others.push_back(&line);
       }
@@ -94,7 +92,7 @@ class ViewMerger {
   Member make_member(const NodeLines& lines) const {
     Member member;
     member.line = lines.best();
-    member.replied = lines.own != nullptr;
+    member.replied = lines.own_view != nullptr;
     if (evidence_.nodes.contains(member.line.id)) member.facts = evidence_.nodes.at(member.line.id);
     if (member.replied) member.address = lines.own_view->reached_at;
     member.peer_address = lines.find_listed_address();

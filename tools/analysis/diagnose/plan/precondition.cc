@@ -78,10 +78,12 @@ class PreconditionCheck {
   // All nodes must run the version that is modelled. An older target or replica can reject migrated
   // keys (docs/findings.md, 2), and keys in a database that the dialect lacks show a wrong dialect.
   void check_version() {
+    const auto uses_databases = [](const auto& each) { return each.second.uses_other_databases(); };
     if (evidence_.versions.size() > 1) {
       unmet_.push_back(
           {Condition::one_version, "", "the nodes run " + format_names(evidence_.versions)});
-    } else if (evidence_.other_databases && !evidence_.supports_databases()) {
+    } else if (std::ranges::any_of(evidence_.nodes, uses_databases) &&
+               !evidence_.supports_databases()) {
       unmet_.push_back({Condition::one_version, "",
                         "there are keys outside database 0, which a plan for " + evidence_.dialect +
                             " would not move"});

@@ -204,7 +204,7 @@ class Exploration {
 
   // Decides an always or sometimes property, for which a single state is sufficient evidence.
   void decide_state_property(std::size_t p, PropertyResult& property) {
-    const LevelSearch::HitCount hits = search().hit_count(p);
+    const HitCount hits = search().hit_count(p);
     property.states = hits.states;
     const bool always = property.modality == Modality::always;
     if (hits.states != 0) {

@@ -31,16 +31,11 @@ PropertyMonitor::PropertyMonitor(const BoundedModel& model, const SystemSpace& s
       space_(space),
       stepper_(stepper),
       meter_(meter),
-      predicates_(stepper.tables()) {
-  for (std::size_t p = 0; p < model.properties.size(); ++p) {
-    const Modality modality = model.properties[p].modality;
-    const std::uint32_t bit = 1u << p;
-    if (modality == Modality::always) always_ |= bit;
-    if (modality == Modality::sometimes) sometimes_ |= bit;
-    if (modality == Modality::eventually_always) eventually_ |= bit;
-    if (modality == Modality::leads_to) leads_to_ |= bit;
-  }
-}
+      predicates_(stepper.tables()),
+      always_(space.select_properties(Modality::always)),
+      sometimes_(space.select_properties(Modality::sometimes)),
+      eventually_(space.select_properties(Modality::eventually_always)),
+      leads_to_(space.select_properties(Modality::leads_to)) {}
 
 void PropertyMonitor::begin_task(const WorstSeverities& known) {
   worst_ = known;

@@ -83,7 +83,7 @@ class PropertyMonitor {
   PredicateCache predicates_;
   RunClassifier classify_;  // created on first use
   // Sets of properties, one bit each.
-  std::uint32_t always_ = 0, sometimes_ = 0, eventually_ = 0, leads_to_ = 0;
+  const std::uint32_t always_, sometimes_, eventually_, leads_to_;
   std::map<std::pair<Fingerprint, std::size_t>, std::string> blocking_bounds_;  // a cache
   Successors successors_;
 

@@ -18,11 +18,15 @@ namespace slotlab::sim {
 
 Search::Search(Space& space, const ExploreOptions& options, Communicator& communicator,
                std::uint32_t round)
-    : LevelSearch(space, options, round),
-      space_(space),
+    : space_(space),
       communicator_(communicator),
       width_(space.width()),
       ranks_in_process_(communicator.is_single_process() ? communicator.size() : 1),
+      options_(options),
+      budget_(options.budget),
+      round_(round),
+      always_(space.select_properties(Modality::always)),
+      sometimes_(space.select_properties(Modality::sometimes)),
       current_(width_),
       next_(width_),
       queries_(communicator.size()),
@@ -30,6 +34,8 @@ Search::Search(Space& space, const ExploreOptions& options, Communicator& commun
       replies_(communicator.size()),
       rows_(communicator.size()) {
   SIM_ASSERT(width_ >= 1);
+  // Reserve part of the memory budget for growth between limit checks.
+  budget_.max_memory_bytes = budget_.max_memory_bytes / 64 * 63;
   successors_.list_self_loops = false;
   successors_.budget = &budget_;
   // Threads fill their shared cache on demand. Processes must fill theirs in the same order.
@@ -56,7 +62,13 @@ void Search::register_state(const Fingerprint& fingerprint, StateId parent) {
 }
 
 void Search::continue_from(const Search& serial) {
-  copy_counts(serial, communicator_.rank() == 0);
+  if (communicator_.rank() == 0) hit_counts_ = serial.hit_counts_;  // summed over all ranks
+  transitions_ = serial.transitions_;
+  lookups_ = serial.lookups_;
+  level_ = serial.level_;
+  depth_ = serial.depth_;
+  level_sizes_ = serial.level_sizes_;
+  states_bytes_ = serial.states_bytes_;
   for (std::uint64_t id = 0; id < serial.states_; ++id) {
     register_state(serial.log_.fingerprint(id), serial.log_.parent(id));
   }
@@ -143,7 +155,26 @@ Search::Cursor Search::load(const PackedQueue& queue, Cursor cursor, std::size_t
   return cursor;
 }
 
-LevelSearch::HitCounts Search::reduce_counts() const {
+void Search::count_hits(PropertyBits hits, StateId id) {
+  for (std::size_t p = 0; hits != 0; ++p, hits >>= 1) {
+    if ((hits & 1) == 0) continue;
+    HitCount& hit_count = hit_counts_[p];
+    if (hit_count.states++ == 0) {
+      hit_count.first = id;
+      hit_count.depth = level_ + 1;
+    }
+  }
+}
+
+// A liveness property has no hits, so it is never decided early.
+bool Search::is_decided(const HitCounts& hit_counts) const {
+  for (std::size_t p = 0; p < space_.property_count(); ++p) {
+    if (hit_counts[p].states == 0) return false;
+  }
+  return space_.property_count() > 0;
+}
+
+HitCounts Search::reduce_counts() const {
   SendBuffer outgoing;
   put(outgoing, hit_counts_);
   HitCounts all{};

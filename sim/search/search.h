@@ -12,20 +12,32 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "sim/parallel/communicator.h"
 #include "sim/parallel/flat_vector.h"
-#include "sim/search/level_search.h"
+#include "sim/search/options.h"
 #include "sim/search/packed_states.h"
+#include "sim/search/parent_log.h"
 #include "sim/search/recent_set.h"
 #include "sim/search/visited_set.h"
 
 namespace slotlab::sim {
 
-class Search final : public LevelSearch {
+// The states that violate an always property or satisfy a sometimes property. Liveness properties
+// are not counted.
+struct HitCount {
+  std::uint64_t states = 0;
+  std::uint32_t depth = 0;   // depth of `first`
+  StateId first = kNoState;  // the hit with the lowest ID, and therefore the lowest depth
+};
+using HitCounts = std::array<HitCount, kMaxProperties>;
+
+class Search {
  public:
   // All arguments must outlive the search.
   Search(Space& space, const ExploreOptions& options, Communicator& communicator,
@@ -49,6 +61,14 @@ class Search final : public LevelSearch {
   // Totals over all ranks, valid after run().
   std::uint64_t visited_bytes() const { return visited_bytes_; }
   std::uint64_t sent_bytes() const { return sent_bytes_; }
+  bool complete() const { return !stopped_by_; }
+  std::optional<StopCause> stopped_by() const { return stopped_by_; }
+  std::uint64_t transitions() const { return transitions_; }
+  std::uint64_t lookups() const { return lookups_; }  // see Successors
+  std::uint32_t depth() const { return depth_; }
+  std::optional<std::uint64_t> estimate_states_left() const;    // see ExploreResult
+  std::uint64_t states_bytes() const { return states_bytes_; }  // see ExploreResult
+  const HitCount& hit_count(std::size_t property) const { return hit_counts_[property]; }
 
  private:
   // A successor that may be new.
@@ -105,6 +125,14 @@ class Search final : public LevelSearch {
     if (!visited_.has_capacity()) visited_.grow();
     return visited_.insert(fingerprint);
   }
+  // Records the property hits of a newly discovered state.
+  void count(PropertyBits bits, StateId id) {
+    const PropertyBits hits = (~bits & always_) | (bits & sometimes_);
+    if (hits != 0) count_hits(hits, id);
+  }
+  void count_hits(PropertyBits hits, StateId id);
+  // Whether all verdicts are final, so that the search can stop early.
+  bool is_decided(const HitCounts& hit_counts) const;
   void register_state(const Fingerprint& fingerprint, StateId parent);
   bool begin_level();
   void search_level();
@@ -113,6 +141,7 @@ class Search final : public LevelSearch {
 
   // Between chunks; see search_limits.cc.
   std::optional<StopCause> check_limits();
+  void report_progress();
   bool is_state_limit_reached() const;
   std::uint64_t memory_bytes() const;
   std::uint64_t memory_used() const;
@@ -140,6 +169,11 @@ class Search final : public LevelSearch {
   Communicator& communicator_;
   const std::size_t width_;
   const unsigned ranks_in_process_;  // including this rank
+  const ExploreOptions& options_;
+  Budget budget_;  // the overall budget minus a memory reserve
+  const std::uint32_t round_;
+  const PropertyBits always_;     // properties that are counted when false
+  const PropertyBits sometimes_;  // properties that are counted when true
 
   VisitedSet visited_;
   ParentLog log_;        // local states only
@@ -152,6 +186,16 @@ class Search final : public LevelSearch {
   std::uint64_t visited_bytes_ = 0;
   std::uint64_t sent_bytes_ = 0;
   bool needs_workers_ = false;
+  HitCounts hit_counts_{};
+  std::uint64_t transitions_ = 0;
+  std::uint64_t lookups_ = 0;
+  std::uint64_t level_expanded_ = 0;  // states of this level already expanded
+  std::uint32_t level_ = UINT32_MAX;  // level being expanded; UINT32_MAX before level 0
+  std::uint32_t depth_ = 0;
+  std::vector<std::uint64_t> level_sizes_;  // sizes of all levels started so far
+  std::uint64_t states_bytes_ = 0;          // peak so far
+  std::optional<StopCause> stopped_by_;
+  double progress_at_ = budget_.stopwatch.seconds();
 
   // State of the current chunk.
   std::uint64_t chunk_end_ = 0;  // one past its last state

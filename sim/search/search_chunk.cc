@@ -111,10 +111,11 @@ std::uint64_t Search::expand_pending(bool retry, bool& truncate) {
   missing_.clear();
   auto next = batch.begin();
   try {
-    const double started = stopwatch_.seconds();
+    const double started = budget_.stopwatch.seconds();
     while (next != batch.end() && !truncate) {
       expand_one(*next++, retry);
-      truncate = (next - batch.begin()) % 64 == 0 && stopwatch_.seconds() - started > kChunkSeconds;
+      truncate =
+          (next - batch.begin()) % 64 == 0 && budget_.stopwatch.seconds() - started > kChunkSeconds;
     }
   } catch (const BudgetExceeded&) {
     --next;

@@ -11,9 +11,7 @@ namespace slotlab::sim {
 std::optional<StopCause> Search::check_limits() {
   states_bytes_ =
       std::max(states_bytes_, visited_.bytes() + log_.bytes() + current_.bytes() + next_.bytes());
-  if (communicator_.rank() == 0 && is_progress_due()) {
-    report_progress(states_, level_end_ - first_, memory_bytes());
-  }
+  if (communicator_.rank() == 0) report_progress();
   const std::uint64_t max_memory = budget_.max_memory_bytes;
   if (const auto stop_reason = budget_.exhausted()) return stop_reason;
   if (max_memory != 0 && memory_bytes() > max_memory) return StopCause::memory;
@@ -24,6 +22,29 @@ std::optional<StopCause> Search::check_limits() {
   if (max_memory != 0 && memory_used() + growth > max_memory) return StopCause::memory;
   visited_.grow();
   return std::nullopt;
+}
+
+void Search::report_progress() {
+  constexpr double kProgressSeconds = 0.5;
+  if (!options_.progress || budget_.stopwatch.seconds() - progress_at_ < kProgressSeconds) return;
+  progress_at_ = budget_.stopwatch.seconds();
+  options_.progress({.states = states_,
+                     .depth = level_,
+                     .frontier = level_end_ - first_,
+                     .memory_bytes = memory_bytes(),
+                     .seconds = progress_at_,
+                     .round = round_});
+}
+
+// Sums the tail of a geometric series with the ratio of the last two level sizes. This tends to
+// overestimate, because levels usually shrink at an increasing rate.
+std::optional<std::uint64_t> Search::estimate_states_left() const {
+  const std::size_t count = level_sizes_.size();
+  if (count < 3) return std::nullopt;
+  const std::uint64_t before = level_sizes_[count - 2];
+  const std::uint64_t last = level_sizes_[count - 1];
+  if (last >= before || before >= level_sizes_[count - 3]) return std::nullopt;
+  return last * last / (before - last);
 }
 
 bool Search::is_state_limit_reached() const {

@@ -89,6 +89,14 @@ class Space {
   virtual std::size_t property_count() const = 0;
   virtual const std::string& property_name(std::size_t property) const = 0;
   virtual Modality property_modality(std::size_t property) const = 0;
+  // Bit p is set if property p has this modality.
+  std::uint32_t select_properties(Modality modality) const {
+    std::uint32_t selected = 0;
+    for (std::size_t p = 0; p < property_count(); ++p) {
+      if (property_modality(p) == modality) selected |= 1u << p;
+    }
+    return selected;
+  }
   // Describes in one sentence how `state` violates the property. May return an empty string.
   virtual std::string explain(std::size_t property, std::span<const std::uint32_t> state) const = 0;
 

@@ -271,36 +271,13 @@ class Exploration {
   void share_result(Communicator& communicator) {
     SendBuffer outgoing;
     for (const Bound& bound : result_.bounds) put(outgoing, bound.hit);
-    for (const PropertyResult& property : result_.properties) {
-      put(outgoing, property.verdict);
-      put(outgoing, property.states);
-      put(outgoing, property.depth);
-      put_string(outgoing, property.explanation);
-      put(outgoing, property.run.has_value());
-      if (!property.run) continue;
-      put(outgoing, property.run->initial);
-      put(outgoing, property.run->cycle_start);
-      put_vector(outgoing, property.run->actions);
-    }
+    put_object(outgoing, result_.properties);
     const std::vector<std::string_view> received = communicator.all_gather(outgoing);
-    for (const std::string_view buffer : received) {
-      BufferReader reader(buffer);
+    std::vector<BufferReader> readers(received.begin(), received.end());
+    for (BufferReader& reader : readers) {
       for (Bound& bound : result_.bounds) bound.hit = reader.take<bool>() || bound.hit;
     }
-    BufferReader reader(received[0]);
-    for (std::size_t i = 0; i < result_.bounds.size(); ++i) reader.take<bool>();
-    for (PropertyResult& property : result_.properties) {
-      property.verdict = reader.take<Verdict>();
-      property.states = reader.take<std::uint64_t>();
-      property.depth = reader.take<std::optional<std::uint32_t>>();
-      property.explanation = reader.take_string();
-      property.run.reset();
-      if (!reader.take<bool>()) continue;
-      Run& run = property.run.emplace();
-      run.initial = reader.take<std::size_t>();
-      run.cycle_start = reader.take<std::size_t>();
-      reader.take_vector(run.actions);
-    }
+    take_object(readers[0], result_.properties);
   }
 
   void decide_liveness_property(const StateGraph& graph, std::size_t p, PropertyResult& property) {

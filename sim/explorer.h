@@ -41,6 +41,9 @@ struct PropertyResult {
   // Of the counterexample; explore() leaves it unset. If it is set, the run of an invariant may
   // continue past the first violation, which is at `depth`, to show the consequences.
   std::optional<Severity> severity = {};
+
+  // What explore() sends to other ranks; see sim/parallel/wire.h.
+  auto members() { return std::tie(verdict, states, depth, run, explanation); }
 };
 
 struct ExploreResult {

@@ -20,7 +20,7 @@ struct CandidateRun {
   std::size_t property = 0;
   Severity severity = Severity::permanent;
   Run run;
-  auto members() { return std::tie(property, severity, run.actions, run.cycle_start); }
+  auto members() { return std::tie(property, severity, run); }
 };
 
 // The observations of one task. They do not depend on the thread or rank that ran it.

@@ -92,7 +92,7 @@ class BufferReader {
   const char* end_;
 };
 
-// Recursively serializes strings, trivially copyable values, structs with members(), and vectors.
+// Serializes strings, trivially copyable values, structs with members(), optionals and vectors.
 template <class T>
 void put_object(SendBuffer& out, T& value) {
   if constexpr (std::is_same_v<T, std::string>) {
@@ -101,6 +101,9 @@ void put_object(SendBuffer& out, T& value) {
     put(out, value);
   } else if constexpr (requires { value.members(); }) {
     std::apply([&](auto&... element) { (put_object(out, element), ...); }, value.members());
+  } else if constexpr (requires { value.has_value(); }) {
+    put(out, value.has_value());
+    if (value) put_object(out, *value);
   } else {
     put(out, value.size());
     for (auto& element : value) put_object(out, element);
@@ -115,6 +118,9 @@ void take_object(BufferReader& reader, T& value) {
     value = reader.take<T>();
   } else if constexpr (requires { value.members(); }) {
     std::apply([&](auto&... element) { (take_object(reader, element), ...); }, value.members());
+  } else if constexpr (requires { value.has_value(); }) {
+    value.reset();
+    if (reader.take<bool>()) take_object(reader, value.emplace());
   } else {
     value.resize(reader.take<std::size_t>());
     for (auto& element : value) take_object(reader, element);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <tuple>
 #include <vector>
 
 #include "sim/search/space.h"
@@ -14,6 +15,7 @@ struct Run {
   std::vector<Action> actions;
   // For a lasso, the index of the first action of the cycle. SIZE_MAX for a finite run.
   std::size_t cycle_start = SIZE_MAX;
+  auto members() { return std::tie(initial, actions, cycle_start); }
   bool operator==(const Run&) const = default;
 };
 

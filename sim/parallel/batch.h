@@ -40,11 +40,14 @@ void share_results(Communicator* ranks, std::vector<Result>& results) {
     take_object(readers[i % ranks->size()], results[i]);
 }
 
-// Calls task(0) to task(count - 1) in this process. Each thread calls and destroys its own copy of
-// `task`, so the task may keep state that is bound to a thread.
+// Returns the results of task(0) to task(count - 1), computed in this process. Each thread calls
+// and destroys its own copy of `task`, so the task may keep state that is bound to a thread.
 // ERRORS: rethrows an exception of a task, after skipping the tasks that have not started.
 template <class Task>
-void for_each_task(const Workers& workers, std::size_t count, const Task& task) {
+auto run_local_batch(const Workers& workers, std::size_t count, const Task& task) {
+  using Result = std::invoke_result_t<Task&, std::size_t>;
+  static_assert(!std::is_same_v<Result, bool>, "threads cannot share a std::vector<bool>");
+  std::vector<Result> results(count);
   std::atomic<std::size_t> next = 0;
   struct SkipRemaining {
     std::atomic<std::size_t>& next;
@@ -54,7 +57,7 @@ void for_each_task(const Workers& workers, std::size_t count, const Task& task) 
   const auto work = [&](std::size_t) {
     const SkipRemaining on_exit{next, count};
     Task own = task;
-    for (std::size_t i = next++; i < count; i = next++) own(i);
+    for (std::size_t i = next++; i < count; i = next++) results[i] = own(i);
   };
   const auto threads =
       static_cast<unsigned>(std::clamp<std::size_t>(count, 1, workers.local_threads()));
@@ -63,16 +66,6 @@ void for_each_task(const Workers& workers, std::size_t count, const Task& task) 
   } else {
     WorkerPool(threads).run(threads, work);
   }
-}
-
-// Like for_each_task(), and returns the results.
-template <class Task>
-auto run_local_batch(const Workers& workers, std::size_t count, const Task& task) {
-  using Result = std::invoke_result_t<Task&, std::size_t>;
-  static_assert(!std::is_same_v<Result, bool>, "threads cannot share a std::vector<bool>");
-  std::vector<Result> results(count);
-  for_each_task(workers, count,
-                [&results, own = Task(task)](std::size_t i) mutable { results[i] = own(i); });
   return results;
 }
 

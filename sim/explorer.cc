@@ -80,32 +80,14 @@ Run rebuild_run(const Space& space, const std::vector<Fingerprint>& chain) {
   return run;
 }
 
-// Reconstructs the actions of a lasso. An edge's index within its state identifies the action.
-Run rebuild_lasso(const Space& space, const StateGraph& graph, const Lasso& lasso) {
-  Run run{.initial = lasso.initial, .actions = {}, .cycle_start = lasso.cycle_start};
-  std::vector<std::uint32_t> state = space.initial()[lasso.initial];
-  std::uint32_t number = lasso.initial;
-  for (const std::uint32_t edge : lasso.edges) {
-    const Successors successors = list_successors(space, state);
-    const auto& entry = successors.entries[edge - graph.first_edge[number]];
-    run.actions.push_back(entry.action);
-    state = successor_state(state, successors, entry);
-    number = graph.target[edge];
-  }
-  return run;
-}
-
-std::string explain_lasso(const Space& space, std::size_t property, const StateGraph& graph,
-                          const Lasso& lasso, const Run& run) {
+std::string explain_lasso(const Space& space, std::size_t property, const Run& run) {
   const bool eventually = space.property_modality(property) == Modality::eventually_always;
   if (eventually) {
     // Prefer the model's explanation of the first state on the cycle in which P is false.
     const auto states = states_along(space, run);
     const std::size_t from = std::min(run.cycle_start, run.actions.size());
-    std::uint32_t number = lasso.initial;
-    for (std::size_t i = 0; i < states.size(); ++i) {
-      if (i > 0) number = graph.target[lasso.edges[i - 1]];
-      if (i < from || graph.holds(number, property)) continue;
+    for (std::size_t i = from; i < states.size(); ++i) {
+      if ((space.check(states[i]) >> property & 1) != 0) continue;
       const std::string text = space.explain(property, states[i]);
       if (!text.empty()) return text;
       break;
@@ -294,8 +276,9 @@ class Exploration {
     }
     if (!liveness.counterexample) return;
     property.depth = liveness.depth;
-    property.run = rebuild_lasso(space_, graph, *liveness.counterexample);
-    property.explanation = explain_lasso(space_, p, graph, *liveness.counterexample, *property.run);
+    std::vector<std::uint32_t> last_state;
+    property.run = replay_lasso(space_, graph, *liveness.counterexample, last_state);
+    property.explanation = explain_lasso(space_, p, *property.run);
   }
 
   Space& space_;

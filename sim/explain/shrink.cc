@@ -27,16 +27,6 @@ std::uint32_t executing_actor(Action action, const System& system) {
   }
 }
 
-// Applies `action` to `state`, or returns false if it is not enabled. Overwrites `successors`.
-bool try_take(const Space& space, State& state, Action action, Successors& successors) {
-  successors.clear();
-  space.expand(state, space.fingerprint(state), successors);
-  const auto at = std::ranges::find(successors.entries, action, &Successors::Entry::action);
-  if (at == successors.entries.end()) return false;
-  state = successor_state(state, successors, *at);
-  return true;
-}
-
 bool holds(const Space& space, const State& state, std::size_t property) {
   return (space.check(state) >> property & 1) != 0;
 }

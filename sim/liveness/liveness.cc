@@ -129,14 +129,7 @@ void append_cycle(const StateGraph& graph, const FairComponents& components, std
 
 // Returns a shortest path from an initial state to `goal`.
 Lasso find_shortest_stem(const StateGraph& graph, std::uint32_t goal) {
-  SearchTree tree(graph.state_count());
-  for (std::uint32_t state = 0; state < graph.initial_count; ++state) tree.add_root(state);
-  // No queue is needed, because the states are in breadth-first order.
-  for (std::uint32_t state = 0; !tree.contains(goal); ++state) {
-    for (std::uint32_t e = graph.first_edge[state]; e < graph.first_edge[state + 1]; ++e) {
-      if (!tree.contains(graph.target[e])) tree.set_parent(graph.target[e], state, e);
-    }
-  }
+  const SearchTree tree = find_shortest_paths(graph, goal);
   return {.initial = tree.find_root(goal), .edges = tree.list_edges_to(goal)};
 }
 

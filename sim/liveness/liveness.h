@@ -8,19 +8,10 @@
 
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "sim/liveness/state_graph.h"
 
 namespace slotlab::sim {
-
-// A path from an initial state. The edges from index cycle_start on form a cycle that repeats
-// forever. If cycle_start is SIZE_MAX, the path ends in a terminal state instead.
-struct Lasso {
-  std::uint32_t initial = 0;
-  std::vector<std::uint32_t> edges;
-  std::size_t cycle_start = SIZE_MAX;
-};
 
 struct LivenessResult {
   std::uint64_t states = 0;             // number of violating states; see PropertyResult::states

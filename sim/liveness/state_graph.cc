@@ -72,10 +72,7 @@ class Builder {
     space_.expand(state_, fingerprints_[from], successors_);
     for (const auto& entry : successors_.entries) {
       next_ = state_;
-      for (std::size_t i = 0; i < entry.change_count; ++i) {
-        const Change& change = successors_.changes[entry.first_change + i];
-        next_[change.component] = change.value;
-      }
+      successors_.apply(entry, next_);
       graph_.target.push_back(intern_state(entry.fingerprint, next_));
       graph_.fairness.push_back(entry.fairness);
       if (entry.fairness != kUnfair && entry.fairness >= graph_.class_count) {
@@ -123,6 +120,35 @@ class Builder {
 };
 
 }  // namespace
+
+SearchTree find_shortest_paths(const StateGraph& graph, std::uint32_t last) {
+  SearchTree tree(graph.state_count());
+  for (std::uint32_t state = 0; state < graph.initial_count; ++state) tree.add_root(state);
+  // No queue is needed, because the states are in breadth-first order.
+  for (std::uint32_t state = 0; !tree.contains(last); ++state) {
+    for (std::uint32_t e = graph.first_edge[state]; e < graph.first_edge[state + 1]; ++e) {
+      if (!tree.contains(graph.target[e])) tree.set_parent(graph.target[e], state, e);
+    }
+  }
+  return tree;
+}
+
+Run replay_lasso(const Space& space, const StateGraph& graph, const Lasso& lasso,
+                 std::vector<std::uint32_t>& state) {
+  Run run{.initial = lasso.initial, .actions = {}, .cycle_start = lasso.cycle_start};
+  state = space.initial()[lasso.initial];
+  std::uint32_t number = lasso.initial;
+  Successors successors;
+  for (const std::uint32_t edge : lasso.edges) {
+    successors.clear();
+    space.expand(state, space.fingerprint(state), successors);
+    const auto& entry = successors.entries[edge - graph.first_edge[number]];
+    run.actions.push_back(entry.action);
+    successors.apply(entry, state);
+    number = graph.target[edge];
+  }
+  return run;
+}
 
 std::string describe_budget_exceeded(const BudgetExceeded& error) {
   if (error.reason == StopCause::memory) return "the state graph exceeds the memory budget";

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/search/space.h"
+#include "sim/search/run_path.h"
 
 namespace slotlab::sim {
 
@@ -44,6 +44,14 @@ struct StateGraph {
   }
 };
 
+// A path from an initial state. The edges from index cycle_start on form a cycle that repeats
+// forever. If cycle_start is SIZE_MAX, the path ends in a terminal state instead.
+struct Lasso {
+  std::uint32_t initial = 0;
+  std::vector<std::uint32_t> edges;
+  std::size_t cycle_start = SIZE_MAX;
+};
+
 // The parent and the incoming edge of each node that a graph search has reached.
 class SearchTree {
  public:
@@ -73,6 +81,13 @@ class SearchTree {
   std::vector<std::uint32_t> parent_;  // a root is its own parent
   std::vector<std::uint32_t> edge_;
 };
+
+// Returns shortest paths from the initial states to all states up to `last`.
+SearchTree find_shortest_paths(const StateGraph& graph, std::uint32_t last);
+
+// Returns the actions of a path in the graph of `space`, and stores its last state in `state`.
+Run replay_lasso(const Space& space, const StateGraph& graph, const Lasso& lasso,
+                 std::vector<std::uint32_t>& state);
 
 // Returns a clause that explains why graph construction was abandoned.
 std::string describe_budget_exceeded(const BudgetExceeded& error);

@@ -19,19 +19,26 @@ std::vector<std::uint32_t> successor_state(const std::vector<std::uint32_t>& fro
                                            const Successors& successors,
                                            const Successors::Entry& entry) {
   std::vector<std::uint32_t> state = from;
-  for (std::size_t i = 0; i < entry.change_count; ++i) {
-    const Change& change = successors.changes[entry.first_change + i];
-    state[change.component] = change.value;
-  }
+  successors.apply(entry, state);
   return state;
 }
 
-std::vector<std::uint32_t> successor(const Space& space, const std::vector<std::uint32_t>& state,
+bool try_take(const Space& space, std::vector<std::uint32_t>& state, Action action,
+              Successors& scratch) {
+  scratch.clear();
+  space.expand(state, space.fingerprint(state), scratch);
+  const auto taken = std::ranges::find(scratch.entries, action, &Successors::Entry::action);
+  if (taken == scratch.entries.end()) return false;
+  scratch.apply(*taken, state);
+  return true;
+}
+
+std::vector<std::uint32_t> successor(const Space& space, std::vector<std::uint32_t> state,
                                      Action action) {
-  const Successors all = list_successors(space, state);
-  const auto taken = std::ranges::find(all.entries, action, &Successors::Entry::action);
-  SIM_ASSERT(taken != all.entries.end(), "the action is not enabled in this state");
-  return successor_state(state, all, *taken);
+  Successors scratch;
+  const bool is_enabled = try_take(space, state, action, scratch);
+  SIM_ASSERT(is_enabled, "the action is not enabled in this state");
+  return state;
 }
 
 std::vector<std::vector<std::uint32_t>> states_along(const Space& space, const Run& run) {
@@ -41,15 +48,14 @@ std::vector<std::vector<std::uint32_t>> states_along(const Space& space, const R
         "the run starts from initial state {}, but there are {}", run.initial, initial.size()));
   }
   std::vector<std::vector<std::uint32_t>> states = {initial[run.initial]};
+  Successors scratch;
   for (const Action action : run.actions) {
-    const auto& from = states.back();
-    const Successors successors = list_successors(space, from);
-    const auto taken = std::ranges::find(successors.entries, action, &Successors::Entry::action);
-    if (taken == successors.entries.end()) {
+    std::vector<std::uint32_t> state = states.back();
+    if (!try_take(space, state, action, scratch)) {
       throw std::invalid_argument(
           fmt::format("step {} of the run takes an action that is not enabled", states.size()));
     }
-    states.push_back(successor_state(from, successors, *taken));
+    states.push_back(std::move(state));
   }
   return states;
 }

@@ -27,8 +27,11 @@ std::vector<std::vector<std::uint32_t>> states_along(const Space& space, const R
 // Returns all successors of one state. A search reuses its buffers with Space::expand() instead.
 Successors list_successors(const Space& space, std::span<const std::uint32_t> state);
 
+// Applies `action` to `state`, or returns false if it is not enabled. Overwrites `scratch`.
+bool try_take(const Space& space, std::vector<std::uint32_t>& state, Action action,
+              Successors& scratch);
 // Returns the state after `action`. REQUIRES: `action` is enabled in `state`.
-std::vector<std::uint32_t> successor(const Space& space, const std::vector<std::uint32_t>& state,
+std::vector<std::uint32_t> successor(const Space& space, std::vector<std::uint32_t> state,
                                      Action action);
 
 // Builds a successor by applying the changes of `entry` to `from`.

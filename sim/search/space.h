@@ -56,6 +56,11 @@ struct Successors {
   // state with a miss yields no successors and must be expanded again.
   std::vector<std::string>* missing = nullptr;
 
+  // Turns the parent `state` into the successor `entry`.
+  void apply(const Entry& entry, std::span<std::uint32_t> state) const {
+    for (const Change& change : std::span(changes.begin() + entry.first_change, entry.change_count))
+      state[change.component] = change.value;
+  }
   void clear() {
     entries.clear();
     changes.clear();

@@ -1,7 +1,6 @@
 #include "sim/os/pinned_workers.h"
 
 #include <sched.h>
-#include <sys/resource.h>
 
 #include <algorithm>
 #include <csignal>
@@ -74,17 +73,6 @@ void run_pinned_workers(unsigned count, const std::function<void(unsigned worker
     }));
   }
   for (std::future<void>& worker : workers) worker.get();
-}
-
-double cpu_seconds_with_children() {
-  double seconds = 0;
-  for (const auto who : {RUSAGE_SELF, RUSAGE_CHILDREN}) {
-    rusage usage = {};
-    getrusage(who, &usage);
-    seconds += static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
-               static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
-  }
-  return seconds;
 }
 
 }  // namespace slotlab::os

@@ -11,7 +11,4 @@ namespace slotlab::os {
 // ERRORS: rethrows the exception of the lowest-numbered worker that failed.
 void run_pinned_workers(unsigned count, const std::function<void(unsigned worker)>& work);
 
-// Returns the CPU time of this process and of the children that it has reaped, in seconds.
-double cpu_seconds_with_children();
-
 }  // namespace slotlab::os

@@ -16,9 +16,9 @@ double timeval_to_seconds(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) * 1e-6;
 }
 
-double cpu_now() {
+double cpu_now(int who = RUSAGE_SELF) {
   rusage usage{};
-  getrusage(RUSAGE_SELF, &usage);
+  getrusage(who, &usage);
   return timeval_to_seconds(usage.ru_utime) + timeval_to_seconds(usage.ru_stime);
 }
 
@@ -29,5 +29,7 @@ Stopwatch::Stopwatch() : wall_start_(wall_now()), cpu_start_(cpu_now()) {}
 double Stopwatch::seconds() const { return wall_now() - wall_start_; }
 
 double Stopwatch::cpu_seconds() const { return cpu_now() - cpu_start_; }
+
+double cpu_seconds_with_children() { return cpu_now() + cpu_now(RUSAGE_CHILDREN); }
 
 }  // namespace slotlab::os

@@ -15,4 +15,7 @@ class Stopwatch {
   double cpu_start_;
 };
 
+// Returns the CPU time of this process and of the children that it has reaped, in seconds.
+double cpu_seconds_with_children();
+
 }  // namespace slotlab::os

@@ -6,6 +6,7 @@
 
 #include "models/scenario/load.h"
 #include "sim/os/pinned_workers.h"
+#include "sim/os/stopwatch.h"
 #include "sim/random/random.h"
 #include "tools/cluster/process/process_cluster.h"
 

@@ -9,7 +9,7 @@
 
 #include "models/scenario/requests.h"
 #include "sim/base/quantities.h"
-#include "sim/os/pinned_workers.h"
+#include "sim/os/stopwatch.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/test/fault_plan.h"
 #include "tools/analysis/test/test_runner.h"

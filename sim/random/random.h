@@ -21,7 +21,13 @@ struct Xoshiro256 {
 };
 
 // One step of splitmix64: advances `state` and returns the next output.
-std::uint64_t splitmix64(std::uint64_t& state);
+constexpr std::uint64_t splitmix64(std::uint64_t& state) {
+  state += 0x9e3779b97f4a7c15;
+  std::uint64_t mixed = state;
+  mixed = (mixed ^ (mixed >> 30)) * 0xbf58476d1ce4e5b9;
+  mixed = (mixed ^ (mixed >> 27)) * 0x94d049bb133111eb;
+  return mixed ^ (mixed >> 31);
+}
 
 // A seeded pseudo-random stream. A copy continues with the same sequence as the original.
 class Random {

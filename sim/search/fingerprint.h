@@ -9,17 +9,15 @@
 #include <cstdint>
 #include <span>
 
+#include "sim/random/random.h"
 #include "sim/search/space.h"
 
 namespace slotlab::sim {
 
 // Hashes (component, value) bijectively with the SplitMix64 finalizer.
 constexpr Fingerprint component_fingerprint(std::uint32_t component, std::uint32_t value) {
-  std::uint64_t z = (std::uint64_t{component} << 32 | value) + 1;
-  z *= 0x9e3779b97f4a7c15u;
-  z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
-  z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
-  return z ^ z >> 31;
+  std::uint64_t state = (std::uint64_t{component} << 32 | value) * 0x9e3779b97f4a7c15u;
+  return splitmix64(state);
 }
 
 // The fingerprint of a whole state.

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "sim/process/guest/guest.h"
+#include "sim/random/random.h"
 
 namespace slotlab::sim::process::guest {
 namespace {
@@ -180,13 +181,9 @@ bool await_ready(File& file, unsigned events, std::int64_t timeout) {
   return true;
 }
 
-// SOURCE: the SplitMix64 generator, as in sim/random.
 long sys_getrandom(char* out, std::size_t size) {
   for (std::size_t i = 0; i < size; i += sizeof(std::uint64_t)) {
-    std::uint64_t bits = kernel().entropy += 0x9e3779b97f4a7c15;
-    bits = (bits ^ (bits >> 30)) * 0xbf58476d1ce4e5b9;
-    bits = (bits ^ (bits >> 27)) * 0x94d049bb133111eb;
-    bits ^= bits >> 31;
+    const std::uint64_t bits = splitmix64(kernel().entropy);
     std::memcpy(out + i, &bits, std::min(sizeof bits, size - i));
   }
   return static_cast<long>(size);

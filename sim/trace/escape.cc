@@ -5,16 +5,6 @@
 #include "sim/base/text.h"
 
 namespace slotlab::sim {
-namespace {
-
-// Returns the value of a lower-case hexadecimal digit, or -1 for any other character.
-int parse_hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
-
-}  // namespace
 
 std::string escape_line(std::string_view text) {
   std::string line;
@@ -43,12 +33,13 @@ std::variant<std::string, std::size_t> unescape_line(std::string_view line) {
     } else if (line.substr(i).starts_with("\\\\")) {
       text += '\\';
       ++i;
-    } else if (line.substr(i).starts_with("\\x") && i + 3 < line.size() &&
-               parse_hex_digit(line[i + 2]) >= 0 && parse_hex_digit(line[i + 3]) >= 0) {
-      text += static_cast<char>(parse_hex_digit(line[i + 2]) * 16 + parse_hex_digit(line[i + 3]));
-      i += 3;
     } else {
-      return i;
+      const std::string_view escape = line.substr(i, 4);
+      const auto byte =
+          escape.size() == 4 ? read_digits<unsigned>(escape.substr(2), 16) : std::nullopt;
+      if (!byte || escape != fmt::format("\\x{:02x}", *byte)) return i;
+      text += static_cast<char>(*byte);
+      i += 3;
     }
   }
   return text;

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <xxhash.h>
 
-#include <charconv>
+#include "sim/base/text.h"
 
 namespace slotlab::sim {
 
@@ -16,10 +16,8 @@ std::uint64_t xxhash64(std::string_view text, std::uint64_t seed) {
 std::string to_hex(std::uint64_t value) { return fmt::format("{:016x}", value); }
 
 std::optional<std::uint64_t> parse_hex(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-  if (error != std::errc() || to_hex(value) != text) return std::nullopt;
-  return value;
+  const auto value = read_digits<std::uint64_t>(text, 16);
+  return value && to_hex(*value) == text ? value : std::nullopt;
 }
 
 }  // namespace slotlab::sim

@@ -29,11 +29,7 @@ inline constexpr const char* kServerDriver = "binaries";
 // Returns true if `name` matches [a-z][a-z0-9-]*.
 inline constexpr bool is_setting_name(std::string_view name) {
   if (name.empty() || name[0] < 'a' || name[0] > 'z') return false;
-  for (const char c : name) {
-    const bool allowed = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
-    if (!allowed) return false;
-  }
-  return true;
+  return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == name.npos;
 }
 
 }  // namespace slotlab::sim

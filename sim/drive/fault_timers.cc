@@ -35,11 +35,6 @@ FaultTimers::FaultTimers(const World& world, const TimedOptions& options, const 
   }
 }
 
-bool FaultTimers::is_window_open(std::size_t rule) const {
-  const auto& window = world_.system().spec().faults[rule].window;
-  return !window || window->contains(world_.process(window->actor).phase());
-}
-
 void FaultTimers::arm(std::size_t rule, Instant now) {
   Rule& r = rules_[rule];
   if (!r.open || r.uses_left == 0 || schedule_.contains(r.due)) return;
@@ -48,7 +43,9 @@ void FaultTimers::arm(std::size_t rule, Instant now) {
       {.kind = ScheduledEvent::Kind::fault, .target = static_cast<std::uint32_t>(rule)});
 }
 
-void FaultTimers::set_open(std::size_t rule, bool open, Instant now) {
+void FaultTimers::refresh_window(std::size_t rule, Instant now) {
+  const auto& window = world_.system().spec().faults[rule].window;
+  const bool open = !window || window->contains(world_.process(window->actor).phase());
   Rule& r = rules_[rule];
   if (r.open == open) return;
   r.open = open;
@@ -61,7 +58,7 @@ void FaultTimers::set_open(std::size_t rule, bool open, Instant now) {
 
 void FaultTimers::refresh_all(Instant now) {
   for (std::size_t r = 0; r < rules_.size(); ++r) {
-    set_open(r, is_window_open(r), now);
+    refresh_window(r, now);
     arm(r, now);
   }
   refresh_recoveries(now);
@@ -72,7 +69,7 @@ void FaultTimers::refresh_windows(const std::vector<ActorId>& touched, Instant n
     const auto& window = world_.system().spec().faults[r].window;
     if (rules_[r].uses_left == 0 || !window) continue;
     if (std::find(touched.begin(), touched.end(), window->actor) == touched.end()) continue;
-    set_open(r, is_window_open(r), now);
+    refresh_window(r, now);
   }
 }
 

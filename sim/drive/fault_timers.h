@@ -41,8 +41,7 @@ class FaultTimers {
     TimerHandle due;
     Random random{0};
   };
-  bool is_window_open(std::size_t rule) const;
-  void set_open(std::size_t rule, bool open, Instant now);
+  void refresh_window(std::size_t rule, Instant now);
   void arm(std::size_t rule, Instant now);
   void refresh_recoveries(Instant now);
   void choose_caller(std::uint32_t rule);

@@ -44,8 +44,6 @@ void unpack_row(const std::byte* row, const PackedLayout& layout, std::uint32_t*
   const std::size_t width = layout.bytes.size();
   if (layout.bytes_only) {
     for (std::size_t i = 0; i < width; ++i) state[i] = std::to_integer<std::uint32_t>(row[i]);
-  } else if (layout.words_only) {
-    std::memcpy(state, row, width * sizeof(std::uint32_t));
   } else {
     for (std::size_t i = 0; i < width; ++i) {
       const std::uint8_t bytes = layout.bytes[i];

@@ -46,7 +46,7 @@ class SuccessorBuilder {
       const std::size_t component = tables_.state_component(actor);
       if (item.env != state_[0]) set_new(0, item.env, {});
       if (item.state != state_[component]) set_new(component, item.state, {});
-      add_delta(item.delta);
+      fingerprint_ ^= item.delta;
       return item.send == kNoLink || push(item.send, item.message);
     }
     const Id env = dropped_env == kUnknown ? item.env : dropped_env;
@@ -100,7 +100,7 @@ class SuccessorBuilder {
     for (std::size_t i = first_; i < out_.changes.size(); ++i) {
       if (out_.changes[i].component == component) {
         out_.changes[i].value = value;
-        add_delta(delta);
+        fingerprint_ ^= delta;
         return;
       }
     }
@@ -113,9 +113,8 @@ class SuccessorBuilder {
   // REQUIRES: this successor has not changed the component yet.
   void set_new(std::size_t component, std::uint32_t value, const Fingerprint& delta) {
     out_.changes.push_back({static_cast<std::uint32_t>(component), value});
-    add_delta(delta);
+    fingerprint_ ^= delta;
   }
-  void add_delta(const Fingerprint& delta) { fingerprint_ ^= delta; }
 
   // Applies the input to the actor and dispatches the resulting outputs.
   bool apply(ActorId actor, Id input, Loss& loss) {

@@ -24,7 +24,7 @@ Fingerprint hash_component(std::size_t component, const std::string& bytes) {
 SystemTables::SystemTables(std::shared_ptr<const System> model, std::vector<Property> p,
                            SystemSpaceOptions o)
     : cache(std::move(model)),
-      system(cache.system()),
+      system(*cache.system_ptr()),
       properties(std::move(p)),
       options(o),
       first_link(1 + system.actor_count()),
@@ -381,8 +381,6 @@ void SystemTables::compute(const CacheMiss& miss, std::span<const std::uint32_t>
       break;
     case CacheMiss::Kind::filter:
       compute_filter(miss.link, miss.a, miss.b);
-      break;
-    default:
       break;
   }
 }

@@ -120,16 +120,8 @@ struct EnvironmentInfo {
 // Identifies a missing table entry. The caller computes it under the exclusive lock and retries.
 // See SystemTables::compute() for the meaning of the operands.
 struct CacheMiss {
-  enum class Kind : std::uint8_t {
-    none,
-    transition,
-    enabled_actions,
-    fast_path,
-    faults,
-    push,
-    filter
-  };
-  Kind kind = Kind::none;
+  enum class Kind : std::uint8_t { transition, enabled_actions, fast_path, faults, push, filter };
+  Kind kind = Kind::transition;
   ActorId actor = kNoActor;
   Id a = 0, b = 0;
   LinkId link = kNoLink;

@@ -78,7 +78,6 @@ class TransitionCache {
   // because the pair may be unreachable.
   bool is_no_op(ActorId actor, Id state, Id input) const;
 
-  const System& system() const { return *system_; }
   const std::shared_ptr<const System>& system_ptr() const { return system_; }
   std::size_t state_count(ActorId actor) const { return actors_[index(actor)].states.size(); }
   std::size_t message_count() const { return messages_.size(); }

@@ -8,14 +8,6 @@
 
 namespace slotlab::sim {
 
-namespace {
-
-bool is_same_message(const Message& a, const Message& b) {
-  return encode_message(a) == encode_message(b);
-}
-
-}  // namespace
-
 World::World(std::shared_ptr<const System> system, std::vector<std::unique_ptr<Process>> processes)
     : system_(std::move(system)),
       environment_(system_->initial_environment()),
@@ -220,7 +212,8 @@ class World::Host {
     const LinkSpec& spec = system.spec().links[id];
     if (!system.can_enqueue(world_.environment_, spec)) return true;
     std::vector<MessagePtr>& link = world_.links_[id];
-    if (spec.coalesce && !link.empty() && is_same_message(*link.back(), *output.message))
+    if (spec.coalesce && !link.empty() &&
+        encode_message(*link.back()) == encode_message(*output.message))
       return true;
     if (link.size() >= spec.capacity) {
       world_.capacity_hit_ = true;

@@ -75,7 +75,7 @@ Run rebuild_run(const Space& space, const std::vector<Fingerprint>& chain) {
                "recorded successor not found; successors must be "
                "a pure function of the state");
     run.actions.push_back(taken->action);
-    state = successor_state(state, successors, *taken);
+    successors.apply(*taken, state);
   }
   return run;
 }

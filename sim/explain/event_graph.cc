@@ -29,13 +29,10 @@ LabelId intern_label(EventLabel label, ActionKind kind, std::map<EventId, LabelI
 // Reconstructs the states and labels the edges.
 void add_events(const Space& space, const EventGraphOptions& options, EventGraph& graph) {
   graph.width = space.width();
-  graph.components.assign(graph.state_count() * graph.width, 0);
-  const auto store = [&](std::uint32_t number, const std::vector<std::uint32_t>& state) {
-    std::copy(state.begin(), state.end(),
-              graph.components.begin() + static_cast<std::ptrdiff_t>(number * graph.width));
-  };
-  std::uint32_t stored = 0;
-  for (const auto& state : space.initial()) store(stored++, state);
+  std::vector<std::uint32_t>& components = graph.components;
+  components.reserve(graph.state_count() * graph.width);
+  for (const auto& state : space.initial())
+    components.insert(components.end(), state.begin(), state.end());
   std::map<EventId, LabelId> ids;
   Successors successors;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
@@ -48,10 +45,9 @@ void add_events(const Space& space, const EventGraphOptions& options, EventGraph
       graph.action.push_back(entry.action);
       graph.label.push_back(
           intern_label(space.describe(state, entry.action), entry.action.kind(), ids, graph));
-      if (graph.target[edge] == stored) {
-        store(stored++, successor_state(state, successors, entry));
-      }
-      ++edge;
+      if (graph.target[edge++] * graph.width < components.size()) continue;  // already stored
+      components.insert(components.end(), state.begin(), state.end());
+      successors.apply(entry, std::span(components).last(graph.width));
     }
   }
   for (const ActionKind kind : graph.kind)

@@ -15,14 +15,6 @@ Successors list_successors(const Space& space, std::span<const std::uint32_t> st
   return successors;
 }
 
-std::vector<std::uint32_t> successor_state(const std::vector<std::uint32_t>& from,
-                                           const Successors& successors,
-                                           const Successors::Entry& entry) {
-  std::vector<std::uint32_t> state = from;
-  successors.apply(entry, state);
-  return state;
-}
-
 bool try_take(const Space& space, std::vector<std::uint32_t>& state, Action action,
               Successors& scratch) {
   scratch.clear();

@@ -34,9 +34,4 @@ bool try_take(const Space& space, std::vector<std::uint32_t>& state, Action acti
 std::vector<std::uint32_t> successor(const Space& space, std::vector<std::uint32_t> state,
                                      Action action);
 
-// Builds a successor by applying the changes of `entry` to `from`.
-std::vector<std::uint32_t> successor_state(const std::vector<std::uint32_t>& from,
-                                           const Successors& successors,
-                                           const Successors::Entry& entry);
-
 }  // namespace slotlab::sim

@@ -27,7 +27,8 @@ std::vector<State> first_states(const Space& space, std::size_t count) {
     const State state = states[at];
     space.expand(state, space.fingerprint(state), out);
     for (const auto& entry : out.entries) {
-      State next = successor_state(state, out, entry);
+      State next = state;
+      out.apply(entry, next);
       if (seen.insert(next).second) states.push_back(std::move(next));
     }
   }

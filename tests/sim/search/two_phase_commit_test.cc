@@ -61,7 +61,9 @@ TEST(TwoPhaseCommitSearch, IncrementalFingerprintsMatchFullFingerprints) {
     Successors successors;
     space->expand(state, space->fingerprint(state), successors);
     for (const auto& entry : successors.entries) {
-      EXPECT_EQ(space->fingerprint(successor_state(state, successors, entry)), entry.fingerprint);
+      auto next = state;
+      successors.apply(entry, next);
+      EXPECT_EQ(space->fingerprint(next), entry.fingerprint);
     }
   }
 }

@@ -47,7 +47,7 @@ std::vector<Token> tokenize(std::string_view text) {
       while (pos < text.size() && is_word_char(text[pos])) ++pos;
     } else {
       ++pos;
-      while (pos < text.size() && (text[pos] & 0xc0) == 0x80) ++pos;  // UTF-8 continuation bytes
+      while (pos < text.size() && is_utf8_continuation(text[pos])) ++pos;
       const bool is_two_char_operator =
           pos < text.size() && text[pos] == '=' &&
           (text[begin] == '!' || text[begin] == '<' || text[begin] == '>');

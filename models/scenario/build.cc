@@ -88,9 +88,8 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
 // ends at j.
 sim::Window make_window(const SystemLayout& layout, const WindowSpec& spec) {
   const auto& operators = layout.scenario->operators;
-  const auto op = std::find_if(operators.begin(), operators.end(), [&](const OperatorSpec& each) {
-    return each.name.value == spec.operator_name;
-  });
+  const auto op =
+      std::ranges::find(operators, Sourced<std::string>{spec.operator_name}, &OperatorSpec::name);
   SIM_ASSERT(op != operators.end());
   const auto number = [&](const Sourced<std::string>& label) {
     const auto it = std::ranges::find(op->steps, label, &oper::Step::label);

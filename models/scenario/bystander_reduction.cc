@@ -127,8 +127,7 @@ class BystanderReducer {
 
   // Returns a node's initial view without the fields that are specific to that node.
   ViewSpec comparable_view(const std::string& name) const {
-    const auto pos = std::ranges::find_if(
-        full_.views, [&](const ViewSpec& view) { return view.node.value == name; });
+    const auto pos = std::ranges::find(full_.views, Sourced<std::string>{name}, &ViewSpec::node);
     ViewSpec comparable = pos == full_.views.end() ? ViewSpec{} : *pos;
     comparable.node = {};
     return comparable;

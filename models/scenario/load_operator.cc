@@ -34,8 +34,7 @@ void read_error_policy(const MapReader& map, oper::ErrorPolicy& error_policy) {
 
 std::string read_label(const Value& value) {
   const std::string label = value.text("a number or a short name");
-  const auto is_lead_byte = [](char c) { return (c & 0xc0) != 0x80; };  // first byte in UTF-8
-  if (std::count_if(label.begin(), label.end(), is_lead_byte) > 24) {
+  if (std::ranges::count(label, false, is_utf8_continuation) > 24) {
     value.expected("a number or a name of at most 24 characters");
   }
   return label;

@@ -83,23 +83,17 @@ class ViewReader {
       const Value item = map.item(i);
       ViewSpec::SlotEntry entry;
       entry.slots = {.value = read_range(item, map.key(i).text), .at = map.key(i).at};
-      check_overlap(out, entry, map, i);
+      for (const ViewSpec::SlotEntry& other : out) {
+        if (!other.slots.value.overlaps(entry.slots.value)) continue;
+        const protocol::Slot slot = std::max(other.slots.value.first, entry.slots.value.first);
+        map.fail_at_key(i, fmt::format("slot {} is given twice", slot));
+      }
       if (!allow_none || !is_none(item)) {
         entry.node = read_reference(item, scenario_.node_names(), "node").value;
       }
       out.push_back(std::move(entry));
     }
     return out;
-  }
-
-  static void check_overlap(const std::vector<ViewSpec::SlotEntry>& before,
-                            const ViewSpec::SlotEntry& entry, const MapReader& map, std::size_t i) {
-    for (const ViewSpec::SlotEntry& other : before) {
-      const auto& [a, b] = std::pair(other.slots.value, entry.slots.value);
-      if (a.first <= b.last && b.first <= a.last) {
-        map.fail_at_key(i, fmt::format("slot {} is given twice", std::max(a.first, b.first)));
-      }
-    }
   }
 
   void read_roles() {

@@ -268,7 +268,7 @@ std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& clus
     Tree own_keys = {.kind = Tree::Kind::map, .at = at};
     for (std::size_t i = 0; i < keys.keys.size(); ++i) {
       const Slot slot = *protocol::parse_slot(keys.keys[i].text);
-      if (slot < share.first || slot > share.last) continue;
+      if (!share.contains(slot)) continue;
       add_entry(own_keys, keys.keys[i].text, keys.items[i]);
     }
     Tree node = {.kind = Tree::Kind::map, .at = at};

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "sim/base/assert.h"
 
@@ -141,16 +142,10 @@ void PackedQueue::release(std::size_t i) {
   blocks_[i].reset();
 }
 
-void PackedQueue::clear() {
-  blocks_.clear();
-  size_ = 0;
-  bytes_ = 0;
-}
-
-void PackedQueue::swap_states(PackedQueue& other) {
-  blocks_.swap(other.blocks_);
-  std::swap(size_, other.size_);
-  std::swap(bytes_, other.bytes_);
+void PackedQueue::take_states(PackedQueue& other) {
+  blocks_ = std::exchange(other.blocks_, {});
+  size_ = std::exchange(other.size_, 0);
+  bytes_ = std::exchange(other.bytes_, 0);
 }
 
 }  // namespace slotlab::sim

@@ -56,10 +56,8 @@ class PackedQueue {
   const PackedBlock& block(std::size_t i) const { return *blocks_[i]; }
   // Frees block i; its states have been consumed.
   void release(std::size_t i);
-  // Empties the queue but keeps the current component widths.
-  void clear();
-  // Swaps the contents of two queues. Each keeps its own component widths.
-  void swap_states(PackedQueue& other);
+  // Replaces the contents with those of `other`, which becomes empty but keeps its widths.
+  void take_states(PackedQueue& other);
 
  private:
   void open_block(const std::uint32_t* state);

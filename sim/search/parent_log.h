@@ -23,7 +23,8 @@ class ParentLog {
  public:
   void append(const Fingerprint& fingerprint, StateId parent) {
     const std::size_t offset = size_ % kSegmentSize;
-    if (offset == 0) add_segment();
+    // Left uninitialized, so that a small search touches only the pages that it uses.
+    if (offset == 0) segments_.push_back(std::make_unique_for_overwrite<Segment>());
     Segment& segment = *segments_.back();
     segment.fingerprint[offset] = fingerprint;
     segment.parent[offset] = parent;
@@ -43,10 +44,6 @@ class ParentLog {
     Fingerprint fingerprint[kSegmentSize];
     StateId parent[kSegmentSize];
   };
-  void add_segment() {
-    // Left uninitialized, so that a small search touches only the pages that it uses.
-    segments_.push_back(std::make_unique_for_overwrite<Segment>());
-  }
 
   std::uint64_t size_ = 0;
   std::vector<std::unique_ptr<Segment>> segments_;

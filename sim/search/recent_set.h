@@ -13,7 +13,7 @@ namespace slotlab::sim {
 
 class RecentSet {
  public:
-  RecentSet() : slots_(std::make_unique<std::uint64_t[]>(kSlots)) { slots_[0] = kNone; }
+  RecentSet() : slots_(std::make_unique<std::uint64_t[]>(kSlots)) {}
 
   // Inserts `fingerprint` and returns whether it was already cached.
   bool test_and_insert(const Fingerprint& fingerprint) {
@@ -27,8 +27,7 @@ class RecentSet {
 
  private:
   static constexpr std::uint64_t kSlots = 1 << 15;
-  static constexpr std::uint64_t kNone = 1;  // marks slot 0 as empty: key 1 never maps to it
-  std::unique_ptr<std::uint64_t[]> slots_;
+  std::unique_ptr<std::uint64_t[]> slots_;  // 0 is no key, and marks an empty slot
 };
 
 }  // namespace slotlab::sim

@@ -114,8 +114,7 @@ bool Search::begin_level() {
   ++level_;
   level_end_ = states_;
   level_expanded_ = 0;
-  current_.clear();
-  current_.swap_states(next_);
+  current_.take_states(next_);
   cursor_ = Cursor{};
   if (first_ == level_end_) return false;
   level_sizes_.push_back(level_end_ - first_);

@@ -52,14 +52,15 @@ class VisitedSet {
   bool should_grow() const { return size_ > lines_ * kLineWords / 32 * 27; }  // 84 %
   void grow();
 
-  std::uint64_t bytes() const { return bytes_for(lines_); }
-  std::uint64_t bytes_after_growth() const { return bytes_for(grown_lines()); }
+  std::uint64_t bytes() const { return lines_ * kLineBytes; }
+  std::uint64_t bytes_after_growth() const { return grown_lines() * kLineBytes; }
   // grow() needs little extra memory, because it frees each old page as soon as it is rehashed.
   static constexpr std::uint64_t kGrowthOverheadBytes = 2 * os::kHugePage;
 
  private:
   __extension__ using Product = unsigned __int128;
   static constexpr std::size_t kLineWords = 8;
+  static constexpr std::size_t kLineBytes = kLineWords * sizeof(std::uint64_t);
   // Keys are compared as 32-bit halves, four lanes at a time, which baseline x86-64 supports. On
   // other targets the compiler lowers the vector operations.
   using Halves = std::uint32_t __attribute__((vector_size(16)));
@@ -85,9 +86,6 @@ class VisitedSet {
     return (found[0] | found[1]) != 0;
   }
   std::uint64_t grown_lines() const;
-  static std::uint64_t bytes_for(std::uint64_t lines) {
-    return lines * kLineWords * sizeof(std::uint64_t);
-  }
   void set_lines(std::uint64_t lines);
 
   std::uint64_t* slots_ = nullptr;

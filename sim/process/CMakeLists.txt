@@ -20,6 +20,7 @@ add_custom_command(OUTPUT ${guest_library}
           -fcf-protection=none -fasynchronous-unwind-tables
           -shared -nostdlib -Wl,-z,initfirst,-z,noseparate-code -o ${guest_library} ${guest_sources}
   DEPENDS ${guest_sources} control_block.h kernel.h guest/guest.h guest/system_call.h
+          ../random/random.h
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
   COMMAND_EXPAND_LISTS VERBATIM)
 

@@ -121,13 +121,11 @@ BusPacket read_packet(PacketType type, const std::string& bytes) {
   return packet;
 }
 
-// The model's sets hold classes: ranges of slots that a scenario treats alike.
 std::string format_slot_set(const protocol::SlotSet& set, const protocol::SlotClasses& classes) {
-  std::vector<protocol::SlotRange> ranges;
-  for (std::size_t c = set.next(0); c != protocol::SlotSet::kNone; c = set.next(c + 1)) {
-    ranges.push_back(classes.range(static_cast<protocol::SlotClass>(c)));
-  }
-  return format_slot_ranges(ranges);
+  std::string text;
+  protocol::append_slots(text, classes, set);
+  replace_all(text, ",", " ");  // as in format_slot_ranges()
+  return text;
 }
 
 std::string make_packet(std::uint64_t type_code, const std::string& sender, std::size_t body_size) {

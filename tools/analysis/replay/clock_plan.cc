@@ -10,8 +10,9 @@ using node::StepKind;
 
 constexpr Milliseconds kRejoinDelay = 500;  // CLUSTER_MIN_REJOIN_DELAY
 
-// The expiry of a failure report is a timer of duration 0. Unlike the others, it does not fire by
-// itself: a server removes old reports only when it counts them under a short node timeout.
+// A failure report does not expire by itself, as the usual node timeout of a replay is ten minutes.
+// But some activations set it to 2 ms, for example to make the server suspect a peer. If the server
+// counts reports in such an activation, it removes those that are dated in the past.
 bool is_report(sim::StepCode timer) { return node::step_kind(timer) == StepKind::report_timeout; }
 
 bool rejoins_as_master(const Activation& activation) {
@@ -21,10 +22,6 @@ bool rejoins_as_master(const Activation& activation) {
 }
 
 }  // namespace
-
-void ClockPlan::Entry::move_input_towards(WallTime time) {
-  if (!is_input_time_final) input_time = std::max(earliest_input_time, time);
-}
 
 // If the time is final and too early, one clock cannot produce the run, and the replay may diverge.
 void ClockPlan::Entry::forbid_input_before(WallTime time) {
@@ -42,7 +39,7 @@ void ClockPlan::append(const Activation& activation) {
   entry.previous_time = clock.now;
 
   // 1. Advance the clock past the timer that the activation fires.
-  clock.now += find_fixed_delay(activation);  // that of a timer whose start cannot be moved
+  clock.now += find_fixed_delay(activation);  // for a timer without a starter: an election delay
   if (activation.kind == Activation::Kind::step) fire_timer(clock, activation.step, current);
   if (ends_manual_failover(activation)) fire_timer(clock, kManualFailoverTimer, current);
 
@@ -55,10 +52,10 @@ void ClockPlan::append(const Activation& activation) {
 
   // 3. Make all other timers survive it.
   for (const auto& [code, timer] : clock.timers) {
-    if (is_report(code)) {
-      keep_report_valid(timer, /*subject=*/node::step_node(code), activation);
-    } else {
+    if (!is_report(code)) {
       keep_timer_running(timer, current);
+    } else if (may_remove_old_reports(activation, node::step_node(code), entry.retries_election)) {
+      entries_[timer.started_in].forbid_input_before(entry.event_time);  // so this one is not old
     }
   }
   start_and_cancel_timers(clock, activation);
@@ -69,12 +66,14 @@ void ClockPlan::fire_timer(Clock& clock, sim::StepCode code, Number current) {
   const Timer timer = clock.timers.extract(code).mapped();
   require_at_most_a_day(static_cast<std::uint64_t>(timer.duration));
   if (timer.is_setslot_wait) setslot_waits_.at(timer.started_in).expires_in = current;
-  // Backdate the timer, so that the clock advances as little as possible. A report is already due.
+  // Backdate the timer, so that the clock advances as little as possible. A report has no duration.
   Entry& starter = entries_[timer.started_in];
-  if (!is_report(code)) starter.move_input_towards(clock.now + kMargin - timer.duration);
+  const WallTime best_start = clock.now + kMargin - timer.duration;
+  if (!is_report(code) && !starter.is_input_time_final)
+    starter.input_time = std::max(best_start, starter.earliest_input_time);
   starter.is_input_time_final = true;
   const WallTime deadline = starter.input_time + timer.duration;
-  clock.now = std::max(clock.now, deadline) + find_time_to_notice_expiry(code);
+  clock.now = std::max(clock.now, deadline) + find_time_to_notice_expiry(code);  // mostly kMargin
 }
 
 void ClockPlan::plan_election(Clock& clock, const Activation& activation, Entry& entry) {
@@ -86,15 +85,7 @@ void ClockPlan::plan_election(Clock& clock, const Activation& activation, Entry&
       entry.retries_election && activation.before.memory.manual.can_start;
   // If a bus packet causes the election, a later `input_time` would date the election in the
   // future, and the server would ignore its votes.
-  if (activation.packet() != nullptr) entry.is_input_time_final = true;
-}
-
-// If the server may remove old reports about `subject` now, this one must not be old.
-void ClockPlan::keep_report_valid(const Timer& report, node::NodeId subject,
-                                  const Activation& activation) {
-  const Entry& current = entries_[activation.number];
-  if (!may_remove_old_reports(activation, subject, current.retries_election)) return;
-  entries_[report.started_in].forbid_input_before(current.event_time);
+  if (activation.received_packet() != nullptr) entry.is_input_time_final = true;
 }
 
 void ClockPlan::keep_timer_running(const Timer& timer, Number current) {
@@ -108,6 +99,7 @@ void ClockPlan::keep_timer_running(const Timer& timer, Number current) {
 
 void ClockPlan::start_and_cancel_timers(Clock& clock, const Activation& activation) {
   const Number current = activation.number;
+  // The movable timers are those with a starter, such as a WAIT or a CLIENT PAUSE.
   const std::map<sim::StepCode, Milliseconds> running = list_movable_timers(activation);
   std::erase_if(clock.timers, [&](const auto& timer) { return !running.contains(timer.first); });
   for (const sim::StepCode code : list_restarted_timers(activation)) clock.timers.erase(code);
@@ -123,8 +115,8 @@ void ClockPlan::start_and_cancel_timers(Clock& clock, const Activation& activati
   }
 }
 
-// append() may have dated inputs in the future. This lengthens the two waits that are affected if
-// the clock shows such a time even briefly.
+// append() may have dated inputs in the future. A server checks its cluster state and a blocked
+// SETSLOT even without a cron tick, so both notice such a brief jump, and need longer waits.
 void ClockPlan::finish() {
   extend_rejoin_delays();
   // Extending a wait postpones its expiry, which other waits must outlast, so sort them by expiry.
@@ -155,7 +147,8 @@ void ClockPlan::extend_setslot_timeout(const SetslotWait& wait) {
   if (deadline <= starter.input_time + wait.timer.duration) return;
   starter.setslot_timeout = deadline - starter.input_time;
   if (!wait.expires_in) return;
-  Entry& expiry = entries_[*wait.expires_in];  // Its input is the cron tick that ends the wait.
+  // The cron tick that ends the wait must see the new deadline, whatever else was planned for it.
+  Entry& expiry = entries_[*wait.expires_in];
   expiry.input_time = std::max(expiry.input_time, deadline + kMargin);
 }
 

@@ -29,6 +29,7 @@ struct Timing {
   bool retries_election = false;  // It schedules an election after an earlier one has timed out.
   bool retries_manual_failover = false;  // That retry is part of a manual failover.
 
+  bool is_backdated() const { return input_time < event_time; }
   WallTime end_time() const { return rejoin_time.value_or(event_time); }
 };
 
@@ -37,7 +38,8 @@ class ClockPlan {
   // Adds the next activation of the run. This may change the `input_time` of earlier ones.
   // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than a day.
   void append(const Activation& activation);
-  void finish();  // Call it after appending the run, and before reading the plan.
+  // Call it once, after appending the run. Later activations get no extended waits.
+  void finish();
   std::size_t size() const { return entries_.size(); }
   const Timing& operator[](const Activation& appended) const {
     return entries_.at(appended.number);
@@ -49,9 +51,8 @@ class ClockPlan {
     ActorId node = sim::kNoActor;
     bool is_cluster_ok = true;                 // the node's cluster state after the activation
     WallTime earliest_input_time = INT64_MIN;  // a lower bound for `input_time`
-    bool is_input_time_final = false;          // The next two functions then do nothing.
+    bool is_input_time_final = false;          // append() no longer moves it.
 
-    void move_input_towards(WallTime time);  // as far as the lower bound allows
     void forbid_input_before(WallTime time);
     WallTime latest_time() const { return std::max(input_time, end_time()); }
   };
@@ -65,15 +66,14 @@ class ClockPlan {
     std::vector<Number> pending_in;         // the activations during which it must not expire
     std::optional<Number> expires_in = {};  // the activation in which the model times out
   };
-  struct Clock {                    // of one node, after the activations that have been appended
-    WallTime now = kWritableDelay;  // A replay begins after the servers' start-up delay.
+  struct Clock {                   // of one node, after the activations that have been appended
+    WallTime now = kStartupDelay;  // A replay begins after the servers' start-up delay.
     std::map<sim::StepCode, Timer> timers;  // the running ones, by the step that fires them
     bool has_expired_election = false;      // The next election that it schedules is a retry.
   };
 
   void fire_timer(Clock& clock, sim::StepCode code, Number current);
   static void plan_election(Clock& clock, const Activation& activation, Entry& entry);
-  void keep_report_valid(const Timer& report, node::NodeId subject, const Activation& activation);
   void keep_timer_running(const Timer& timer, Number current);
   void start_and_cancel_timers(Clock& clock, const Activation& activation);
   void extend_rejoin_delays();

@@ -155,14 +155,14 @@ Fields Comparator::read_state(ActorId node, const node::NodeState& state) {
 }
 
 std::optional<Divergence> Comparator::compare_view(ActorId node, const node::NodeState& state,
-                                                   bool includes_state) {
+                                                   bool with_cluster_state) {
   Fields model = read_node_table(node, node::format_nodes(state.config, model_.settings(node)));
   model[kCurrentEpochField] = std::to_string(state.config.current_epoch);
   Fields server = read_view(node);
   const std::string cluster_state = server.extract(kClusterStateField).mapped();
   if (auto found = compare_fields(node, std::move(model), std::move(server))) return found;
   const std::string expected = state.memory.state_ok ? "ok" : "fail";
-  if (!includes_state || cluster_state == expected) return std::nullopt;
+  if (!with_cluster_state || cluster_state == expected) return std::nullopt;
   return Divergence{node, kClusterStateField, expected, cluster_state};
 }
 

@@ -25,9 +25,9 @@ class Comparator {
   Comparator(const ModelRun& model, ServerGroup& servers);
 
   // Compares the current epoch, the open slots, and the role, config epoch, failure flags and slots
-  // of every known node. With `includes_state`, also compares the cluster state (ok or fail).
+  // of every known node. On request, also compares the cluster state (ok or fail).
   std::optional<Divergence> compare_view(ActorId node, const node::NodeState& state,
-                                         bool includes_state = false);
+                                         bool with_cluster_state = false);
   bool is_cluster_ok(ActorId node) { return read_view(node).at(kClusterStateField) == "ok"; }
   // Compares the keys, even in slots of other nodes: their values and whether they have an expiry.
   std::optional<Divergence> compare_keys(ActorId node, const node::NodeState& state);

@@ -1,7 +1,10 @@
-// Carries the messages of an atomic slot migration (a job). When the model sends `paused`, for
-// example, its server runs until it has written PAUSED, and those bytes are kept for the delivery.
-// On Valkey, the source initiates a job, and opens one connection. On Redis, the target does, and
-// opens one for the stream and one for the snapshot.
+// Carries the messages of an atomic slot migration (a job) between two servers. The initiator of a
+// job connects to the proxy, which connects to the acceptor. When a model node sends a message in
+// an activation (one call of its handler), its server runs until it has written the corresponding
+// bytes. They are kept until the model delivers the message. The order of the messages is:
+//   Valkey  snapshot, ready, paused, request, grant. The source initiates, with one connection.
+//   Redis   start, snapshot, ready, grant. The target initiates, and opens a main connection and
+//           then one for the snapshot.
 // SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c; Redis 8.6.2, src/cluster_asm.c.
 
 #include "sim/base/text.h"
@@ -28,28 +31,17 @@ bool is_restart_notice(const JobMessage& sent) { return sent.job.initiator == pr
 
 // Returns the text that completes a message on the wire, or nothing if it has no fixed text.
 std::string find_job_keyword(JobKind kind, const ModelRun& model) {
-  switch (kind) {
-    case JobKind::start:
-      return "RDBCHANNEL";
-    case JobKind::snapshot:
-      return "SNAPSHOT-EOF";
-    case JobKind::reject:
-      return "-ERR";
-    case JobKind::ready:
-      return is_valkey(model) ? "REQUEST-PAUSE" : "WAIT-STREAM-EOF";
-    case JobKind::paused:
-      return "PAUSED";
-    case JobKind::request:
-      return "REQUEST-FAILOVER";
-    case JobKind::grant:
-      return is_valkey(model) ? "FAILOVER-GRANTED" : "STREAM-EOF";
-    case JobKind::wait:
-      throw UnsupportedEvent{"a source that replies NOTREADY is not supported"};
-    case JobKind::write:
-    case JobKind::close:
-      break;
-  }
-  return {};
+  if (kind == JobKind::wait)
+    throw UnsupportedEvent{"a source that replies NOTREADY is not supported"};
+  const std::map<JobKind, std::string> keywords = {
+      {JobKind::start, "RDBCHANNEL"},
+      {JobKind::snapshot, "SNAPSHOT-EOF"},
+      {JobKind::reject, "-ERR"},
+      {JobKind::ready, is_valkey(model) ? "REQUEST-PAUSE" : "WAIT-STREAM-EOF"},
+      {JobKind::paused, "PAUSED"},
+      {JobKind::request, "REQUEST-FAILOVER"},
+      {JobKind::grant, is_valkey(model) ? "FAILOVER-GRANTED" : "STREAM-EOF"}};
+  return keywords.contains(kind) ? keywords.at(kind) : "";
 }
 
 // Returns the reply with which a peer accepts a handshake command, or nothing for other commands.
@@ -62,13 +54,13 @@ std::string find_handshake_reply(const Args& args) {
 
 }  // namespace
 
-// Returns the oldest first, so Redis's connection for the stream precedes that for the snapshot.
+// Returns the connections that open_job() has adopted for the message's job, the main one first.
 std::vector<DataConnection*> DataProxy::find_job_connections(const JobMessage& message,
                                                              ActorId sender, ActorId receiver) {
   poll();
   std::vector<DataConnection*> found;
   for (DataConnection& each : connections_) {
-    if (each.purpose != Purpose::job || !each.is_begun_in_model) continue;
+    if (each.purpose != Purpose::job || !each.is_adopted) continue;
     if (!each.has_end_at(sender) || !each.has_end_at(receiver)) continue;
     const bool has_job = each.job == message.job && each.attempt == message.attempt;
     if (has_job || is_restart_notice(message)) found.push_back(&each);
@@ -84,14 +76,15 @@ void DataProxy::collect_jobs(const Activation& activation) {
     if (message == nullptr) continue;
     await_job_message(activation, output);
     const MessageKey key{output.message, output.to};
-    for (DataConnection* connection : find_job_connections(*message, activation.node, output.to)) {
+    const auto connections = find_job_connections(*message, activation.node, output.to);
+    const bool uses_both = message->kind == JobKind::start || message->kind == JobKind::snapshot;
+    for (DataConnection* connection : connections) {
+      const bool is_main = connection == connections.front();
       if (ends_job(message->kind)) {  // no bytes: deliver_job() closes the connection
         in_flight_[key].chunks.emplace_back(connection, "");
-        continue;
+      } else if (is_main || uses_both) {
+        messages[connection].push_back(key);
       }
-      messages[connection].push_back(key);
-      // Only `start` and `snapshot` also use Redis's second connection, which carries the snapshot.
-      if (message->kind != JobKind::start && message->kind != JobKind::snapshot) break;
     }
   }
   for (DataConnection& each : connections_) {
@@ -107,7 +100,7 @@ void DataProxy::await_job_message(const Activation& activation, const sim::Outpu
   const std::string keyword = find_job_keyword(message.kind, model_);
   const auto is_written = [&] {
     return std::ranges::any_of(find_job_connections(message, node, output.to), [&](auto* each) {
-      return to_upper(each->end_at(node).input).find(keyword) != std::string::npos;
+      return to_upper(each->written_by(node)).find(keyword) != std::string::npos;
     });
   };
   if (!keyword.empty() && !servers_.tick_until(node, is_written)) {
@@ -118,23 +111,23 @@ void DataProxy::await_job_message(const Activation& activation, const sim::Outpu
   if (message.kind == JobKind::snapshot) servers_.tick(node);
 }
 
-// Runs the initiator until it has connected to `peer`, and labels the connections with the job.
+// Runs the initiator until it has connected to `peer`, and adopts the connections for the job.
 void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId peer) {
   // Attempt numbers wrap around, so an old connection may have this one's job and attempt.
   for (DataConnection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
   // Redis retries an import every tenth tick, and may have connected to the slots' previous owner.
   for (DataConnection& each : connections_) {
-    const bool is_stale = each.is_new_job_of(initiator) && each.acceptor.node != peer;
+    const bool is_stale = each.is_unadopted_job_of(initiator) && each.acceptor.node != peer;
     if (is_stale && !is_valkey(model_)) servers_.close(each.initiator);
   }
   const auto adopt_oldest = [&] {
     poll();
     const auto connection = std::ranges::find_if(connections_, [&](const DataConnection& each) {
-      return each.is_new_job_of(initiator) && each.acceptor.node == peer &&
+      return each.is_unadopted_job_of(initiator) && each.acceptor.node == peer &&
              servers_.is_open(each.initiator);
     });
     if (connection == connections_.end()) return false;
-    connection->is_begun_in_model = true;
+    connection->is_adopted = true;
     connection->job = message.job;
     connection->attempt = message.attempt;
     answer_handshake(*connection);
@@ -144,7 +137,8 @@ void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId p
   if (has_connected && !is_valkey(model_)) adopt_oldest();  // Redis's second connection
 }
 
-// Replies in place of the acceptor, so that the initiator writes its whole handshake.
+// The handshake takes several round trips, but is part of one message in the model. The proxy
+// replies in place of the acceptor, so that the initiator writes all of it before the delivery.
 void DataProxy::answer_handshake(DataConnection& connection) {
   while (true) {
     const std::vector<Frame> frames = split_frames(servers_.receive(connection.initiator));
@@ -174,8 +168,8 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
       servers_.close(each->end_at(node));
     }
   }
-  // The model rejects a job for a slot that the target owns. A paused server would postpone that
-  // rejection and then write the keys, so such a target gets only the handshake.
+  // The model rejects a job for a slot that the target owns. During a pause of writes, a server
+  // would postpone that rejection and then store the keys, so the target gets only the handshake.
   const node::DurableState& config = activation.before.config;
   const bool is_rejected =
       opens_job && is_valkey(model_) && config.owner.slots_of(config.me).overlaps(message.slots);

@@ -108,7 +108,7 @@ void DataProxy::collect_replication(const Activation& activation, ActorId peer) 
 // Checks and assigns what the source of a MIGRATE sends to the target `peer`.
 void DataProxy::collect_restore_commands(const Activation& activation, ActorId peer) {
   const ActorId node = activation.node;
-  const auto has_output = [&](DataConnection& each) { return !each.end_at(node).input.empty(); };
+  const auto has_output = [&](DataConnection& each) { return !each.written_by(node).empty(); };
   const Messages commands = select_messages(activation, peer, protocol::kData);
   const bool connects = activation.is_step(node::StepKind::migrate_connect) &&
                         activation.before.memory.migration->target == peer;
@@ -126,7 +126,7 @@ void DataProxy::collect_restore_commands(const Activation& activation, ActorId p
 // Checks and assigns what the target of a MIGRATE replies to the source `peer`.
 void DataProxy::collect_restore_replies(const Activation& activation, ActorId peer) {
   const ActorId node = activation.node;
-  const auto has_output = [&](DataConnection& each) { return !each.end_at(node).input.empty(); };
+  const auto has_output = [&](DataConnection& each) { return !each.written_by(node).empty(); };
   const Messages replies = select_messages(activation, peer, protocol::kDataReplies);
   if (replies.empty()) return;
   DataConnection* connection = find(Purpose::migrate, peer, node, has_output);
@@ -134,9 +134,8 @@ void DataProxy::collect_restore_replies(const Activation& activation, ActorId pe
   const Reply& last = message_as<protocol::ReplyMessage>(last_message)->reply;
   std::string expected;
   protocol::append_reply(expected, last, 2);  // RESP2
-  const std::string sent = connection == nullptr
-                               ? "none yet"
-                               : split_frames(connection->end_at(node).input).back().bytes;
+  const std::string sent =
+      connection == nullptr ? "none yet" : split_frames(connection->written_by(node)).back().bytes;
   if (sent != expected) {
     servers_.report({node, reply_field("RESTORE-ASKING"), protocol::to_text(last),
                      sent.substr(0, sent.find('\r'))});
@@ -155,14 +154,10 @@ void DataProxy::assign_written_bytes(DataConnection& connection, ActorId sender,
   const bool is_combined = parts.size() < messages.size();
   for (const MessageKey& key : messages)
     in_flight_[key].is_partial = is_combined && key != messages.back();
-  if (is_combined) {
-    for (const std::string& part : parts)
-      in_flight_[messages.back()].chunks.emplace_back(&connection, part);
-    return;
-  }
-  const std::size_t surplus = parts.size() - messages.size();
+  const std::size_t surplus = is_combined ? 0 : parts.size() - messages.size();
   for (std::size_t i = 0; i < parts.size(); ++i) {
-    const MessageKey& key = i < surplus ? messages.front() : messages[i - surplus];
+    const std::size_t position = i < surplus ? 0 : i - surplus;
+    const MessageKey& key = is_combined ? messages.back() : messages[position];
     in_flight_[key].chunks.emplace_back(&connection, parts[i]);
   }
 }

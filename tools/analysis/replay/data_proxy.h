@@ -24,7 +24,7 @@ struct DataConnection {
   Socket initiator;                    // to the server that has connected
   Socket acceptor;                     // to the server that it wanted to reach
   Purpose purpose = Purpose::unknown;  // known from the first command
-  bool is_begun_in_model = false;  // A server may connect before the model's sync or job begins.
+  bool is_adopted = false;             // by a sync or job of the model, which may begin later
 
   // Only for a job. Its handshake is one message in the model, but several round trips between
   // servers. So the proxy answers each command itself, and later discards the acceptor's replies.
@@ -36,9 +36,10 @@ struct DataConnection {
   Socket& replica_end() { return initiator; }  // These two are for replication.
   Socket& master_end() { return acceptor; }
   Socket& end_at(ActorId node) { return initiator.node == node ? initiator : acceptor; }
+  const std::string& written_by(ActorId node) { return end_at(node).input; }  // not yet assigned
   bool has_end_at(ActorId node) const { return initiator.node == node || acceptor.node == node; }
-  bool is_new_job_of(ActorId node) const {
-    return purpose == Purpose::job && !is_begun_in_model && initiator.node == node;
+  bool is_unadopted_job_of(ActorId node) const {
+    return purpose == Purpose::job && !is_adopted && initiator.node == node;
   }
 };
 
@@ -61,7 +62,7 @@ class DataProxy {
   DataConnection* find(Purpose purpose, ActorId initiator, ActorId acceptor,
                        const std::function<bool(DataConnection&)>& accept);
   DataConnection* find_replication(ActorId replica, ActorId master) {  // null before the first sync
-    return find(Purpose::replication, replica, master, &DataConnection::is_begun_in_model);
+    return find(Purpose::replication, replica, master, &DataConnection::is_adopted);
   }
 
   // Resets the connection of the MIGRATE in progress, and discards its unsent commands.

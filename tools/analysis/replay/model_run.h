@@ -41,7 +41,7 @@ struct Activation {
     return kind == Kind::step && node::step_kind(step) == wanted;
   }
   bool has_rule(protocol::Rule rule) const { return settings->dialect.has(rule); }
-  const protocol::Packet* packet() const { return message_as<protocol::Packet>(message); }
+  const protocol::Packet* received_packet() const { return message_as<protocol::Packet>(message); }
   template <class Type>
   bool sends() const {
     return std::ranges::any_of(outputs, message_as<Type>, &sim::Output::message);
@@ -62,6 +62,12 @@ inline bool is_blocked(const node::NodeState& state) { return state.memory.migra
 inline const node::NodeRecord& find_own_record(const node::NodeState& state) {
   return state.config.nodes.at(state.config.me);
 }
+
+inline bool has_completed_handshake(const node::NodeState& state, protocol::NodeId peer) {
+  return state.config.nodes.contains(peer) && !state.config.nodes.at(peer).handshake;
+}
+
+inline bool has_requested_votes(const node::NodeState& state) { return state.memory.election.sent; }
 
 inline bool has_failed_master(const node::NodeState& state) {
   const auto master = state.config.nodes.find(find_own_record(state).master);

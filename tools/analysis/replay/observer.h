@@ -52,8 +52,7 @@ class ReplayObserver {
   void observe_nodes_conf(std::size_t event, ActorId node);
   ObservationLog& observations() { return observations_; }  // The caller may add its own.
 
-  void read_server_output(
-      std::size_t event);  // keeps the lines that the servers have newly printed
+  void read_server_output(std::size_t event);  // keeps the newly printed lines
   std::vector<Observation> take_server_output() { return std::move(server_output_); }
 
  private:

@@ -7,6 +7,8 @@ namespace {
 
 using protocol::Rule;
 
+// A probe is replayed on a binary twice, against the model with and without its rule. The two
+// models differ in the reply, packets or state after the last events. rules.h describes each rule.
 // The hash tag {b} is slot 3300, and {c} is slot 7365. An `anchor` is a slot that never moves, so
 // that its master keeps one. Each probe below is {rule, scenario, events, implied rule}.
 // `views` says how the initial view of a node differs from the cluster. Besides commands:
@@ -39,15 +41,23 @@ const std::string kMigrating = "views: {A: {migrating: {3300: B}}, B: {importing
 const std::string kNoReplicaMigration = "servers: {allow-replica-migration: false}\n";
 const std::string kFailureDetection = "servers: {failure-detection: true}\n";
 
+// With `kStaleOwner`, A lists B for slot 7, but only C claims it, with a smaller epoch than B's.
+const std::string kDroppedSlot = R"(cluster:
+  A: {epoch: 2, slots: [anchor]}
+  B: {epoch: 3, slots: [8, anchor]}
+  C: {epoch: 1, slots: [7, anchor]}
+)";
+const std::string kStaleOwner = kDroppedSlot + "views: {A: {owners: {7: B}}}";
+const std::string kReassign = "gossip B A; A: CLUSTER SETSLOT 7 NODE B; gossip C A";
 const std::string kTakeover = "A1: CLUSTER FAILOVER TAKEOVER; ";
 const std::string kDemotion = kTakeover + "gossip A1 A; gossip A B";
 const std::string kVoteRequest =
     "A1: CLUSTER FAILOVER; deliver A1 -> A:; deliver A -> A1:; step A1: election-start; ";
 
-const std::vector<Probe> kCommandProbes = {
+const std::vector<Probe> kProbes = {
     {Rule::subcommands_in_table, kOneNode, "A: MULTI; A: CLUSTER UNKNOWN"},
     {Rule::extended_command_options, kOneNode, "A: SET {b}1 x KEEPTTL"},
-    {Rule::longer_strings_embedded, kOneNode,
+    {Rule::longer_strings_embedded, kOneNode,  // The limit for embstr is either 39 or 44 bytes.
      "A: SET b " + std::string(40, 'x') + "; A: OBJECT ENCODING b"},
     {Rule::slots_parsed_first, kOneNode, "A: CLUSTER ADDSLOTS 3300 x"},
     {Rule::slots_listed_in_order, kOneNode, "A: CLUSTER SLOTS"},
@@ -60,6 +70,7 @@ const std::vector<Probe> kCommandProbes = {
      "A: CLUSTER DELSLOTS 3300; A: CLUSTER COUNTKEYSINSLOT 3300"},
     {Rule::ask_with_missing_keys_tryagain, kTwoMasters + kMigrating, "A: MGET {b}1 {b}2"},
     {Rule::exec_checks_key_presence, kTwoMasters + kMigrating, "A: MULTI; A: GET {b}2"},
+    // B receives all the commands of the MIGRATE. Does {b}2 inherit the TTL of {b}1?
     {Rule::migrate_ttl_per_key, kTwoMasters + "views: {B: {importing: {3300: A}}}",
      "A: SET {b}1 x EX 9000; A: SET {b}2 y; A: MIGRATE B '' 0 9000 KEYS {b}1 {b}2; "
      "step A: migrate-connect; deliver/3 A -> B:; deliver/3 A -> B:; deliver/3 A -> B:"},
@@ -68,17 +79,8 @@ const std::vector<Probe> kCommandProbes = {
     {Rule::setslot_checks_replica_target, kTwoShards, "B: CLUSTER SETSLOT 3300 IMPORTING A1"},
     {Rule::replicas_know_open_slots, kTwoShards + "views: {A1: {migrating: {3300: B}}}",
      "A1: READONLY; A1: GET {b}2"},
-};
 
-// With `kStaleOwner`, A lists B for slot 7, but only C claims it, with a smaller epoch than B's.
-const std::string kDroppedSlot = R"(cluster:
-  A: {epoch: 2, slots: [anchor]}
-  B: {epoch: 3, slots: [8, anchor]}
-  C: {epoch: 1, slots: [7, anchor]}
-)";
-const std::string kStaleOwner = kDroppedSlot + "views: {A: {owners: {7: B}}}";
-const std::string kReassign = "gossip B A; A: CLUSTER SETSLOT 7 NODE B; gossip C A";
-const std::vector<Probe> kOwnershipProbes = {
+    // Slot ownership and membership.
     {Rule::epoch_change_broadcast, kTwoMasters, "A: CLUSTER BUMPEPOCH"},
     {Rule::broadcast_after_import, kTwoMasters + "views: {B: {importing: {7365: A}}}",
      "B: CLUSTER SETSLOT 7365 NODE B"},
@@ -89,8 +91,11 @@ const std::vector<Probe> kOwnershipProbes = {
     {Rule::update_to_stale_sender, kTwoMasters + "views: {A: {owners: {8: A}}}", "gossip A B"},
     {Rule::update_to_replicas, kTwoShards + "views: {A1: {owners: {8: A}}}", "gossip A1 B"},
     {Rule::not_claiming_remembered, kStaleOwner, "gossip B A; gossip C A"},
+    // SETSLOT deletes and adds slot 7, so with either rule A rejects C's claim. Each of the two is
+    // therefore measured only while the other one is off.
     {Rule::delslot_clears_not_claiming, kStaleOwner, kReassign},
     {Rule::addslot_clears_not_claiming, kStaleOwner, kReassign},
+    // C's stale claim on slot 8 earns it an UPDATE about B. Does that list 9, which B has dropped?
     {Rule::update_masks_not_claiming,
      kDroppedSlot + "views: {A: {owners: {9: B}}, C: {owners: {8: C}}}", "gossip B A; gossip C A",
      Rule::not_claiming_remembered},
@@ -101,6 +106,7 @@ const std::vector<Probe> kOwnershipProbes = {
     {Rule::bus_clears_migrating,
      kTwoMasters + "views: {A: {migrating: {7365: B}}, B: {owners: {7365: B}}}", "gossip B A"},
     {Rule::last_slot_demotes_source, kLastSlot, "A: CLUSTER SETSLOT 7 NODE B"},
+    // B takes A's last slot. In the first probe it claims no other, so the second rule is moot.
     {Rule::demote_within_shard,
      kLastSlot + kNoReplicaMigration + "views: {B: {owners: {7: B, 8: none}}}", "gossip B A"},
     {Rule::demote_only_if_all_claimed,
@@ -118,9 +124,8 @@ const std::vector<Probe> kOwnershipProbes = {
     {Rule::gossip_adds_nodes, kThreeMasters + "views: {A: {unknown: [C]}}", "gossip B A"},
     {Rule::meet_without_inbound_link, kTwoMasters + "views: {B: {unknown: [A]}}",
      "gossip A B; gossip B A; step A: meet B"},
-};
 
-const std::vector<Probe> kFailoverProbes = {
+    // Failover.
     {Rule::forced_failover_immediate, kOneShard, "A1: CLUSTER FAILOVER FORCE"},
     {Rule::replica_reloads_masters_epoch, kOneShard + "faults: [{crash: A1}]",
      "crash A1; restart A1; A1: CLUSTER BUMPEPOCH"},
@@ -131,6 +136,7 @@ const std::vector<Probe> kFailoverProbes = {
      "A1: CLUSTER FAILOVER FORCE; step A1: election-start; A1: CLUSTER FAILOVER FORCE; "
      "step A1: election-start"},
     {Rule::same_shard_keeps_slots, kTwoShards, kDemotion},
+    // B learns of A's demotion last, from a header with an older epoch of A1 than B already knows.
     {Rule::stale_role_ignored, kTwoShards,
      kTakeover + "gossip A1 A; gossip A1 B; B: CLUSTER BUMPEPOCH; gossip B A1; "
                  "A1: CLUSTER BUMPEPOCH; gossip A1 B; gossip A B",
@@ -145,14 +151,14 @@ const std::vector<Probe> kFailoverProbes = {
      "A1: CLUSTER FAILOVER TAKEOVER"},
     {Rule::demotion_keeps_blocked_clients, kOneShard, "A: WAIT 2 0; " + kTakeover + "gossip A1 A"},
     {Rule::grand_master_at_role_change, kEmptyMaster, "A: CLUSTER REPLICATE B; gossip A A1"},
+    // A1 becomes a sub-replica. DELSLOTS changes B's claims, so that A1 runs a slot update.
     {Rule::follow_grand_master, kEmptyMaster,
      "A: CLUSTER REPLICATE B; gossip A A1; B: CLUSTER DELSLOTS 8; gossip B A1"},
     {Rule::failover_pause_persists, kOneShard,
      "A1: CLUSTER FAILOVER; deliver A1 -> A:; step A1: manual-failover-timeout; gossip A1 A; "
      "A: SET {b}1 x"},
-};
 
-const std::vector<Probe> kElectionProbes = {
+    // Elections.
     {Rule::vote_persisted, kTwoShards + "faults: [{crash: B, power-loss: true}]",
      kVoteRequest + "deliver A1 -> B:; crash B; restart B"},
     {Rule::denied_vote_updates, kTwoShards + "views: {B: {owners: {7365: B}}}",
@@ -167,11 +173,11 @@ const std::vector<Probe> kElectionProbes = {
      "step A1: election-start; step A1: election-due"},
     {Rule::slotless_master_failover, kEmptyMaster,
      "A1: CLUSTER FAILOVER FORCE; step A1: election-start"},
-};
 
-const std::vector<Probe> kFailureDetectionProbes = {
+    // Failure detection.
     {Rule::suspicion_counts_reports, kThreeMasters + kFailureDetection + "faults: [{crash: A}]",
      "crash A; step B: suspect A; gossip B C; step C: suspect A"},
+    // A1 has a quorum once it suspects N. Does a report from a mere replica, B, make it notice?
     {Rule::any_report_checks_quorum,
      kOneShard + "  B: {replica-of: A}\n  N: {epoch: 4}\nfaults: [{crash: N}]\n"
                  "views: {A: {suspects: [N]}, B: {suspects: [N]}}",
@@ -193,13 +199,6 @@ const std::vector<Probe> kFailureDetectionProbes = {
 
 }  // namespace
 
-std::vector<Probe> list_probes() {
-  std::vector<Probe> probes = kCommandProbes;
-  for (const std::vector<Probe>& more :
-       {kOwnershipProbes, kFailoverProbes, kElectionProbes, kFailureDetectionProbes}) {
-    probes.insert(probes.end(), more.begin(), more.end());
-  }
-  return probes;
-}
+std::vector<Probe> list_probes() { return kProbes; }
 
 }  // namespace slotlab::replay

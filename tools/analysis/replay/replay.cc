@@ -1,7 +1,8 @@
 // The main loop of a replay. For the event "deliver A -> B: PING", for example, it lets the model's
 // B handle that packet, gives the server B the PING that the server A has sent, and compares both.
 // An activation is one call of a model node's handler. A node "is blocked" while it is in MIGRATE.
-// A difference throws Divergence. In an observing replay, catch_and_report() records it instead.
+// A difference throws Divergence. An observing replay must go on, so most collaborators record it
+// instead. catch_and_report() does that for a sync or a delivery, which cannot continue halfway.
 #include "tools/analysis/replay/replay.h"
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "models/protocol/replication.h"
 #include "sim/os/clock.h"
 #include "sim/system/fault_kinds.h"
+#include "tools/analysis/replay/bus_proxy.h"
 #include "tools/analysis/replay/client_proxy.h"
 #include "tools/analysis/replay/observer.h"
 #include "tools/analysis/replay/sync_proxy.h"
@@ -73,7 +75,7 @@ class Replayer {
     for (const sim::Action action : actions) {
       for (const Activation& activation : model.take(action)) {
         clock_plan_.append(activation);
-        bus_.anticipate(activation);  // notes which nodes each packet must gossip about
+        gossip_.look_ahead(activation);  // notes which nodes each packet must gossip about
       }
     }
     clock_plan_.finish();
@@ -82,8 +84,8 @@ class Replayer {
   void start_cluster() {
     servers_.start_all();
     for (const ActorId node : model_.nodes()) {
-      create_timer_driver(node).warm_up(model_.state(node), /*ready_at=*/WallTime{kWritableDelay});
-      bus_.set_initial_epochs(node);  // those of replicas, which nodes.conf does not store
+      start_timer_driver(node, model_.state(node), /*ready_at=*/WallTime{kStartupDelay});
+      links_.send_replica_epochs(node);  // which nodes.conf does not store
     }
     for (const ActorId node : model_.nodes())
       servers_.catch_and_report([&] { syncs_.sync_initial_replicas(node); });
@@ -91,10 +93,10 @@ class Replayer {
     observe({model_.nodes().begin(), model_.nodes().end()});
   }
 
-  TimerDriver& create_timer_driver(ActorId node) {
+  void start_timer_driver(ActorId node, const node::NodeState& state, WallTime ready_at) {
     drivers_.erase(node);  // a restarted server needs a new one
-    drivers_.try_emplace(node, node, model_, clock_plan_, servers_, bus_, data_, comparator_);
-    return drivers_.at(node);
+    drivers_.try_emplace(node, node, model_, clock_plan_, servers_, links_, data_, comparator_);
+    drivers_.at(node).pass_startup_delay(state, ready_at);  // until then a master is in state FAIL
   }
 
   // Records what the model does not predict, such as nodes.conf.
@@ -139,14 +141,14 @@ class Replayer {
   // not that of rank 1. The second ends a manual failover and the replica migration delay.
   // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover and CLUSTER_MF_TIMEOUT in src/cluster.h.
   void observe_idle_servers() {
-    is_migrating_replica_ = false;
+    is_migrating_replica_ = false;  // A divergence from here on is not due to the last activation.
     for (const Milliseconds time : {1200, 5000}) {
       start_event({.description = fmt::format("{} ms pass, and no message arrives", time),
                    .id = {.args = {"idle"}}});
       for (const ActorId node : model_.nodes()) {
         if (!can_idle(node)) continue;
         drivers_.at(node).run_freely(time);
-        bus_.poll(node);
+        links_.poll(node);
         bus_.drop_unpaired(node);  // record_outputs() lists them
         observer_.observe_nodes_conf(result_.event, node);
       }
@@ -170,7 +172,7 @@ class Replayer {
     std::set<ActorId> affected;
     for (const Activation& activation : model_.take(action)) {
       execute(activation);
-      const bool has_packet = activation.packet() != nullptr;
+      const bool has_packet = activation.received_packet() != nullptr;
       if (has_packet || activation.before != activation.after) affected.insert(activation.node);
     }
     for (const ActorId node : model_.nodes()) {
@@ -196,8 +198,8 @@ class Replayer {
     }
     if (activation.kind == Activation::Kind::restart) {
       servers_.start(node);
-      create_timer_driver(node).warm_up(activation.after, clock_plan_[activation].event_time);
-      syncs_.put_master_ahead_of(activation.after);  // A replica has missed PINGs while down.
+      start_timer_driver(node, activation.after, clock_plan_[activation].event_time);
+      syncs_.advance_offset_of_master(activation.after);  // A replica misses PINGs while down.
     }
     run_server(activation, drivers_.at(node));
     if (activation.before.config.me != activation.after.config.me) {  // CLUSTER RESET HARD
@@ -213,18 +215,20 @@ class Replayer {
 
   // timers.prepare() sets the server's clock and options for the input, and timers.finish()
   // restores them. Both send commands, which a server that is blocked in MIGRATE does not read.
+  // So an input that starts a MIGRATE is not finished until the activation that ends that MIGRATE.
   void run_server(const Activation& activation, TimerDriver& timers) {
     if (is_blocked(activation.before)) {
       give_input(activation, timers);
-      if (!is_blocked(activation.after)) timers.prepare_waiting_commands(activation);
+      if (!is_blocked(activation.after)) timers.prepare_after_migrate(activation);
     } else {
-      // If the input ends a pause of writes, a MIGRATE that waited for that is sent again below.
+      // The input may end a pause of writes that has postponed a MIGRATE. The server would then
+      // block too early, so that MIGRATE is taken back, and is sent again after finish().
       const bool has_requeued = clients_.requeue_postponed_migrate(activation);
       timers.prepare(activation);
       give_input(activation, timers);
-      if (has_requeued) timers.finish(activation);  // before that MIGRATE blocks the server
+      if (has_requeued) timers.finish(activation);
     }
-    clients_.send_queued(activation);
+    clients_.send_queued(activation);  // the server gets all client commands here
     // A manual failover needs the master's exact offset, so deliver the rest of the stream.
     if (activation.after.memory.manual.offset_known)
       syncs_.deliver_unmodelled_commands(activation.node);
@@ -243,7 +247,7 @@ class Replayer {
     const node::VolatileState& after = activation.after.memory;
     if (const auto* packet = message_as<protocol::Packet>(message)) {
       bus_.deliver(activation, *packet);
-      bus_.end_redundant_handshakes(activation);  // with nodes that the gossip has just added
+      links_.end_redundant_handshakes(activation);  // with nodes that the gossip has just added
     } else if (is_data_stream(activation.stream)) {
       data_.deliver(activation);
     } else if (const auto* command = message_as<protocol::Command>(message)) {
@@ -267,11 +271,6 @@ class Replayer {
     }
   }
 
-  // The model takes several events for some changes of keys that a server makes at once.
-  bool has_keys_in_transition(ActorId node, const node::NodeState& state) const {
-    return data_.has_partial_command(node) || !state.jobs.pending_trims.empty();
-  }
-
   // Compares the view and the keys of a server with `state`, or records them when observing.
   // What cannot be compared now is compared after a later event, or by complete_comparisons().
   void compare_or_record(ActorId node, const node::NodeState& state, bool is_final = false) {
@@ -283,8 +282,11 @@ class Replayer {
       return observer_.observations().update(result_.event, model_.name(node), "state",
                                              comparator_.read_state(node, state));
     }
-    if (auto found = comparator_.compare_view(node, state, /*includes_state=*/true)) throw *found;
-    if (has_keys_in_transition(node, state) && !is_final) return;
+    if (auto found = comparator_.compare_view(node, state, /*with_cluster_state=*/true))
+      throw *found;
+    // The model takes several events for a transaction, or to delete ("trim") migrated keys.
+    const bool is_midway = data_.has_partial_command(node) || !state.jobs.pending_trims.empty();
+    if (is_midway && !is_final) return;
     if (auto found = comparator_.compare_keys(node, state)) throw *found;
     ++result_.states;
   }
@@ -328,7 +330,9 @@ class Replayer {
   ClockPlan clock_plan_;  // what each server's clock shows in each activation
   ServerGroup servers_;
   Comparator comparator_{model_, servers_};
-  BusProxy bus_{model_, servers_};    // carries cluster bus packets
+  BusLinks links_{model_, servers_};
+  GossipSelector gossip_{model_, servers_, links_};
+  BusProxy bus_{model_, servers_, links_, gossip_};  // carries cluster bus packets
   DataProxy data_{model_, servers_};  // carries replication, MIGRATE and atomic migration
   SyncProxy syncs_{model_, servers_, data_};
   ClientProxy clients_{model_, servers_, comparator_};

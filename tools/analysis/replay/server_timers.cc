@@ -19,17 +19,12 @@ constexpr Milliseconds kElectionRetryTime = 4000;
 constexpr Milliseconds kElectionDelayPerRank = 1000;
 constexpr Milliseconds kPauseAfterGrant = 2000;  // Valkey's shortest pause for a slot handoff
 
-// Valkey repeats MEET to a peer that does not know it, at most once per handshake timeout.
-bool repeats_meet(sim::StepCode membership_timer) {
-  return node::step_b(membership_timer) == node::kUnknownNode;
-}
-
 // Most timers last as long on a server as in the model. Returns nullopt if `step` is not movable.
 std::optional<Milliseconds> find_movable_duration(const sim::EnabledStep& step) {
   const auto model_duration = static_cast<Milliseconds>(step.delay_min.us / 1000);
   switch (node::step_kind(step.code)) {
     case StepKind::membership_timeout:
-      if (repeats_meet(step.code)) return std::nullopt;
+      if (is_repeated_meet(step.code)) return std::nullopt;
       return node::step_b(step.code) == node::kHandshake ? kHandshakeTimeout : model_duration;
     case StepKind::manual_failover_timeout:
     case StepKind::setslot_timeout:
@@ -37,23 +32,23 @@ std::optional<Milliseconds> find_movable_duration(const sim::EnabledStep& step) 
     case StepKind::unpause:
     case StepKind::job_pause_timeout:
       return model_duration;
-    case StepKind::report_timeout:  // under kShortNodeTimeout, any earlier report has expired
-      return 0;
+    case StepKind::report_timeout:  // The replay can expire a failure report at any time,
+      return 0;                     // by shortening the node timeout, so it is due at once.
     default:
       return std::nullopt;
   }
 }
 
-// Whether the input is a PING in which the replica of a manual failover signals that the failover
-// has ended, by omitting the FORCEACK flag.
-bool is_ping_without_force_ack(const Activation& activation) {
-  const auto* packet = activation.packet();
-  return packet != nullptr && packet->header.type == protocol::PacketType::ping &&
-         packet->header.sender == activation.before.memory.manual.replica &&
-         !packet->header.force_ack && activation.settings->replica_signals_failover_end();
+}  // namespace
+
+bool is_blacklist_expiry(sim::StepCode timer) {
+  return timer == make_step(StepKind::membership_timeout, node::step_node(timer), node::kBlacklist);
 }
 
-}  // namespace
+bool is_repeated_meet(sim::StepCode timer) {
+  return node::step_kind(timer) == StepKind::membership_timeout &&
+         node::step_b(timer) == node::kUnknownNode;
+}
 
 std::map<sim::StepCode, Milliseconds> list_movable_timers(const Activation& activation) {
   if (activation.kind == Activation::Kind::crash) return {};
@@ -84,20 +79,21 @@ std::vector<sim::StepCode> list_restarted_timers(const Activation& activation) {
 
 Milliseconds find_fixed_delay(const Activation& activation) {
   const node::NodeState& state = activation.before;
-  if (activation.kind == Activation::Kind::restart) return kWritableDelay;
+  if (activation.kind == Activation::Kind::restart) return kStartupDelay;
   if (find_cooldown(activation) == Cooldown::elapsed) return kCooldownTime + kMargin;
   if (activation.kind != Activation::Kind::step) return 0;
   switch (node::step_kind(activation.step)) {
     case StepKind::suspect:
       return kShortNodeTimeout + kMargin;
     case StepKind::membership_timeout:
-      return repeats_meet(activation.step) ? kHandshakeTimeout + kMargin : 0;
+      return is_repeated_meet(activation.step) ? kHandshakeTimeout + kMargin : 0;
     case StepKind::election_due: {
-      // The rank is at most the number of replicas of the master plus (Valkey) of failed masters.
-      const node::NodeId master = find_own_record(state).master;
-      return kElectionDelayPerRank * std::ranges::count_if(state.config.nodes, [&](auto& entry) {
-               return entry.second.master == master || entry.second.fail;
-             });
+      // Each other replica of the master may add a rank, and on Valkey so may each failed node. The
+      // replica also counts itself, which covers the base delay of up to one second.
+      const auto ranks = std::ranges::count_if(state.config.nodes, [&](const auto& entry) {
+        return entry.second.master == find_own_record(state).master || entry.second.fail;
+      });
+      return ranks * kElectionDelayPerRank;
     }
     case StepKind::election_timeout:
       return kElectionRetryTime + kMargin;
@@ -119,13 +115,12 @@ Milliseconds find_fixed_delay(const Activation& activation) {
   }
 }
 
-// The blacklist and Valkey's failure reports have a resolution of one second. A report must also
-// outlive its validity; one value serves for both.
+// The blacklist and Valkey's failure reports store whole seconds. A report must also be older than
+// its validity. Those 4 ms do no harm to the blacklist.
 Milliseconds find_time_to_notice_expiry(sim::StepCode timer) {
-  const StepKind kind = node::step_kind(timer);
-  const bool is_ban =
-      kind == StepKind::membership_timeout && node::step_b(timer) == node::kBlacklist;
-  return is_ban || kind == StepKind::report_timeout ? 1000 + kReportValidity + kMargin : kMargin;
+  constexpr Milliseconds kSecond = 1000;
+  const bool is_report = node::step_kind(timer) == StepKind::report_timeout;
+  return is_report || is_blacklist_expiry(timer) ? kSecond + kReportValidity + kMargin : kMargin;
 }
 
 Milliseconds require_at_most_a_day(std::uint64_t ms) {
@@ -133,12 +128,19 @@ Milliseconds require_at_most_a_day(std::uint64_t ms) {
   return static_cast<Milliseconds>(ms);
 }
 
+// The model has no clocks, so its master learns of the replica's timeout from a message: a header
+// without FORCEACK. A server ignores that signal, and its own timer must fire instead.
 bool ends_manual_failover(const Activation& activation) {
   if (activation.kind != Activation::Kind::receive) return false;
-  const bool was_handing_over = activation.before.memory.manual.replica != protocol::kNoNode;
-  if (!was_handing_over || activation.after.memory.manual.running) return false;
-  const bool has_succeeded = find_own_record(activation.after).replica;
-  return is_ping_without_force_ack(activation) || !has_succeeded;
+  const node::NodeId replica = activation.before.memory.manual.replica;
+  if (replica == protocol::kNoNode || activation.after.memory.manual.running) return false;
+  if (!find_own_record(activation.after).replica) return true;  // It ended without a new master.
+  // A replica that has won sends the signal too, and the demotion ends a server's failover as well.
+  // But a server answers a PING before it is demoted, and that PONG must not have the PAUSED flag.
+  const auto* packet = activation.received_packet();
+  return packet != nullptr && packet->header.type == protocol::PacketType::ping &&
+         packet->header.sender == replica && !packet->header.force_ack &&
+         activation.settings->replica_signals_failover_end();
 }
 
 bool schedules_election(const Activation& activation) {
@@ -147,15 +149,16 @@ bool schedules_election(const Activation& activation) {
 
 Cooldown find_cooldown(const Activation& activation) {
   using enum Cooldown;
-  const auto* packet = activation.packet();
+  const auto* packet = activation.received_packet();
   if (packet == nullptr) return irrelevant;
   const node::DurableState& config = activation.before.config;
   const auto sender = config.nodes.find(packet->header.sender);
   if (sender == config.nodes.end()) return irrelevant;
-  if (packet->header.type == protocol::PacketType::auth_request && config.last_vote_epoch > 0 &&
+  const bool has_ever_voted = config.last_vote_epoch > 0;
+  if (packet->header.type == protocol::PacketType::auth_request && has_ever_voted &&
       activation.has_rule(protocol::Rule::votes_rate_limited)) {
-    return node::peer_state(activation.before, sender->second.master).voted_recently ? running
-                                                                                     : elapsed;
+    const node::NodeId failed_master = sender->second.master;  // the limit is per master
+    return node::peer_state(activation.before, failed_master).voted_recently ? running : elapsed;
   }
   if (!sender->second.fail) return irrelevant;  // There is no FAIL flag to clear.
   // A vote clears no flag, and a short node timeout would expire the election that it is for.
@@ -163,6 +166,7 @@ Cooldown find_cooldown(const Activation& activation) {
   return node::peer_state(activation.before, sender->first).fail_undo_elapsed ? elapsed : running;
 }
 
+// A server removes old reports when it counts them. None is old under the usual node timeout.
 bool may_remove_old_reports(const Activation& activation, node::NodeId subject,
                             bool retries_election) {
   if (activation.before.config.nodes.at(subject).fail) return false;  // it is FAIL already
@@ -176,7 +180,7 @@ bool may_remove_old_reports(const Activation& activation, node::NodeId subject,
   }
   // A server also counts on gossip about the failure. The replay shortens the node timeout for a
   // packet only to end the wait before a second election, or to end a cooldown.
-  const auto* packet = activation.packet();
+  const auto* packet = activation.received_packet();
   const bool has_short_timeout = retries_election || find_cooldown(activation) == Cooldown::elapsed;
   if (packet == nullptr || !has_short_timeout) return false;
   return std::ranges::any_of(packet->gossip, [&](const auto& entry) {

@@ -112,7 +112,7 @@ DataConnection* SyncProxy::reconnect_replica(ActorId replica, ActorId master) {
     throw Divergence{replica, other_field("connection to " + model_.name(master)), "opened",
                      "none"};
   }
-  link->is_begun_in_model = true;
+  link->is_adopted = true;
   link->master_end() = servers_.connect(master, Port::client);
   const auto requests_sync = [&] {
     return servers_.receive(link->replica_end()).find("PSYNC") != std::string::npos;
@@ -195,8 +195,8 @@ bool SyncProxy::deliver_unmodelled_commands(ActorId replica) {
   return link != nullptr && forward(link->master_end(), link->replica_end());
 }
 
-// Without this, Redis 8.8 would be up to date here, as it restores its offset from the AOF.
-void SyncProxy::put_master_ahead_of(const node::NodeState& restarted_replica) {
+// Without this, a replica on Redis 8.8 would be up to date, as it restores its offset from the AOF.
+void SyncProxy::advance_offset_of_master(const node::NodeState& restarted_replica) {
   const protocol::NodeId id = find_own_record(restarted_replica).master;
   if (id == protocol::kNoNode || !model_.is_alive(model_.actor_of(id))) return;
   const node::NodeState& master = model_.state(model_.actor_of(id));

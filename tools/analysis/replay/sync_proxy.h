@@ -25,7 +25,7 @@ class SyncProxy {
   // Tells a master's server which replicas have come online or were dropped in the activation.
   void update_replica_links(const Activation& activation);
   // Advances the offset of the master, in place of the PINGs that a replica misses while down.
-  void put_master_ahead_of(const node::NodeState& restarted_replica);
+  void advance_offset_of_master(const node::NodeState& restarted_replica);
   // A master also replicates commands that the model lacks, such as SELECT. This delivers them if
   // the model's replica has received everything else. Returns true if there were any.
   bool deliver_unmodelled_commands(ActorId replica);

@@ -1,7 +1,8 @@
-// The plan has three clock readings for an activation. The timer that it fires is not due at
-// `previous_time`, and is due at `event_time`. While the input arrives, the clock shows
-// `input_time`, which is earlier ("backdated") or later so that new timers expire on time.
-// A keepalive is an empty packet in the name of a peer, which restarts the node timeout for it.
+// The replay sets a server's clock freely, even backwards. The timer that an activation fires is
+// not due at its `previous_time`, and is due at its `event_time`. While the input arrives, the
+// clock shows `input_time`, from which new timers count. For example, a WAIT 1 5000 with an
+// `event_time` of 9 s that must time out at 10 s is "backdated" to an `input_time` of 5 s. A
+// keepalive is an empty packet in the name of a peer, which restarts the node timeout for it.
 #include "tools/analysis/replay/timer_driver.h"
 
 #include "models/node/failover/cluster_state.h"
@@ -24,9 +25,9 @@ bool flags_node_as_failed(const Activation& activation) {
 
 }  // namespace
 
-void TimerDriver::warm_up(const node::NodeState& state, WallTime ready_at) {
+void TimerDriver::pass_startup_delay(const node::NodeState& state, WallTime ready_at) {
   configure_full_coverage(state);
-  election_.hold_or_release(state);
+  election_.hold_if_tick_would_advance(state);
   allow_replica_migration(false);
   tick();  // begins the start-up delay
   set_clock(ready_at);
@@ -38,11 +39,7 @@ void TimerDriver::warm_up(const node::NodeState& state, WallTime ready_at) {
 void TimerDriver::prepare(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.before));
   const Timing& timing = plan_[activation];
-  manual_failover_.suspend_or_resume(activation, timing);
-  // For a retry, that call has already started the new failover's timer at `input_time`.
-  set_clock(timing.retries_manual_failover ? timing.event_time : timing.input_time);
-  manual_failover_.prepare_new_failover(activation, timing);
-
+  manual_failover_.prepare_and_set_clock(activation, timing);          // normally to `input_time`
   if (timing.event_time - last_keepalives_ > kUsualNodeTimeout / 4) {  // well before any timeout
     last_keepalives_ = timing.event_time;
     bus_.send_keepalives(node_, activation.before);
@@ -77,20 +74,23 @@ void TimerDriver::prepare_cooldown(const Activation& activation) {
   const Cooldown cooldown = find_cooldown(activation);
   if (cooldown == Cooldown::running) servers_.set_node_timeout(node_, kLongNodeTimeout);
   if (cooldown == Cooldown::elapsed) servers_.set_node_timeout(node_, kShortNodeTimeout);
-
-  // The clock can move back, so the FAIL flag may be dated after this packet. The packet is then
-  // delayed until the cooldown ends, unless a timer needs it to be backdated.
-  WallTime arrival = plan_[activation].input_time;
-  const bool is_backdated = arrival < plan_[activation].event_time;
-  const WallTime cooldown_end = last_failure_ + 2 * kShortNodeTimeout + kMargin;
-  if (cooldown == Cooldown::elapsed && arrival < cooldown_end && !is_backdated) {
-    arrival = cooldown_end;
-    set_clock(arrival);
-  }
-  if (flags_node_as_failed(activation)) last_failure_ = std::max(last_failure_, arrival);
+  const WallTime arrival = find_arrival_time(activation);
+  if (arrival != plan_[activation].input_time) set_clock(arrival);
+  if (flags_node_as_failed(activation))
+    last_fail_flag_time_ = std::max(last_fail_flag_time_, arrival);
 }
 
-void TimerDriver::prepare_waiting_commands(const Activation& activation) {
+// The server flags B as FAIL while its clock briefly shows 9 s. B's PONG is planned for 3 s, when
+// it could not clear that flag, so it arrives just after 9 s instead. A backdated packet keeps its
+// time even so, because the timer that it starts depends on it.
+WallTime TimerDriver::find_arrival_time(const Activation& activation) const {
+  const Timing& timing = plan_[activation];
+  if (find_cooldown(activation) != Cooldown::elapsed || timing.is_backdated())
+    return timing.input_time;
+  return std::max(timing.input_time, last_fail_flag_time_ + 2 * kShortNodeTimeout + kMargin);
+}
+
+void TimerDriver::prepare_after_migrate(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.after));
   set_clock(plan_[activation].input_time);
   configure_full_coverage(activation.after);
@@ -98,12 +98,12 @@ void TimerDriver::prepare_waiting_commands(const Activation& activation) {
 
 void TimerDriver::finish(const Activation& activation) {
   const Timing& timing = plan_[activation];
-  // Work that a server defers to its next event loop iterations belongs to this event.
+  // Each PING runs the event loop once: for work that the server has deferred, and its follow-up.
   for (int i = 0; i < 2; ++i) servers_.query(node_, {"PING"});
   servers_.set_node_timeout(node_, kUsualNodeTimeout);
   manual_failover_.restore_timeout();
   set_clock(timing.event_time);
-  election_.hold_or_release(activation.after);
+  election_.hold_if_tick_would_advance(activation.after);
   run_deferred_ticks(activation);
 
   // A master that regains the majority stays in cluster state FAIL for a delay, which the model
@@ -113,8 +113,9 @@ void TimerDriver::finish(const Activation& activation) {
     if (!comparator_.is_cluster_ok(node_)) tick_with_short_timeout(activation.after);
   }
   bus_.open_links(node_, activation.after);
-  // Collecting the server's output may take more ticks, whose new timers must be backdated too.
-  if (timing.input_time < timing.event_time) set_clock(timing.input_time);
+  // The clock stays as it is now, unless the input was backdated. The caller may need more ticks to
+  // collect the server's output, and the timers that start in those must be backdated too.
+  if (timing.is_backdated()) set_clock(timing.input_time);
 }
 
 // The model does three things at once that a server does only at its next tick.
@@ -167,7 +168,7 @@ void TimerDriver::configure_full_coverage(const node::NodeState& state) {
   servers_.configure(node_, "cluster-require-full-coverage", required ? "yes" : "no");
 }
 
-// A step's code holds its kind, the peer that it is about (step_node), and a variant (step_b).
+// A step's code holds its kind, the peer that it is about (step_node), and an argument (step_b).
 void TimerDriver::fire(const Activation& activation) {
   switch (node::step_kind(activation.step)) {
     // These take effect when the replay collects the messages of this step, or in a later event.
@@ -204,7 +205,9 @@ void TimerDriver::fire(const Activation& activation) {
     case StepKind::migrate_replica:
       return migrate_replica(activation);
     case StepKind::membership_timeout:
-      return fire_membership_timer(activation);
+      if (is_repeated_meet(activation.step)) return repeat_meet(activation);
+      if (is_blacklist_expiry(activation.step)) return expire_blacklist_entry();
+      return tick_with_short_timeout(activation.before);  // a handshake times out
     case StepKind::validity_timeout:
       throw UnsupportedEvent{"a replica's data does not age in a replay"};
     case StepKind::key_expiry:
@@ -226,14 +229,13 @@ void TimerDriver::fire(const Activation& activation) {
 // tick runs with the short node timeout.
 void TimerDriver::suspect_peer(const Activation& activation) {
   const protocol::NodeId peer = node::step_node(activation.step);
-  const auto reconnect_at = [&](WallTime time) {
-    bus_.send_keepalives(node_, activation.before);  // Without them, Valkey reconnects slowly.
-    set_clock(time);
-    bus_.reconnect(node_, model_.actor_of(peer));
-  };
   set_clock(plan_[activation].previous_time);
-  reconnect_at(plan_[activation].previous_time);  // The new link's PING gets no reply.
-  reconnect_at(plan_[activation].event_time);     // The tick would drop an older link as stale.
+  bus_.send_keepalives(node_, activation.before);  // Without them, Valkey reconnects slowly.
+  bus_.reconnect(node_, model_.actor_of(peer));    // The new link's PING gets no reply.
+  // The tick would drop that link as too old, so it is renewed. The time of the PING survives that.
+  bus_.send_keepalives(node_, activation.before);
+  set_clock(plan_[activation].event_time);
+  bus_.reconnect(node_, model_.actor_of(peer));
   tick_with_short_timeout(activation.before, /*silent_peer=*/peer);
   tick();  // gossip includes a suspect from the next tick on
 }
@@ -254,17 +256,11 @@ void TimerDriver::migrate_replica(const Activation& activation) {
   allow_replica_migration(false);
 }
 
-void TimerDriver::fire_membership_timer(const Activation& activation) {
-  const std::uint8_t timer = node::step_b(activation.step);
-  if (timer == node::kUnknownNode) return repeat_meet(activation);  // The peer does not know us.
-  if (timer == node::kBlacklist) {
-    tick();
-    // Since Redis 7.2, forgetting an unknown ID removes the expired blacklist entries. They would
-    // otherwise be valid again when the clock is set back.
-    servers_.intervene(node_, {"CLUSTER", "FORGET", std::string(40, 'f')});
-    return;
-  }
-  tick_with_short_timeout(activation.before);  // a handshake times out
+// Since Redis 7.2, forgetting an unknown ID removes the expired blacklist entries. They would
+// otherwise be valid again when the clock is set back.
+void TimerDriver::expire_blacklist_entry() {
+  tick();
+  servers_.intervene(node_, {"CLUSTER", "FORGET", std::string(40, 'f')});
 }
 
 // Valkey sends MEET to a peer from which it has had no inbound link for the handshake timeout.
@@ -272,7 +268,7 @@ void TimerDriver::repeat_meet(const Activation& activation) {
   const protocol::NodeId peer = node::step_node(activation.step);
   bus_.send_keepalives(node_, activation.before);
   set_clock(plan_[activation].event_time - kLongAgo);
-  bus_.close_inbound(node_, peer);  // The server dates the loss of the link long ago.
+  servers_.close(bus_.at(node_, model_.actor_of(peer)).inbound[peer]);  // lost long ago
   set_clock(plan_[activation].event_time);
   bus_.send_keepalive_on_outbound(node_, peer);  // avoids PFAIL without a new inbound link
   tick_with_short_timeout(activation.before, /*silent_peer=*/peer);
@@ -284,8 +280,8 @@ void TimerDriver::repeat_meet(const Activation& activation) {
 void TimerDriver::expire_key(const Activation& activation) {
   if (node::step_b(activation.step) == node::kKeyExpires) return tick();
   servers_.execute(node_, {"DEBUG", "SET-ACTIVE-EXPIRE", "1"});
-  const auto find_difference = [&] { return comparator_.compare_keys(node_, activation.after); };
-  servers_.tick_until(node_, [&] { return !find_difference(); });
+  const auto keys_agree = [&] { return !comparator_.compare_keys(node_, activation.after); };
+  servers_.tick_until(node_, keys_agree);
   servers_.execute(node_, {"DEBUG", "SET-ACTIVE-EXPIRE", "0"});
 }
 

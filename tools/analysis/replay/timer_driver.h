@@ -18,7 +18,7 @@ class TimerDriver {
  public:
   // A server needs a new driver each time that it starts.
   TimerDriver(ActorId node, const ModelRun& model, const ClockPlan& plan, ServerGroup& servers,
-              BusProxy& bus, DataProxy& data, Comparator& comparator)
+              BusLinks& bus, DataProxy& data, Comparator& comparator)
       : node_(node),
         model_(model),
         plan_(plan),
@@ -28,11 +28,11 @@ class TimerDriver {
         comparator_(comparator) {}
 
   // Lets a server that has just started open its links and pass its start-up delay.
-  void warm_up(const node::NodeState& state, WallTime ready_at);
+  void pass_startup_delay(const node::NodeState& state, WallTime ready_at);
   // Sets the clock and the options for the input. REQUIRES: MIGRATE does not block the server now.
   void prepare(const Activation& activation);
-  // Replaces prepare() once the input has ended a MIGRATE, for the commands that waited for that.
-  void prepare_waiting_commands(const Activation& activation);
+  // Does the same for the commands that run next, if the input has just ended a MIGRATE.
+  void prepare_after_migrate(const Activation& activation);
   void fire(const Activation& activation);  // ERRORS: throws UnsupportedEvent.
   // Restores the options, and runs the server's deferred work. REQUIRES: as for prepare().
   void finish(const Activation& activation);
@@ -47,6 +47,7 @@ class TimerDriver {
                                node::NodeId silent_peer = protocol::kNoNode);
   void close_link_to_suspected_master(const Activation& activation);
   void prepare_cooldown(const Activation& activation);  // the wait to clear FAIL or to vote again
+  WallTime find_arrival_time(const Activation& activation) const;
   void run_deferred_ticks(const Activation& activation);
   void configure_full_coverage(const node::NodeState& state);  // cluster-require-full-coverage
   void allow_replica_migration(bool is_allowed);
@@ -56,7 +57,7 @@ class TimerDriver {
   void expire_failure_report(const Activation& activation);
   void expire_key(const Activation& activation);
   void migrate_replica(const Activation& activation);
-  void fire_membership_timer(const Activation& activation);
+  void expire_blacklist_entry();
   void repeat_meet(const Activation& activation);
   void fail_migrate(const Activation& activation);
 
@@ -64,14 +65,14 @@ class TimerDriver {
   const ModelRun& model_;
   const ClockPlan& plan_;
   ServerGroup& servers_;
-  BusProxy& bus_;
+  BusLinks& bus_;
   DataProxy& data_;
   Comparator& comparator_;
   ElectionDriver election_{node_, servers_, bus_, comparator_};
   ManualFailoverDriver manual_failover_{node_, servers_};
   std::optional<bool> requires_coverage_;  // the last value that configure_full_coverage() has set
-  WallTime last_failure_{};     // the latest time at which the server has set a FAIL flag
-  WallTime last_keepalives_{};  // when prepare() last sent the server a packet from every peer
+  WallTime last_fail_flag_time_{};  // the latest time at which the server has set a FAIL flag
+  WallTime last_keepalives_{};      // when prepare() last sent the server a packet from every peer
 };
 
 }  // namespace slotlab::replay

@@ -1,6 +1,8 @@
-// Implements describe_changes() of change_finder.h, which prepares the changes for the report.
-// An Occurrence is a mismatch with its run. A symptom is a mismatch without nodes and numbers.
-// The kinds of field are ordered from cause to effect: a reply comes before nodes.conf.
+// Chooses, shrinks and describes the example with which the report shows each change. A ChangeGroup
+// has the reported Change, and all the mismatches (values that differ between the sides) that it
+// causes. A primary mismatch is caused directly, and an effect follows from an earlier mismatch.
+// An Occurrence is a mismatch with its run. If a known rule of some releases explains the change,
+// `change.rule` is set. Measuring the rules of a binary can also find a change that has no example.
 #include <algorithm>
 #include <ranges>
 
@@ -17,10 +19,11 @@ void select_direct_example(ChangeGroup& group, const SideRunner& runner, Cluster
   Change& change = group.change;
   if (change.example.mismatch.event > 0) return;
   for (const Occurrence& each : group.primaries()) {
+    // FieldKind is ordered from cause to effect: a reply comes before nodes.conf.
     const bool is_more_direct = each.mismatch.field.kind < change.example.mismatch.field.kind;
     if (!is_more_direct || !runner.is_repeatable(*each.run, each.mismatch, cache)) continue;
     change.example = each;
-    if (!change.rule) change.kind = each.mismatch.name();
+    if (!change.rule) change.kind = each.mismatch.name();  // such as "cluster-setslot/epoch"
   }
 }
 
@@ -28,12 +31,12 @@ void select_direct_example(ChangeGroup& group, const SideRunner& runner, Cluster
 // binaries, where its mismatches may include those of another patch.
 std::string make_change_name(const ChangeGroup& group, const Comparison& sides) {
   const Change& change = group.change;
-  const bool needs_checksum = !change.rule || (sides.has_two_binaries() && change.runs > 0);
+  const bool needs_checksum = !change.rule || (sides.has_two_binaries() && change.has_example());
   return needs_checksum ? change.kind + "@" + group.checksum.format() : change.kind;
 }
 
-// If the user has accepted "KIND@CHECKSUM" and the change has grown since, shows what is new. A
-// checksum includes a Bloom filter of its mismatches for this purpose.
+// The user has accepted a change as "KIND@CHECKSUM", and a later patch adds mismatches to it. The
+// example should then be one of those. A checksum contains a Bloom filter, which can tell them.
 void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& current_checksums,
                                const SideRunner& runner, ClusterCache& cache) {
   Change& change = group.change;
@@ -42,7 +45,7 @@ void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& 
     const std::string checksum = accepted.substr(change.kind.size() + 1);
     if (current_checksums.contains(checksum)) continue;  // It accepts another change of this kind.
     change.has_other_checksum = true;
-    for (const Occurrence& addition : group.checksum.list_additions(checksum)) {
+    for (const Occurrence& addition : group.checksum.list_mismatches_missing_from(checksum)) {
       if (!runner.is_repeatable(*addition.run, addition.mismatch, cache)) continue;
       change.example = addition;
       change.rule.reset();  // It explains only what was accepted.
@@ -55,12 +58,14 @@ void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& 
 auto make_report_order(const ChangeGroup& group) {
   const Change& change = group.change;
   const Mismatch& mismatch = change.example.mismatch;
-  const bool lacks_example = change.runs == 0, lacks_events = mismatch.event == 0;
-  return std::tuple(change.is_accepted, !mismatch.is_crash(), lacks_example,
-                    change.has_other_checksum, !change.rule, lacks_events, mismatch.field.kind);
+  const bool is_in_initial_state = mismatch.event == 0;
+  return std::tuple(change.is_accepted, !mismatch.is_crash(), !change.has_example(),
+                    change.has_other_checksum, !change.rule, is_in_initial_state,
+                    mismatch.field.kind);
 }
 
-// Returns a shorter run with the same symptom. `budget` limits the runs that binaries execute.
+// Returns a shorter run with the same symptom, that is, the same mismatch apart from its nodes and
+// numbers. `budget` limits the runs that binaries execute.
 Occurrence shrink_example(const Occurrence& example, std::size_t budget, const SideRunner& runner,
                           ClusterCache& cache) {
   runner.show_progress("shrinking " + example.run->name);
@@ -100,11 +105,12 @@ ExampleDetails collect_details(const Occurrence& example, const SideRunner& runn
   const auto* replayed = dynamic_cast<const ReplayedRun*>(run.get());
   if (replayed == nullptr) return details;
   details.trace = replayed->format_trace();
-  for (const std::size_t idle : replayed->list_idle_events()) {  // commands that change no node
-    if (idle != mismatch.event) details.events.erase(idle);
+  for (const std::size_t event : replayed->list_commands_without_effect()) {
+    if (event != mismatch.event) details.events.erase(event);
   }
-  for (const replay::Intervention& each : new_record.interventions) {  // added by the replay
-    // A CONFIG SET only fires a timer that an event already names, so it matters only at the end.
+  // A replay steers the servers with commands of its own. Its many CONFIG SETs only shorten or
+  // suspend timers, so they are shown only at the event and node of the mismatch.
+  for (const replay::Intervention& each : new_record.interventions) {
     const bool is_at_mismatch = each.event == mismatch.event && each.node == mismatch.node;
     if (each.is_setting && !is_at_mismatch) continue;
     if (each.event <= mismatch.event) details.interventions.push_back(each);
@@ -116,7 +122,7 @@ ExampleDetails collect_details(const Occurrence& example, const SideRunner& runn
 void list_other_symptoms(ChangeGroup& group) {
   Change& change = group.change;
   std::set<std::string> listed = {change.example.mismatch.symptom()};
-  // The last ones come from timed runs, and are the most likely to have a cause of their own.
+  // The report lists the most recently found variant first.
   for (const Occurrence& each : group.primaries() | std::views::reverse) {
     if (listed.insert(each.mismatch.symptom()).second) change.variants.push_back(each);
   }
@@ -141,7 +147,7 @@ void debug_example(const Occurrence& example, const SideRunner& runner, ClusterC
 
 }  // namespace
 
-void describe_changes(std::deque<ChangeGroup>& groups, const SideRunner& runner) {
+void prepare_for_report(std::deque<ChangeGroup>& groups, const SideRunner& runner) {
   // How many shorter runs shrinking may execute for the first, second and third change.
   constexpr std::size_t kShrinkBudgets[] = {200, 40, 40};
   const CompareOptions& options = runner.options();
@@ -158,7 +164,7 @@ void describe_changes(std::deque<ChangeGroup>& groups, const SideRunner& runner)
     std::ranges::stable_sort(groups, {}, make_report_order);
     for (std::size_t i = 0; i < groups.size(); ++i) {
       Change& change = groups[i].change;
-      if (change.runs == 0) continue;
+      if (!change.has_example()) continue;
       // A recording has no results for a shorter run.
       const bool can_shrink =
           i < std::size(kShrinkBudgets) && !runner.comparison().has_recordings();

@@ -1,5 +1,4 @@
-// Event 0 is the initial state. A mismatch "is derived" if its value only presents the state of a
-// node, as nodes.conf or CLUSTER SHARDS does, so that it has no effect on running nodes.
+// Events are numbered from 1. A mismatch at event 0 is one of the initial state.
 #include "tools/analysis/compare/change_finder.h"
 
 #include <fmt/format.h>
@@ -10,7 +9,6 @@
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 #include "sim/os/pinned_workers.h"
-#include "tools/analysis/compare/suite.h"
 
 namespace slotlab::compare {
 namespace {
@@ -31,7 +29,7 @@ class EffectTracker {
     if (differing.contains(mismatch.field))
       return Cause{differing.at(mismatch.field), Origin::later_effect};
     if (primary_by_event_.contains(mismatch.event))
-      return Cause{primary_by_event_.at(mismatch.event), Origin::same_event};
+      return Cause{primary_by_event_.at(mismatch.event), Origin::immediate_effect};
     // Once the states of the nodes differ, anything can follow.
     if (last_state_change_ != nullptr) return Cause{last_state_change_, Origin::later_effect};
     // A restart turns a difference in nodes.conf into one of the field that was saved there.
@@ -41,11 +39,12 @@ class EffectTracker {
     return std::nullopt;
   }
 
-  void add(const Mismatch& mismatch, const Cause& cause) {
+  void add_to_group(const TestRunPtr& run, const Mismatch& mismatch, const Cause& cause) {
+    cause.group->add({run, mismatch}, cause.origin);
     const bool is_new =
         differing_fields_[mismatch.node].emplace(mismatch.field, cause.group).second;
     // A difference in the initial state is in every run, and must not explain all others.
-    if (is_new && !mismatch.is_derived() && mismatch.event > 0) last_state_change_ = cause.group;
+    if (is_new && mismatch.affects_state() && mismatch.event > 0) last_state_change_ = cause.group;
     if (cause.origin == Origin::primary) primary_by_event_[mismatch.event] = cause.group;
   }
 
@@ -55,14 +54,44 @@ class EffectTracker {
   ChangeGroup* last_state_change_ = nullptr;
 };
 
+std::string describe_random_end(const Mismatch& end) {
+  return fmt::format("event {}, only with some seeds: {} {}; old: {}; new: {}", end.event, end.node,
+                     end.field.name, end.old_value, end.new_value);
+}
+
+// Executes the run on the model with and without each rule, and returns the first rule that makes a
+// difference at `event`. Failing that, returns one whose earlier difference may show only then.
+std::optional<protocol::Rule> find_rule_by_toggling(const TestRun& run,
+                                                    const std::set<protocol::Rule>& rules,
+                                                    std::size_t event, std::uint64_t seed) {
+  const RunOptions execution{.seed = seed, .last_event = event};
+  const protocol::Dialect dialect = *protocol::find_dialect(run.dialect);
+  const Record original = run.execute_model(dialect.name, execution);
+  std::optional<protocol::Rule> earlier;
+  for (const protocol::Rule rule : rules) {
+    const Record other = run.execute_model(dialect.with(rule, !dialect.has(rule)).name, execution);
+    for (const Mismatch& each : compare_records(original, other).mismatches) {
+      if (each.event == event) return rule;
+      // A binary can show the rule later than the model: it continues where the model cannot take
+      // an event, and in a timed run, its timers have other lengths.
+      const bool may_show_later = each.event > 0 && (each.ends_run() || run.is_timed());
+      if (!earlier && may_show_later) earlier = rule;
+    }
+  }
+  return earlier;
+}
+
 }  // namespace
 
-void ChangeFinder::find_changed_rules() {
+std::set<protocol::Rule> ChangeFinder::list_changed_rules() const {
+  if (result_.has_recordings()) return {};
+  std::set<protocol::Rule> changed;
   const protocol::Dialect before = *protocol::find_dialect(result_.old_side.dialect);
   const protocol::Dialect after = *protocol::find_dialect(result_.new_side.dialect);
   for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
-    if (before.rules[i] != after.rules[i]) changed_rules_.insert(static_cast<protocol::Rule>(i));
+    if (before.rules[i] != after.rules[i]) changed.insert(static_cast<protocol::Rule>(i));
   }
+  return changed;
 }
 
 ChangeGroup* ChangeFinder::find_group(protocol::Rule rule) {
@@ -72,7 +101,7 @@ ChangeGroup* ChangeFinder::find_group(protocol::Rule rule) {
   return nullptr;
 }
 
-ChangeGroup& ChangeFinder::report_rule(protocol::Rule rule) {
+ChangeGroup& ChangeFinder::add_group(protocol::Rule rule) {
   ChangeGroup& group = groups_.emplace_back(std::string(rule_name(rule)));
   group.change.rule = rule;
   group.change.new_has_rule = !protocol::find_dialect(result_.old_side.dialect)->has(rule);
@@ -98,14 +127,13 @@ void ChangeFinder::attribute_runs(std::span<const TestRunPtr> runs,
 
 void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& result,
                                  ClusterCache& cache) {
-  const std::string category = run->name.substr(0, run->name.find('/'));  // "walk" for "walk/17"
-  ++result_.runs[category];
+  ++result_.runs[run->group()];
   result_.events += result.events;
   result_.replies_and_views += result.replies_and_views;
   if (!result.why_incomplete.empty()) result_.incomplete_runs[run->name] = result.why_incomplete;
   if (!result.shared_crash.empty()) result_.shared_crashes[run->name] = result.shared_crash;
 
-  Repetitions repetitions;  // of this run with other seeds
+  Repetitions repetitions;  // The results of this run with other seeds, executed on demand.
   EffectTracker effects;
   bool is_unstable = false;
   for (std::size_t i = 0; i < result.mismatches.size(); ++i) {
@@ -115,91 +143,70 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
       result_.incomplete_runs[run->name] = reason;
       break;
     }
-    std::optional<EffectTracker::Cause> cause = effects.find_cause(mismatch);
-    if (!cause) {
-      const auto later = std::span(result.mismatches).subspan(i + 1);
-      if (ChangeGroup* group = attribute_primary(*run, mismatch, later, repetitions, cache))
-        cause = {group, ChangeGroup::Origin::primary};
+    const auto later = std::span(result.mismatches).subspan(i + 1);
+    if (const std::optional<EffectTracker::Cause> cause = effects.find_cause(mismatch)) {
+      effects.add_to_group(run, mismatch, *cause);
+    } else if (ChangeGroup* group = find_or_add_group(*run, mismatch, later, repetitions, cache)) {
+      effects.add_to_group(run, mismatch, {group, ChangeGroup::Origin::primary});
+    } else {  // The mismatch depends on the seed, so it is not a change.
+      is_unstable = true;
+      if (mismatch.ends_run()) result_.incomplete_runs[run->name] = describe_random_end(mismatch);
     }
-    if (cause) {
-      effects.add(mismatch, *cause);
-      cause->group->add({run, mismatch}, cause->origin);
-      continue;
-    }
-    is_unstable = true;  // The mismatch depends on the seed, so it is not a change.
-    if (!mismatch.ends_run()) continue;
-    result_.incomplete_runs[run->name] =
-        fmt::format("event {}, only with some seeds: {} {}; old: {}; new: {}", mismatch.event,
-                    mismatch.node, mismatch.field.name, mismatch.old_value, mismatch.new_value);
   }
   if (is_unstable) ++result_.unstable_runs;
 }
 
-// Returns the known or new change that `primary` shows, or null if it depends on the seed. Trying
-// other seeds is costly, so it is skipped for a mismatch that another run has already confirmed.
-ChangeGroup* ChangeFinder::attribute_primary(const TestRun& run, const Mismatch& primary,
+// Returns the group for a primary mismatch, or null if the mismatch vanishes with another seed.
+// Repeating a run with other seeds is costly, so that is skipped if an earlier run has shown the
+// same change. But if this run has been repeated already, those results are always consulted.
+ChangeGroup* ChangeFinder::find_or_add_group(const TestRun& run, const Mismatch& primary,
                                              std::span<const Mismatch> later,
                                              Repetitions& repetitions, ClusterCache& cache) {
-  const auto depends_on_seed = [&] {
-    return !runner_.is_repeatable(run, primary, cache, &repetitions);
-  };
-  const bool is_test_cheap = !repetitions.empty();  // They were executed for an earlier mismatch.
-  if (is_test_cheap && depends_on_seed()) return nullptr;
+  const auto recurs = [&] { return runner_.is_repeatable(run, primary, cache, &repetitions); };
+  if (!repetitions.empty() && !recurs()) return nullptr;
+  const std::optional<protocol::Rule> rule = find_rule(run, primary);
+  ChangeGroup* known = rule ? find_group(*rule) : find_resembling_group(run, primary, later);
+  const bool is_shown_by_earlier_run = known != nullptr && known->change.has_example();
+  if (!is_shown_by_earlier_run && !recurs()) return nullptr;
 
-  if (const std::optional<protocol::Rule> rule = find_rule(run, primary)) {
-    ChangeGroup* known = find_group(*rule);
-    const bool is_confirmed = known != nullptr && known->change.runs > 0;
-    if (!is_confirmed && depends_on_seed()) return nullptr;
-    return known != nullptr ? known : &report_rule(*rule);
-  }
-
-  for (ChangeGroup& known : groups_) {
-    if (known.has_similar_mismatch(primary) || known.shares_symptom(run, primary, later))
-      return &known;
-  }
-  if (depends_on_seed()) return nullptr;
-  for (ChangeGroup& known : groups_) {
-    if (known.may_have_caused_unobserved(run, primary)) return &known;
+  if (known != nullptr) return known;
+  if (rule) return &add_group(*rule);
+  // The mismatch looks new, but it may be a late effect of a change that this run has overlooked.
+  for (ChangeGroup& group : groups_) {
+    if (group.may_be_triggered_before(run, primary)) return &group;
   }
   return &groups_.emplace_back(primary.name());
 }
 
-// A binary, the model and a recording do not support the same events. If the sides are of different
-// kinds, an event that one side cannot execute is therefore not a change.
-bool ChangeFinder::is_unsupported_event(const Mismatch& mismatch) const {
-  const bool kinds_differ = result_.has_recordings() || result_.count_binaries() == 1;
-  return kinds_differ && mismatch.field.kind == FieldKind::impossible_event;
+ChangeGroup* ChangeFinder::find_resembling_group(const TestRun& run, const Mismatch& primary,
+                                                 std::span<const Mismatch> later) {
+  for (ChangeGroup& group : groups_) {
+    if (group.resembles(run, primary, later)) return &group;
+  }
+  return nullptr;
 }
 
-// Returns the changed rule that explains the mismatch: toggling it in the model causes a difference
-// at the same event. Failing that, returns a rule that causes one at an earlier event.
+// A binary, the model and a recording do not support the same events. An event that only one side
+// can execute is therefore a change only between two binaries or two dialects of the model.
+bool ChangeFinder::is_unsupported_event(const Mismatch& mismatch) const {
+  const bool has_two_models = result_.old_side.is_model() && result_.new_side.is_model();
+  if (result_.has_two_binaries() || has_two_models) return false;
+  return mismatch.field.kind == FieldKind::impossible_event;
+}
+
+// Returns the rule that explains the mismatch, among those that only one side has.
 std::optional<protocol::Rule> ChangeFinder::find_rule(const TestRun& run,
                                                       const Mismatch& mismatch) const {
-  if (changed_rules_.empty() || mismatch.is_crash()) return std::nullopt;
+  const std::set<protocol::Rule> changed = list_changed_rules();
+  if (changed.empty() || mismatch.is_crash()) return std::nullopt;
   // A probe is a run that is designed to depend on one rule, so that rule explains its mismatch.
-  // It is not designed for the initial state, or for the derived values that two binaries add.
+  // But the initial state can differ for other reasons, and so can mere output such as CLUSTER
+  // SHARDS, which is compared in full if both sides are binaries.
   const bool is_incidental =
-      mismatch.event == 0 || (result_.has_two_binaries() && mismatch.is_derived());
-  for (const protocol::Rule rule : changed_rules_) {
-    const bool is_probe =
-        run.name == make_probe_name(rule) || run.name == make_new_probe_name(rule);
-    if (is_probe && !is_incidental) return rule;
-  }
-  const RunOptions execution{.seed = runner_.options().seed, .last_event = mismatch.event};
-  const protocol::Dialect dialect = *protocol::find_dialect(run.dialect);
-  const Record original = run.execute_model(dialect.name, execution);
-  std::optional<protocol::Rule> earlier;
-  for (const protocol::Rule rule : changed_rules_) {
-    const Record other = run.execute_model(dialect.with(rule, !dialect.has(rule)).name, execution);
-    for (const Mismatch& each : compare_records(original, other).mismatches) {
-      if (each.event == mismatch.event) return rule;
-      // A binary can show the rule later than the model: it continues where the model cannot take
-      // an event, and in a timed run, its timers have other lengths.
-      const bool may_show_later = each.event > 0 && (each.ends_run() || run.is_timed());
-      if (!earlier && may_show_later) earlier = rule;
-    }
-  }
-  return earlier;
+      mismatch.event == 0 || (result_.has_two_binaries() && !mismatch.affects_state());
+  if (run.probed_rule && changed.contains(*run.probed_rule) && !is_incidental)
+    return run.probed_rule;
+  return find_rule_by_toggling(run, changed, mismatch.event, runner_.options().seed);
 }
 
 }  // namespace slotlab::compare

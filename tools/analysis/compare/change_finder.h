@@ -21,12 +21,10 @@ class ChangeFinder {
  public:
   ChangeFinder(Comparison& result, const SideRunner& runner) : result_(result), runner_(runner) {}
 
-  // Finds the rules that only one side has. Until then, no rule is used to explain a change.
-  void find_changed_rules();
-  bool differs_in(protocol::Rule rule) const { return changed_rules_.contains(rule); }
-  // Adds an empty group for a change of `rule`.
-  ChangeGroup& report_rule(protocol::Rule rule);
-  bool is_reported(protocol::Rule rule) { return find_group(rule) != nullptr; }
+  // Returns the rules that only one side has. A recorded side has no known rules, and gives none.
+  std::set<protocol::Rule> list_changed_rules() const;
+  ChangeGroup& add_group(protocol::Rule rule);  // It has no mismatches yet.
+  ChangeGroup* find_group(protocol::Rule rule);
 
   // Assigns each mismatch to a group, and adds the runs to the counts of the Comparison.
   // REQUIRES: `results` has one element per run. ERRORS: see SideRunner.
@@ -42,20 +40,20 @@ class ChangeFinder {
 
  private:
   void attribute_run(const TestRunPtr& run, const RunComparison& result, ClusterCache& cache);
-  ChangeGroup* attribute_primary(const TestRun& run, const Mismatch& primary,
+  ChangeGroup* find_or_add_group(const TestRun& run, const Mismatch& primary,
                                  std::span<const Mismatch> later, Repetitions& repetitions,
                                  ClusterCache& cache);
-  ChangeGroup* find_group(protocol::Rule rule);
+  ChangeGroup* find_resembling_group(const TestRun& run, const Mismatch& primary,
+                                     std::span<const Mismatch> later);
   bool is_unsupported_event(const Mismatch& mismatch) const;
   std::optional<protocol::Rule> find_rule(const TestRun& run, const Mismatch& mismatch) const;
 
   Comparison& result_;
   const SideRunner& runner_;
-  std::set<protocol::Rule> changed_rules_;
   std::deque<ChangeGroup> groups_;
 };
 
 // After all runs: sorts the groups, and gives each change its name and a short example run.
-void describe_changes(std::deque<ChangeGroup>& groups, const SideRunner& runner);
+void prepare_for_report(std::deque<ChangeGroup>& groups, const SideRunner& runner);
 
 }  // namespace slotlab::compare

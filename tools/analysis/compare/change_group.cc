@@ -1,5 +1,5 @@
-// The subject of a mismatch is what differs, such as "open-slot". Its name adds the kind of event:
-// "cluster-setslot/open-slot".
+// There are two kinds of run. A replayed run inspects the nodes after every message and timer. A
+// timed run lets the servers run freely, and inspects them only now and then.
 #include "tools/analysis/compare/change_group.h"
 
 #include <fmt/format.h>
@@ -20,6 +20,7 @@ std::uint32_t compute_crc(const std::string& text) {
   return crc.checksum();
 }
 
+// The name of a mismatch is its kind of event and its subject, such as "cluster-setslot/epoch".
 std::string join_name_and_symptom(const Occurrence& occurrence) {
   return occurrence.mismatch.name() + occurrence.mismatch.symptom();
 }
@@ -37,6 +38,11 @@ void ChangeChecksum::add_to_hash(const Occurrence& occurrence) {
 
 void ChangeChecksum::add_to_filter(const Occurrence& occurrence) {
   filter_.try_emplace(compute_crc(join_name_and_symptom(occurrence)) % kFilterBits, occurrence);
+  events_in_filter_.emplace(occurrence.run->name, occurrence.mismatch.event);
+}
+
+bool ChangeChecksum::has_event_in_filter(const Occurrence& occurrence) const {
+  return events_in_filter_.contains({occurrence.run->name, occurrence.mismatch.event});
 }
 
 std::string ChangeChecksum::format() const {
@@ -45,82 +51,85 @@ std::string ChangeChecksum::format() const {
   return fmt::format("{:08x}{:016x}", hash_, filter);
 }
 
-std::vector<Occurrence> ChangeChecksum::list_additions(std::string_view checksum) const {
+std::vector<Occurrence> ChangeChecksum::list_mismatches_missing_from(
+    std::string_view checksum) const {
   checksum.remove_prefix(std::min(kHashDigits, checksum.size()));
-  std::uint64_t filter = UINT64_MAX;  // a malformed checksum gives no additions
+  std::uint64_t filter = UINT64_MAX;  // Nothing is missing from a malformed checksum.
   std::from_chars(checksum.data(), checksum.data() + checksum.size(), filter, 16);
-  std::vector<Occurrence> additions;  // sorted so that the most direct example comes first
+  std::vector<Occurrence> missing;
   for (const auto& [bit, occurrence] : filter_) {
-    if ((filter >> bit & 1) == 0) additions.push_back(occurrence);
+    if ((filter >> bit & 1) == 0) missing.push_back(occurrence);
   }
-  std::ranges::stable_sort(additions, {}, [](const Occurrence& each) {
+  // The best example comes first. FieldKind lists causes (a role) before effects (nodes.conf).
+  std::ranges::stable_sort(missing, {}, [](const Occurrence& each) {
     return std::tuple(each.run->is_timed(), each.mismatch.event, each.mismatch.field.kind);
   });
-  return additions;
+  return missing;
 }
 
 void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
   const auto& [run, mismatch] = occurrence;
-  if (runs_.empty()) change.example = occurrence;
-  runs_.insert(run->name);
-  change.runs = runs_.size();
+  if (run_names_.empty()) change.example = occurrence;
+  run_names_.insert(run->name);
+  change.runs = run_names_.size();
   checksum.add_to_hash(occurrence);
   const bool is_new_symptom = all_symptoms_.insert(mismatch.symptom()).second;
   if (origin != Origin::later_effect) immediate_symptoms_.insert(mismatch.symptom());
 
   if (origin == Origin::primary) {
-    if (std::ranges::count(primaries_, join_name_and_symptom(occurrence), join_name_and_symptom) ==
-        0)
-      primaries_.push_back(occurrence);
-    events_in_filter_.emplace(run->name, mismatch.event);
+    const std::string key = join_name_and_symptom(occurrence);
+    const auto is_repeat = [&](const auto& known) { return join_name_and_symptom(known) == key; };
+    if (std::ranges::none_of(primaries_, is_repeat)) primaries_.push_back(occurrence);
     checksum.add_to_filter(occurrence);
   } else if (is_new_symptom) {
     change.effects.push_back(occurrence);
-    // A full filter would be useless, so an effect is added only if its event has no entry yet.
-    if (events_in_filter_.emplace(run->name, mismatch.event).second)
-      checksum.add_to_filter(occurrence);
+    // One event can have many effects, which would fill the filter and make it useless.
+    if (!checksum.has_event_in_filter(occurrence)) checksum.add_to_filter(occurrence);
   }
 }
 
-bool ChangeGroup::has_similar_mismatch(const Mismatch& primary) const {
-  // The same name points to the same code in the server, with two exceptions: any timer can fire in
-  // the idle time that ends a replay, and all redirections have one name.
-  const bool has_specific_name = primary.event_kind != "idle" && !primary.is_routing();
+bool ChangeGroup::points_to_same_code(const Mismatch& primary) const {
+  // Two mismatches named "cluster-setslot/epoch" come from the same code of the server. Some names
+  // are too vague for that: any timer can fire in an idle cluster, and all redirections are alike.
+  const bool has_vague_name = primary.event_kind == "idle" || primary.is_routing();
   const bool has_known_symptom = all_symptoms_.contains(primary.symptom());
   for (const Occurrence& known : primaries_) {
-    if (has_specific_name && known.mismatch.name() == primary.name()) return true;
-    // Another kind of event can reach that code too, and then changes the subject in a known way.
+    if (!has_vague_name && known.mismatch.name() == primary.name()) return true;
+    // "heartbeat/epoch" can come from that code too, if the epoch differs in the same way.
     if (has_known_symptom && known.mismatch.subject() == primary.subject()) return true;
   }
   return false;
 }
 
-// A replayed run inspects the nodes after every event, so only the event of `primary` counts. A
-// timed run inspects them only now and then, so it may show nothing but later effects.
-bool ChangeGroup::shares_symptom(const TestRun& run, const Mismatch& primary,
-                                 std::span<const Mismatch> later) const {
+bool ChangeGroup::resembles(const TestRun& run, const Mismatch& primary,
+                            std::span<const Mismatch> later) const {
+  // A replayed run shows a change at once. A timed run may show nothing but its later effects.
   const std::set<std::string>& symptoms = run.is_timed() ? all_symptoms_ : immediate_symptoms_;
+  if (points_to_same_code(primary) || symptoms.contains(primary.symptom())) return true;
   for (const Mismatch& each : later) {
-    if (each.event != primary.event && !run.is_timed()) break;
-    // Unrelated changes of the state look alike in a value derived from it, such as CLUSTER SHARDS.
-    if (each.is_derived() && !primary.is_derived()) continue;
+    if (!run.is_timed() && each.event != primary.event) break;
+    // If the state of a node differs, then so does a presentation of it such as CLUSTER SHARDS,
+    // whichever change is the cause. That is no sign of this one.
+    if (primary.affects_state() && !each.affects_state()) continue;
     if (symptoms.contains(each.symptom())) return true;
   }
-  return symptoms.contains(primary.symptom());
+  return false;
 }
 
-// Whether a timed run has had an event that triggers this change, before it inspected the nodes.
-bool ChangeGroup::may_have_caused_unobserved(const TestRun& run, const Mismatch& primary) const {
+// A replayed run has shown that SETSLOT leaves another epoch. A timed run sends SETSLOT, waits, and
+// only then finds another slot owner. The symptoms differ, but the change is probably the same.
+bool ChangeGroup::may_be_triggered_before(const TestRun& run, const Mismatch& primary) const {
   if (!run.is_timed() || primary.ends_run()) return false;
-  return std::ranges::any_of(primaries_, [&](const Occurrence& known) {
-    const Mismatch& trigger = known.mismatch;
-    // Only a replayed run shows the exact event at which the change alters what a node does.
-    if (known.run->is_timed() || trigger.is_derived() || trigger.ends_run()) return false;
-    // While time passes, any packet can be sent.
-    if (trigger.field.kind == FieldKind::packet && primary.event_kind == kTimePasses) return true;
-    if (trigger.event_kind == kDataCommand) return false;  // It is too common to count.
-    return run.has_event(trigger.event_kind, primary.event);
-  });
+  for (const auto& [known_run, known] : primaries_) {
+    if (known_run->is_timed()) continue;  // It does not tell which event is the trigger.
+    const bool can_have_later_effects = known.affects_state() && !known.ends_run();
+    if (!can_have_later_effects) continue;
+    // While time passes, any packet can be sent, including the one that is known to differ.
+    if (known.field.kind == FieldKind::packet && primary.event_kind == kTimePasses) return true;
+    if (known.event_kind == kDataCommand) continue;  // GET and SET are too common to count.
+    if (run.has_event_up_to(known.event_kind, primary.event)) return true;
+  }
+  return false;
 }
 
 }  // namespace slotlab::compare

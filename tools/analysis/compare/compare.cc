@@ -4,7 +4,7 @@
 //   2. the directed runs, the timed runs and the random walks (see suite.h)
 //
 // If a side is recorded, its transcripts are the only runs. SideRunner executes the runs, and
-// ChangeFinder turns their mismatches into changes.
+// ChangeFinder sorts their mismatches into groups, one for each change.
 #include "tools/analysis/compare/compare.h"
 
 #include <algorithm>
@@ -24,24 +24,22 @@ namespace {
 
 constexpr std::size_t kEarlyStopBatch = 16, kMaxBatch = 256;  // in runs
 
-// Tells whether it is known if the side has `rule`. For a binary, the probe "measures" that.
+// A rule of a binary is measured by comparing the binary with the model, with and without the rule.
+// The evidence is `measured` if that has settled the question, and `undecided` if neither fits.
 replay::RuleEvidence find_evidence(const Side& side, protocol::Rule rule) {
   if (!side.binary) return replay::RuleEvidence::measured;  // the rules of the model are known
   if (!side.measured) return replay::RuleEvidence::no_probe;
   return side.measured->rules[static_cast<std::size_t>(rule)].evidence;
 }
 
-// Returns the rules whose probe has a mismatch, or was not compared to its end.
+// Returns the rules in which the sides may differ: all but those whose probe they have agreed on.
 std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
                                             std::span<const RunComparison> results) {
-  std::set<std::string> equal_runs;
+  std::set<protocol::Rule> rules;
+  for (const replay::Probe& probe : replay::list_probes()) rules.insert(probe.rule);
   for (std::size_t i = 0; i < probes.size(); ++i) {
     const bool is_complete = results[i].why_incomplete.empty() && results[i].shared_crash.empty();
-    if (is_complete && results[i].mismatches.empty()) equal_runs.insert(probes[i]->name);
-  }
-  std::set<protocol::Rule> rules;
-  for (const replay::Probe& probe : replay::list_probes()) {
-    if (!equal_runs.contains(make_probe_name(probe.rule))) rules.insert(probe.rule);
+    if (is_complete && results[i].mismatches.empty()) rules.erase(*probes[i]->probed_rule);
   }
   return rules;
 }
@@ -57,14 +55,13 @@ Status decide_status(const Comparison& result, const CompareOptions& options) {
 
 // Lists the runs of the group that `suite.only` starts with, or else one run of each group.
 std::string suggest_runs(SuiteOptions suite) {
-  const auto find_group = [](const std::string& name) { return name.substr(0, name.find('/')); };
   const std::string only = std::exchange(suite.only, "");
   std::map<std::string, std::vector<std::string>> groups = {{"walk", {"walk/SEED"}}};
   for (const auto& runs :
        {make_probe_runs(suite), make_directed_runs(suite), make_timed_runs(suite)}) {
-    for (const TestRunPtr& run : runs) groups[find_group(run->name)].push_back(run->name);
+    for (const TestRunPtr& run : runs) groups[run->group()].push_back(run->name);
   }
-  if (const auto group = groups.find(find_group(only)); group != groups.end())
+  if (const auto group = groups.find(only.substr(0, only.find('/'))); group != groups.end())
     return "; expected " + format_alternatives(group->second);
   std::vector<std::string> examples;
   for (const auto& [group, names] : groups) examples.push_back(names.front());
@@ -77,7 +74,6 @@ class SideComparer {
  public:
   SideComparer(const CompareOptions& options, const AnalysisContext& context)
       : options_(options),
-        context_(context),
         result_{.old_side = options.old_side, .new_side = options.new_side},
         suite_{.dialect = {},
                .only = options.only,
@@ -89,12 +85,13 @@ class SideComparer {
 
   Comparison run() {
     try {
+      suite_.dialect = determine_dialects();
       if (result_.has_recordings()) {
-        compare_recordings();
+        compare_runs(make_recorded_runs(suite_, (old_.is_recorded() ? old_ : new_).recordings));
       } else {
         compare_suite();
       }
-      describe_changes(finder_.groups(), runner_);
+      prepare_for_report(finder_.groups(), runner_);
     } catch (const os::Interrupted&) {
       result_.is_interrupted = true;
     }
@@ -116,26 +113,30 @@ class SideComparer {
   }
 
  private:
-  bool is_binary_against_model() const { return result_.count_binaries() == 1; }
-
-  void compare_recordings() {
-    const Side& recorded = old_.is_recorded() ? old_ : new_;
-    Side& other = old_.is_recorded() ? new_ : old_;
-    if (other.binary) other.dialect = other.binary->dialect;
-    suite_.dialect = other.dialect;
-    compare_runs(make_recorded_runs(suite_, recorded.recordings));
+  // Fills in the dialects of the sides, and returns the one for which the runs are built.
+  std::string determine_dialects() {
+    if (result_.has_recordings()) {
+      Side& other = old_.is_recorded() ? new_ : old_;
+      if (other.binary) other.dialect = other.binary->dialect;
+      return other.dialect;
+    }
+    if (old_.is_model() && new_.is_model()) return old_.dialect;
+    if (result_.has_two_binaries()) {
+      measure_rules(old_);  // The new binary is measured later, where the probes show a difference.
+      return old_.dialect;
+    }
+    Side& server = old_.binary ? old_ : new_;
+    Side& model = old_.binary ? new_ : old_;
+    if (options_.only == "walk" && !model.dialect.empty()) {
+      server.dialect = server.binary->dialect;  // Its version suffices; measuring takes seconds.
+    } else {
+      measure_rules(server);
+    }
+    if (model.dialect.empty()) model.dialect = server.dialect;
+    return model.dialect;
   }
 
-  // The runs are generated from the model, in the dialect `suite_.dialect`.
   void compare_suite() {
-    if (is_binary_against_model()) {
-      Side& model = old_.binary ? new_ : old_;
-      set_dialects(/*server=*/old_.binary ? old_ : new_, model);
-      suite_.dialect = model.dialect;
-    } else {
-      if (result_.has_two_binaries()) measure_rules(old_);  // The new one follows after the probes.
-      suite_.dialect = old_.dialect;
-    }
     const std::vector<TestRunPtr> probes = make_probe_runs(suite_);
     const std::vector<TestRunPtr> directed = make_directed_runs(suite_);
     std::vector<TestRunPtr> replayed = probes;
@@ -155,7 +156,7 @@ class SideComparer {
 
   // Prefers the walks that exercise behaviour which the `replayed` runs do not.
   void compare_walks(const std::vector<TestRunPtr>& replayed) {
-    context_.on_progress("selecting walks");
+    runner_.show_progress("selecting walks");
     const std::vector<std::uint64_t> seeds = select_walks(suite_, replayed);
     // The constructor of a walk generates its events, so construct only one batch at a time.
     for (std::size_t first = 0; first < seeds.size() && !finder_.should_stop();
@@ -178,18 +179,8 @@ class SideComparer {
     }
   }
 
-  void set_dialects(Side& server, Side& model) {
-    // Measuring takes seconds. Walks against a given dialect do not need the measured rules.
-    if (model.dialect.empty() || options_.only != "walk") {
-      measure_rules(server);
-    } else {
-      server.dialect = server.binary->dialect;
-    }
-    if (model.dialect.empty()) model.dialect = server.dialect;
-  }
-
   void measure_rules(Side& side) {
-    context_.on_progress("measuring the rules of " + side.binary->description());
+    runner_.show_progress("measuring the rules of " + side.binary->description());
     side.measured = replay::measure_dialect(*side.binary, options_.interrupt);
     side.dialect = side.measured->name;
     runner_.check_interrupt();
@@ -197,7 +188,7 @@ class SideComparer {
 
   // Measures the `suspects` on the new binary. Its other rules are those of the old one.
   void measure_new_binary(const std::set<protocol::Rule>& suspects) {
-    context_.on_progress("measuring the rules of " + new_.binary->description());
+    runner_.show_progress("measuring the rules of " + new_.binary->description());
     new_.measured =
         replay::measure_dialect(*new_.binary, options_.interrupt, *old_.measured, suspects);
     new_.dialect = new_.measured->name;
@@ -207,44 +198,37 @@ class SideComparer {
   void evaluate_probes(std::span<const TestRunPtr> probes, std::span<const RunComparison> results) {
     const std::set<protocol::Rule> suspects = find_suspect_rules(probes, results);
     if (result_.has_two_binaries()) measure_new_binary(suspects);
-    finder_.find_changed_rules();
     finder_.attribute_runs(probes, results);
-    // The measured rules of the sides can differ although the probes had no mismatch.
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
-      if (!is_unreported(rule)) continue;
-      const replay::RuleEvidence evidence = find_evidence(new_, rule);
-      if (evidence == replay::RuleEvidence::measured && finder_.differs_in(rule)) {
-        // Between a binary and the model, all runs must have the dialect of the model.
-        if (!is_binary_against_model()) compare_probe_in_new_dialect(rule);
-        if (!finder_.is_reported(rule)) finder_.report_rule(rule);
-      } else if (evidence == replay::RuleEvidence::undecided) {
-        // The new binary fits the model neither with nor without the rule. If it has agreed with
-        // the old binary in the probe, no mismatch tells the user that.
-        const bool binaries_agree = result_.has_two_binaries() && !suspects.contains(rule);
-        if (binaries_agree) finder_.report_rule(rule).change.is_undecided = true;
-      }
+      if (finder_.find_group(rule) == nullptr) compare_measurements(rule, suspects);
     }
   }
 
-  // Whether the rule is selected and known for the old side, but no run has shown a change of it.
-  bool is_unreported(protocol::Rule rule) {
+  // No mismatch has shown a change of `rule`, but its measurements on the two sides may differ.
+  void compare_measurements(protocol::Rule rule, const std::set<protocol::Rule>& suspects) {
+    using enum replay::RuleEvidence;
+    // A replay ignores heartbeats that the model does not send. So an example of the change may
+    // need this second run of the probe, which is built for the dialect of the new side.
+    const std::string second_probe = "probe/" + std::string(rule_name(rule)) + "/new";
     const std::string& only = options_.only;
-    const bool is_selected = only.empty() || only == "probe" || only == make_new_probe_name(rule);
-    const bool is_known = find_evidence(old_, rule) == replay::RuleEvidence::measured;
-    return is_selected && is_known && !finder_.is_reported(rule);
-  }
-
-  // Looks for an example in the run "probe/RULE/new". A replay ignores heartbeats that the model
-  // does not send, so some rules show only in a run that is generated from a dialect with the rule.
-  void compare_probe_in_new_dialect(protocol::Rule rule) {
-    const std::vector<TestRunPtr> runs = make_probe_runs(
-        {.dialect = new_.dialect, .only = make_new_probe_name(rule)}, make_new_probe_name);
-    finder_.attribute_runs(runs, runner_.compare_batch(runs));
+    const bool is_selected = only.empty() || only == "probe" || only == second_probe;
+    if (!is_selected || find_evidence(old_, rule) != measured) return;
+    if (find_evidence(new_, rule) == measured && finder_.list_changed_rules().contains(rule)) {
+      const bool is_binary_against_model = old_.is_model() != new_.is_model();
+      if (!is_binary_against_model) {  // Otherwise, all runs must keep the dialect of the model.
+        const auto runs = make_probe_runs({.dialect = new_.dialect, .only = second_probe}, "/new");
+        finder_.attribute_runs(runs, runner_.compare_batch(runs));
+      }
+      if (finder_.find_group(rule) == nullptr) finder_.add_group(rule);  // It has no example.
+    } else if (find_evidence(new_, rule) == undecided) {
+      // If the binaries have agreed on the probe, nothing else tells the user about this.
+      const bool binaries_agree = result_.has_two_binaries() && !suspects.contains(rule);
+      if (binaries_agree) finder_.add_group(rule).change.is_undecided = true;
+    }
   }
 
   const CompareOptions& options_;
-  const AnalysisContext& context_;
   Comparison result_;  // `runner_` reads its sides, and `finder_` adds to its counts and lists
   Side& old_ = result_.old_side;
   Side& new_ = result_.new_side;

@@ -66,17 +66,19 @@ struct Change {
   // change of this kind is accepted with it. It is omitted if `rule` describes the change fully.
   std::string name = {};
   bool is_accepted = false;
-  bool has_other_checksum = false;  // a change of this kind is accepted, but with other mismatches
+  bool has_other_checksum = false;  // its kind is accepted, but with another checksum
 
   std::optional<protocol::Rule> rule = {};  // that explains the change
   bool new_has_rule = false;  // true: the new side has gained `rule`; false: it has lost it
   bool is_undecided = false;  // the new binary matches the model neither with nor without `rule`
 
-  std::size_t runs = 0;  // that show the change; if 0, only probing found it, and the rest is empty
+  std::size_t runs = 0;  // that show the change; 0 if only the measured rules of the sides do
   Occurrence example = {};
   ExampleDetails details = {};
   std::vector<Occurrence> variants = {};  // other mismatches that the change causes directly
   std::vector<Occurrence> effects = {};   // mismatches that follow from earlier ones in their runs
+
+  bool has_example() const { return runs > 0; }
 };
 
 struct Comparison {

@@ -5,21 +5,12 @@
 namespace slotlab::compare {
 
 Json reply_to_json(const protocol::Reply& reply) {
-  using Type = protocol::Reply::Type;
-  switch (reply.type) {
-    case Type::status:
-      return {{"type", "status"}, {"value", reply.text}};
-    case Type::error:
-      return {{"type", "error"}, {"value", reply.text}};
-    case Type::integer:
-      return {{"type", "int"}, {"value", reply.number}};
-    case Type::bulk:
-      return {{"type", "bulk"}, {"value", reply.text}};
-    case Type::nil:
-      return {{"type", "nil"}};
-    case Type::array:
-      break;
-  }
+  using enum protocol::Reply::Type;
+  if (reply.type == status) return {{"type", "status"}, {"value", reply.text}};
+  if (reply.type == error) return {{"type", "error"}, {"value", reply.text}};
+  if (reply.type == integer) return {{"type", "int"}, {"value", reply.number}};
+  if (reply.type == bulk) return {{"type", "bulk"}, {"value", reply.text}};
+  if (reply.type == nil) return {{"type", "nil"}};
   Json items = Json::array();
   for (const protocol::Reply& item : reply.items) items.push_back(reply_to_json(item));
   return {{"type", "array"}, {"value", std::move(items)}};

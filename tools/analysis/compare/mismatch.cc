@@ -221,13 +221,13 @@ std::string Mismatch::describe_new_node() const {
   return is_routing() ? "redirects clients differently" : find_traits(field).description;
 }
 
-bool Mismatch::is_derived() const {
+bool Mismatch::affects_state() const {
   using enum FieldKind;
   const std::set derived = {nodes_conf,   synced_nodes_conf, key_read,
                             cluster_info, cluster_slots,     cluster_shards};
   const auto is_error = [](const std::string& value) { return value.find("ERR ") != value.npos; };
   // A command that both sides refuse changes the state of neither, whatever the text of the error.
-  return derived.contains(field.kind) || (is_error(old_value) && is_error(new_value));
+  return !derived.contains(field.kind) && !(is_error(old_value) && is_error(new_value));
 }
 
 std::string Mismatch::query() const { return find_traits(field).query; }

@@ -27,9 +27,9 @@ struct Mismatch {
   // Returns a word for what differs: "epoch", "open-slot", "nodes-conf", "routing" and so on.
   std::string subject() const;
   std::string describe_new_node() const;  // "has another epoch"
-  // Whether the value only presents the state of a node, as CLUSTER SHARDS or nodes.conf does. Such
-  // a difference does not change what running nodes do next.
-  bool is_derived() const;
+  // Whether the difference can change what running nodes do next. It cannot if the value only
+  // presents the state of a node, as CLUSTER SHARDS or nodes.conf does.
+  bool affects_state() const;
   // Returns the commands that read the value, or "" if it is an output or is in a file.
   std::string query() const;
   // Returns "EVENT-KIND/SUBJECT", such as "cluster-setslot/nodes-conf". For routing, and for the
@@ -38,7 +38,7 @@ struct Mismatch {
   // Returns what differs and how, without nodes, slots, keys and numbers, so that it can be
   // recognized in other runs: "state of slot: importing from > none".
   std::string symptom() const;
-  auto members() {
+  auto members() {  // serialized for MPI
     return std::tie(event, event_kind, node, field, old_value, new_value, ends_old_run,
                     ends_new_run);
   }
@@ -50,7 +50,7 @@ struct RunComparison {
   std::string shared_crash = {};          // how both sides have crashed at the same event, or ""
   std::size_t events = 0;                 // the number of events that were compared
   std::size_t replies_and_views = 0;      // how many of these were compared, for the report
-  auto members() {
+  auto members() {                        // serialized for MPI
     return std::tie(mismatches, why_incomplete, shared_crash, events, replies_and_views);
   }
 };

@@ -13,9 +13,7 @@
 #include "models/scenario/build.h"
 #include "sim/base/text.h"
 #include "sim/drive/run.h"
-#include "sim/explain/shrink.h"
 #include "sim/os/clock.h"
-#include "sim/statespace/system_space.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/compare/walk_generator.h"
 #include "tools/analysis/replay/observer.h"
@@ -29,27 +27,6 @@ using replay::Activation;  // one call of a model node's handler, with its state
 bool is_command_event(const sim::EventId& id) {
   const bool is_step = id.kind == sim::EventKind::step || id.kind == sim::EventKind::drop_reply;
   return is_step && !id.peer.empty();
-}
-
-// Returns the RecordedEvent::kind of an event. Related steps and messages share one kind.
-std::string classify_label(const sim::EventLabel& label) {
-  const sim::EventId& id = label.id;
-  if (is_command_event(id)) {  // A client's event is "send" or "refresh", not the command itself.
-    if (id.args.front() == "refresh") return "cluster-slots";
-    return id.args.front() == "send" ? kDataCommand : classify_command(id.args);
-  }
-  if (id.kind == sim::EventKind::crash || id.kind == sim::EventKind::restart) return "restart";
-  if (id.args.empty()) return "network";
-  std::string kind = to_lower(id.args.front());
-  std::ranges::replace(kind, '_', '-');
-  if (kind == "ping" || kind == "pong" || kind.starts_with("heartbeat")) return "heartbeat";
-  // Replies and SELECT travel between nodes only as a part of MIGRATE.
-  if (kind == "status" || kind == "error" || kind == "select") return "migrate";
-  if (kind == "full-sync" || kind == "load-snapshot" || kind.starts_with("sync-")) return "sync";
-  for (const char* family : {"suspect", "election", "job", "restore"}) {
-    if (kind.starts_with(family)) return family;
-  }
-  return kind.starts_with("migrate-") && kind != "migrate-replica" ? "migrate" : kind;
 }
 
 RecordedEvent record_label(sim::EventLabel label) {
@@ -79,10 +56,10 @@ void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::siz
     }
   }
   log.update(event, model.name(id), "state", std::move(fields));
-  // Only one version of the file is compared, so it is not labelled "after a power loss".
   const std::string file = node::format_nodes_conf(state.synced, settings);
+  const bool labels_as_power_loss = false;  // A report calls these fields simply "nodes.conf".
   log.update(event, model.name(id), "file",
-             replay::describe_nodes_conf(file, /*is_synced=*/false, name_of));
+             replay::describe_nodes_conf(file, labels_as_power_loss, name_of));
 }
 
 void observe_model_outputs(const replay::ModelRun& model, const Activation& activation,
@@ -109,6 +86,28 @@ std::string classify_command(const std::vector<std::string>& words) {
   if (name == "cluster" && words.size() > 1) return name + "-" + to_lower(words[1]);
   if (name.starts_with("restore")) return "restore";
   return name == "migrate" ? name : kDataCommand;
+}
+
+std::string classify_label(const sim::EventLabel& label) {
+  const sim::EventId& id = label.id;
+  if (is_command_event(id)) {
+    // An operator's event has the command. A client's is "refresh" (its slot map) or "send".
+    if (id.args.front() == "refresh") return "cluster-slots";
+    return id.args.front() == "send" ? kDataCommand : classify_command(id.args);
+  }
+  if (id.kind == sim::EventKind::crash || id.kind == sim::EventKind::restart) return "restart";
+  if (id.args.empty()) return "network";         // A fault such as a partition has no arguments.
+  std::string kind = to_lower(id.args.front());  // the name of the message or of the node's step
+  std::ranges::replace(kind, '_', '-');
+  if (kind == "ping" || kind == "pong" || kind.starts_with("heartbeat")) return "heartbeat";
+  // Replies and SELECT travel between nodes only as a part of MIGRATE.
+  if (kind == "status" || kind == "error" || kind == "select") return "migrate";
+  if (kind == "full-sync" || kind == "load-snapshot" || kind.starts_with("sync-")) return "sync";
+  for (const char* family : {"suspect", "election", "job", "restore"}) {
+    if (kind.starts_with(family)) return family;
+  }
+  if (kind == "migrate-replica") return kind;  // Replica migration is unrelated to MIGRATE.
+  return kind.starts_with("migrate-") ? "migrate" : kind;
 }
 
 ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
@@ -160,8 +159,8 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
   }
   const replay::Difference& found = result.difference;
   if (result.status == replay::ReplayStatus::diverged) {
-    record.end = {result.event, found.node, found.field, found.server,
-                  /*normal_value=*/found.model};
+    // The server differs from the model, so the model's value is that of a side that continues.
+    record.end = {result.event, found.node, found.field, found.server, found.model};
   } else if (result.status == replay::ReplayStatus::inconclusive) {
     record.end_as_impossible(result.reason);
   }
@@ -201,104 +200,7 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
   return record;
 }
 
-// Finds a shorter run that still shows a difference, which `accept` tests. It drops the events
-// after the difference, then lines of the script, and then single actions.
-class ReplayedRun::Shrinker {
- public:
-  Shrinker(const ReplayedRun& original, const std::function<bool(const TestRun&)>& accept)
-      : original_(original), accept_(accept), best_(std::make_shared<ReplayedRun>(original)) {}
-
-  TestRunPtr run(std::size_t differing_event) {
-    if (differing_event < original_.actions_.size()) {
-      best_->actions_.resize(differing_event);
-      // A replay plans the servers' clocks from the whole run, so even later events can matter.
-      if (!accept_(*best_)) best_->actions_ = original_.actions_;
-    }
-    if (best_->actions_.empty()) return best_;
-    // After the last action, a replay adds events of its own, such as a final wait.
-    const bool is_added_event = differing_event > original_.actions_.size();
-    if (!is_added_event) last_event_ = list_events(*best_).back();
-    remove_script_lines();
-    remove_actions();
-    return best_;
-  }
-
- private:
-  struct Event {
-    std::string from, to, kind, text;
-    bool is_like(const Event& other) const {
-      return from == other.from && to == other.to && kind == other.kind;
-    }
-    auto operator<=>(const Event&) const = default;
-  };
-
-  // An operator cannot skip a command, so only a change of the script can remove one.
-  void remove_script_lines() {
-    scenario::Scenario cluster = original_.scenario_;
-    cluster.operators.clear();
-    const auto make_run = [&](const replay::EventScript& lines) {
-      return ReplayedRun(original_.name, original_.dialect, cluster, lines);
-    };
-    replay::EventScript script = original_.script_;
-    while (!script.empty()) {  // drops the lines after the last remaining action
-      if (make_run({script.begin(), script.end() - 1}).actions_.size() < best_->actions_.size())
-        break;
-      script.pop_back();
-    }
-    remove_items(script, [&](const auto& fewer) { return try_candidate(make_run(fewer)); });
-  }
-
-  // sim::shrink() keeps only runs that violate a property, so it gets one that never holds.
-  void remove_actions() {
-    const ReplayedRun start = *best_;
-    const auto never = [](const sim::SystemView&) { return false; };
-    const sim::SystemSpace space(start.system_, {{.name = "false", .holds = never, .then = {}}},
-                                 {.drop_inert = false});
-    const auto accept = [&](const sim::Run& fewer) {
-      ReplayedRun candidate = start;
-      candidate.actions_ = fewer.actions;
-      return try_candidate(std::move(candidate));
-    };
-    sim::shrink(space, {.actions = start.actions_}, {.system = &start.system(), .accept = accept});
-  }
-
-  // Cuts the candidate so that it ends like `best_`, and keeps it if it is shorter and accepted.
-  bool try_candidate(ReplayedRun candidate) {
-    std::vector<Event> events = list_events(candidate);
-    while (last_event_ && !events.empty() && !events.back().is_like(*last_event_))
-      events.pop_back();
-    candidate.actions_.resize(events.size());
-    if (events.empty() || events.size() >= best_->actions_.size()) return false;
-    const bool is_new = tried_.insert(events).second;
-    if (!is_new || !accept_(candidate)) return false;
-    best_ = std::make_shared<ReplayedRun>(std::move(candidate));
-    return true;
-  }
-
-  static std::vector<Event> list_events(const ReplayedRun& run) {
-    std::vector<Event> events;
-    sim::World world(run.system_);
-    for (const sim::Action action : run.actions_) {
-      const sim::EventLabel label = world.describe(action);
-      events.push_back({label.from, label.to, classify_label(label), label.text()});
-      world.take(action, sim::TraceLevel::none);
-    }
-    return events;
-  }
-
-  const ReplayedRun& original_;
-  const std::function<bool(const TestRun&)>& accept_;
-  std::shared_ptr<ReplayedRun> best_;
-  std::optional<Event> last_event_;  // if set, each candidate must end with such an event
-  std::set<std::vector<Event>> tried_;
-};
-
-TestRunPtr ReplayedRun::shrink(std::size_t event,
-                               const std::function<bool(const TestRun&)>& accept) const {
-  return Shrinker(*this, accept).run(event);
-}
-
-std::vector<std::size_t> ReplayedRun::list_idle_events() const {
+std::vector<std::size_t> ReplayedRun::list_commands_without_effect() const {
   if (!script_.empty()) return {};  // shrink() removes such commands from a script
   replay::ModelRun model(*system_);
   std::vector<std::size_t> idle;

@@ -6,6 +6,10 @@
 
 namespace slotlab::compare {
 
+// Returns a word for the part of the server that an event exercises, such as "heartbeat" for both
+// PING and PONG. A report groups and names the differences by this kind of event.
+std::string classify_label(const sim::EventLabel& label);
+
 class ReplayedRun final : public TestRun {
  public:
   // `cluster` has no operators; one is added for each connection on which `script` sends commands.
@@ -19,11 +23,11 @@ class ReplayedRun final : public TestRun {
                  ClusterCache& cache) const override;
   Record execute_model(const std::string& model_dialect,
                        const RunOptions& execution) const override;
-  TestRunPtr shrink(std::size_t event,
+  TestRunPtr shrink(std::size_t differing_event,
                     const std::function<bool(const TestRun&)>& accept) const override;
 
   // Returns the event numbers of the commands of a walk that change no node. A report omits them.
-  std::vector<std::size_t> list_idle_events() const;
+  std::vector<std::size_t> list_commands_without_effect() const;
   // Returns the text of a trace file, or "" if `check` could not replay the run.
   std::string format_trace() const;
   const sim::System& system() const { return *system_; }

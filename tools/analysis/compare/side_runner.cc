@@ -83,7 +83,7 @@ bool SideRunner::is_repeatable(const TestRun& run, const Mismatch& mismatch, Clu
 }
 
 std::vector<RunComparison> SideRunner::compare_batch(std::span<const TestRunPtr> runs) {
-  const std::vector<std::vector<std::size_t>> tasks = group_by_cluster(runs);
+  const std::vector<std::vector<std::size_t>> tasks = partition_by_cluster(runs);
   const sim::Workers workers{
       .threads = options_.threads, .ranks = context_.communicator, .is_pinned = true};
   std::vector<TaskOutput> outputs = sim::run_batch(

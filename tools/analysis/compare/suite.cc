@@ -54,7 +54,7 @@ bool has_same_cluster(const TestRun& a, const TestRun& b) {
   return describe(a.scenario()) == describe(b.scenario());
 }
 
-// Inserts `run` after the last one with the same cluster, or else at the end.
+// Inserts `run` after the last one with the same cluster, so that both tend to be in one batch.
 void insert_by_cluster(std::vector<TestRunPtr>& runs, TestRunPtr run) {
   const auto similar = std::find_if(runs.rbegin(), runs.rend(), [&](const TestRunPtr& other) {
     return has_same_cluster(*other, *run);
@@ -80,7 +80,7 @@ std::string find_recorded_dialect(const Transcript& transcript, const std::strin
 
 }  // namespace
 
-std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs) {
+std::vector<std::vector<std::size_t>> partition_by_cluster(std::span<const TestRunPtr> runs) {
   std::vector<std::vector<std::size_t>> groups;
   for (std::size_t i = 0; i < runs.size(); ++i) {
     const auto group = std::ranges::find_if(groups, [&](const std::vector<std::size_t>& each) {
@@ -96,21 +96,17 @@ bool SuiteOptions::selects(const std::string& name) const {
   return only.empty() || name == only || name.starts_with(only + "/");
 }
 
-std::string make_probe_name(protocol::Rule rule) {
-  return fmt::format("probe/{}", rule_name(rule));
-}
-
-std::string make_new_probe_name(protocol::Rule rule) { return make_probe_name(rule) + "/new"; }
-
 std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
-                                        std::string (*make_name)(protocol::Rule)) {
+                                        const std::string& name_suffix) {
   std::vector<TestRunPtr> runs;
   for (const replay::Probe& probe : replay::list_probes()) {
-    const std::string name = make_name(probe.rule);
+    const std::string name = fmt::format("probe/{}{}", rule_name(probe.rule), name_suffix);
     if (!options.selects(name)) continue;
-    insert_by_cluster(runs, std::make_shared<ReplayedRun>(
-                                name, options.dialect, replay::load_script_cluster(probe.scenario),
-                                replay::split_script(probe.events)));
+    const auto run = std::make_shared<ReplayedRun>(name, options.dialect,
+                                                   replay::load_script_cluster(probe.scenario),
+                                                   replay::split_script(probe.events));
+    run->probed_rule = probe.rule;
+    insert_by_cluster(runs, run);
   }
   return runs;
 }

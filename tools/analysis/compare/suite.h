@@ -1,5 +1,10 @@
-// Builds the runs of `slotlab compare` for one dialect. A run is named "GROUP/NAME". The groups
-// "timed" and "transcript" run in virtual time. The other built-in groups replay runs of the model.
+// Builds the runs of `slotlab compare`. A run is named "GROUP/NAME", and these are the groups:
+//   probe       one short run for each rule, that is, each behaviour that differs between releases
+//   directed    hand-written sequences of commands, messages and faults
+//   generated   stored sequences that reach the remaining branches of the model's code
+//   walk        random sequences, named after their seeds
+//   timed       hand-written commands, waits and faults, during which the servers' own timers fire
+//   transcript  like "timed", but recorded on real servers
 #pragma once
 
 #include <cstdint>
@@ -15,28 +20,21 @@
 namespace slotlab::compare {
 
 struct SuiteOptions {
-  std::string dialect;
+  std::string dialect;     // the release for which the runs are built, such as "redis-8"
   std::string only = {};   // a group or a run; empty: all
   std::uint64_t seed = 1;  // of the first walk
-  // How many random walks to run, with consecutive seeds. If unset, 20 are generated, and the two
-  // with the most kinds of transition that the other runs lack are selected.
+  // How many random walks to run, with consecutive seeds. If unset, 20 are considered, and the two
+  // that exercise the most behaviour which the other runs do not are selected.
   std::optional<std::size_t> walks = {};
   bool has_only_binaries = true;  // if false, omits the group "timed", which the model cannot run
 
   bool selects(const std::string& name) const;
 };
 
-// Partitions the indices of the runs into small groups that can share one start of their servers.
-// The lists below keep such runs adjacent, so that they are in the same batch if a list is split.
-std::vector<std::vector<std::size_t>> group_by_cluster(std::span<const TestRunPtr> runs);
-
-// Returns the name of the run that tests `rule`, such as "probe/bump-on-import".
-std::string make_probe_name(protocol::Rule rule);
-// Returns "probe/RULE/new", the name of that run if it is built for the dialect of the new side.
-std::string make_new_probe_name(protocol::Rule rule);
+// Returns the group "probe". Each run is named "probe/RULE", followed by `name_suffix`.
 std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
-                                        std::string (*make_name)(protocol::Rule) = make_probe_name);
-// Returns the groups "directed" (hand-written lists of events) and "generated".
+                                        const std::string& name_suffix = "");
+// Returns the groups "directed" and "generated".
 std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options);
 // Returns the groups "timed" and "transcript".
 std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options);
@@ -45,15 +43,17 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options);
 // ERRORS: throws InputError if the server matches no dialect.
 std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
                                            const std::vector<Transcript>& transcripts);
-// Returns the seeds of the walks. `others` are the probe and directed runs (ReplayedRun only).
+// Returns the seeds of the walks. REQUIRES: `others` are probe, directed or generated runs.
 std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
                                         const std::vector<TestRunPtr>& others);
+
+// Partitions the indices of `runs`, so that the runs of each part can share one start of servers.
+std::vector<std::vector<std::size_t>> partition_by_cluster(std::span<const TestRunPtr> runs);
 
 // Loads a cluster from YAML, and allows the crashes and timeouts of a directed run.
 scenario::Scenario load_directed_cluster(const std::string& yaml);
 
-// Returns the initial state, one node per line: "A: master of 7 9-12, config epoch 1". The
-// settings follow.
+// Returns the initial state, with a line for each node ("A: master of 7") and for each setting.
 std::vector<std::string> describe_cluster(const TestRun& run);
 
 }  // namespace slotlab::compare

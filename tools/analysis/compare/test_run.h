@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 #include "tools/analysis/compare/transcript.h"
 #include "tools/analysis/replay/replay.h"
@@ -31,7 +32,7 @@ inline constexpr const char* kTimePasses = "timed";     // the kind of a wait in
 // Returns the kind of event for a command: "cluster-setslot", "migrate", kDataCommand.
 std::string classify_command(const std::vector<std::string>& words);
 
-// The value that keeps a side from continuing a run, such as a crash.
+// Why a side cannot continue a run, such as a crash.
 struct RunEnd {
   std::size_t event = 0;
   std::string node;
@@ -71,7 +72,7 @@ struct ClusterCache {
 enum class Pairing : std::uint8_t {
   with_model,      // the values that the model has
   with_recording,  // the values of a transcript, in its full detail, such as the types of replies
-  two_binaries,    // all values, even after a timeout or a difference from the model
+  two_binaries,    // all values, even after a failed wait or a difference from the model
 };
 
 struct RunOptions {
@@ -106,11 +107,14 @@ class TestRun {
 
   // Only for a timed run: returns the results that its transcript has recorded on real servers.
   virtual Record read_recording(const RunOptions&) const { SIM_ASSERT(false, name); }
-  // Only for a timed run: whether one of its first `count` events has this kind.
-  virtual bool has_event(const std::string& /*kind*/, std::size_t /*count*/) const { return false; }
+  // Only for a timed run: whether one of its first `count` events has the given kind.
+  virtual bool has_event_up_to(const std::string&, std::size_t /*count*/) const { return false; }
 
-  const std::string name;     // "GROUP/NAME", such as "walk/17"
-  const std::string dialect;  // of the model from which it was made
+  std::string group() const { return name.substr(0, name.find('/')); }
+
+  const std::string name;                     // "GROUP/NAME", such as "walk/17"
+  const std::string dialect;                  // of the model from which it was made
+  std::optional<protocol::Rule> probed_rule;  // set if the run is designed to test one rule
 };
 
 // For shrink(): removes each item, from the last to the first, and keeps the removal if `accept`

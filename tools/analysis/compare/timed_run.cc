@@ -178,8 +178,8 @@ class StepRecorder {
     }
   }
 
-  // Ends the run at a timeout or an exit. Only two binaries continue, because some of their runs
-  // provoke such a problem. Its `normal_value` stands for a side that does not have it.
+  // Ends the run at a timeout or an exit. A comparison of two binaries continues, because some of
+  // its runs provoke such a problem. `normal_value` stands for a side that does not have it.
   void add_problem(const RunEnd& problem) {
     if (execution_.pairing == Pairing::two_binaries) {
       log.add({problem.event, problem.node, problem.field, problem.value, problem.normal_value});
@@ -369,7 +369,7 @@ class TimedRun final : public TestRun {
     return recorder.finish();
   }
 
-  bool has_event(const std::string& kind, std::size_t count) const override {
+  bool has_event_up_to(const std::string& kind, std::size_t count) const override {
     return std::ranges::any_of(std::span(transcript_.steps).first(count), [&](const Step& step) {
       return std::visit(StepDescriber(), step.action).kind == kind;
     });

@@ -220,10 +220,9 @@ WaitStep parse_wait(const Transcript& transcript, const Value& value) {
   step.condition = *condition;
   // In the job and task conditions, which are the last kinds, `other` is a state and not a node.
   const bool is_migration_condition = condition->kind >= Condition::Kind::job_is;
-  for (const std::string& name :
-       {condition->node, is_migration_condition ? std::string() : condition->other}) {
-    if (!name.empty()) check_node(transcript, wait_value, name);
-  }
+  if (!condition->node.empty()) check_node(transcript, wait_value, condition->node);
+  if (!condition->other.empty() && !is_migration_condition)
+    check_node(transcript, wait_value, condition->other);
   if (const auto timeout = map.find("timeout_s")) {
     step.timeout_s = static_cast<std::uint32_t>(timeout->number(1, 3600));
   }

@@ -158,52 +158,46 @@ std::string classify_event(const sim::EventId& id) {
   return keywords.empty() ? "step " + id.args.front() : "send" + keywords;
 }
 
+// Faults, recoveries, timeouts, false suspicions and idle heartbeats get low weights, so that
+// elections and migrations can complete.
+std::size_t find_event_weight(const std::string& kind, sim::Action action,
+                              const sim::Random& walk_random) {
+  // The stream depends only on the seed and `kind`, so the weight is constant during a walk.
+  sim::Random random = walk_random.stream(kind);
+  const bool is_rare =
+      (action.kind() != sim::ActionKind::step && action.kind() != sim::ActionKind::deliver) ||
+      kind == "idle" || kind.ends_with("timeout") || kind == "step suspect-reachable";
+  return is_rare ? pick_one<std::size_t>({1, 1, 4}, random)
+                 : pick_one<std::size_t>({4, 16, 32}, random);
+}
+
 // Selects a kind of event by weight, then an event of that kind. Each walk has its own weights, as
 // in swarm testing. A uniform choice would spend most of a short walk on heartbeats.
 // SOURCE: Groce et al., Swarm Testing, ISSTA 2012.
-class SwarmChooser {
- public:
-  explicit SwarmChooser(std::uint64_t seed) : random_(sim::Random(seed).stream("walk")) {}
-
-  std::size_t choose(const sim::World& world, const std::vector<sim::Action>& enabled) {
-    std::map<std::string, std::vector<std::size_t>> by_kind;
-    for (std::size_t i = 0; i < enabled.size(); ++i) {
-      const bool is_idle = is_idle_heartbeat(world, enabled[i]);
-      by_kind[is_idle ? "idle" : classify_event(world.identify(enabled[i]))].push_back(i);
-    }
-    std::vector<const std::vector<std::size_t>*> weighted;  // each kind, as often as its weight
-    for (const auto& [kind, indices] : by_kind) {
-      weighted.insert(weighted.end(), find_weight(kind, enabled[indices.front()]), &indices);
-    }
-    return pick_one(*pick_one(weighted, random_), random_);
+sim::Action choose_walk_action(const sim::World& world, const std::vector<sim::Action>& enabled,
+                               sim::Random& random) {
+  std::map<std::string, std::vector<sim::Action>> by_kind;
+  for (const sim::Action action : enabled) {
+    const bool is_idle = is_idle_heartbeat(world, action);
+    by_kind[is_idle ? "idle" : classify_event(world.identify(action))].push_back(action);
   }
-
- private:
-  // Faults, recoveries, timeouts, false suspicions and idle heartbeats get low weights, so that
-  // elections and migrations can complete.
-  std::size_t find_weight(const std::string& kind, sim::Action action) const {
-    // The stream depends only on the seed and `kind`, so the weight is constant during a walk.
-    sim::Random random = random_.stream(kind);
-    const bool is_rare =
-        (action.kind() != sim::ActionKind::step && action.kind() != sim::ActionKind::deliver) ||
-        kind == "idle" || kind.ends_with("timeout") || kind == "step suspect-reachable";
-    return is_rare ? pick_one<std::size_t>({1, 1, 4}, random)
-                   : pick_one<std::size_t>({4, 16, 32}, random);
+  std::vector<const std::vector<sim::Action>*> weighted;  // each kind, as often as its weight
+  for (const auto& [kind, actions] : by_kind) {
+    weighted.insert(weighted.end(), find_event_weight(kind, actions.front(), random), &actions);
   }
-
-  sim::Random random_;
-};
+  return pick_one(*pick_one(weighted, random), random);
+}
 
 }  // namespace
 
 Walk generate_walk(std::uint64_t seed, const std::string& dialect, std::size_t events) {
   Walk walk{make_target(make_walk_scenario(seed, dialect), {}, SearchKind::full), {}};
   sim::World world(walk.target.system);
-  SwarmChooser chooser(seed);
+  sim::Random random = sim::Random(seed).stream("walk");
   while (walk.actions.size() < events) {
     const std::vector<sim::Action> enabled = world.enabled_actions();
     if (enabled.empty()) break;
-    walk.actions.push_back(enabled.at(chooser.choose(world, enabled)));
+    walk.actions.push_back(choose_walk_action(world, enabled, random));
     world.take(walk.actions.back());
   }
   return walk;

@@ -21,9 +21,9 @@ TEST(Mismatch, OfTwoErrorTextsCannotCauseALaterOne) {
                     .field = {FieldKind::reply, "reply to SET"},
                     .old_value = "ERR a",
                     .new_value = "ERR b"};
-  EXPECT_TRUE(mismatch.is_derived());
+  EXPECT_FALSE(mismatch.affects_state());
   mismatch.new_value = "OK";
-  EXPECT_FALSE(mismatch.is_derived());
+  EXPECT_TRUE(mismatch.affects_state());
 }
 
 TEST(Mismatch, OfALongerAndAShorterTtlHaveDifferentSymptoms) {

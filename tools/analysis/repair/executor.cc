@@ -77,10 +77,7 @@ void require_same_cluster(const Topology& before, const Topology& now) {
 class Executor {
  public:
   explicit Executor(const RepairEnvironment& environment)
-      : environment_(environment),
-        options_(environment.options),
-        result_(environment.result),
-        last_(result_.last) {}
+      : environment_(environment), options_(environment.options), result_(environment.result) {}
 
   void run() {
     diagnose_cluster(probe_cluster(environment_.transport, options_.probe, options_.plan.budget));
@@ -106,13 +103,14 @@ class Executor {
  private:
   enum class Next : std::uint8_t { diagnose_again, conclude };
 
-  const Topology& topology() const { return last_.diagnosis.topology; }
+  const Diagnosis& diagnosis() const { return result_.last.diagnosis; }
+  const RepairPlans& plans() const { return result_.last.plans; }
+  const Topology& topology() const { return diagnosis().topology; }
 
   void diagnose_cluster(Evidence evidence) {
     if (!options_.dialect.empty()) evidence.dialect = options_.dialect;
-    last_.diagnosis = diagnose(evidence);
-    last_.evidence = std::move(evidence);
-    last_.plans = {};
+    Diagnosis latest = diagnose(evidence);
+    result_.last = {.evidence = std::move(evidence), .diagnosis = std::move(latest)};
   }
 
   Evidence probe(ProbeScope scope) const try {
@@ -123,16 +121,15 @@ class Executor {
     throw RepairStop{.reason = printable(error.what()), .retry = true};
   }
 
-  bool has_converged() const {
-    return describe_disagreement(merge_views(probe(ProbeScope::topology))).empty();
+  void wait_until_node_tables_agree() {
+    while (!describe_disagreement(merge_views(probe(ProbeScope::topology))).empty()) {
+      if (!try_to_wait()) return;  // The next diagnosis reports the disagreement.
+    }
   }
 
-  // Stops the repair if something else has changed the cluster. Counting keys is expensive, so the
-  // full probe runs only after the node tables have converged.
+  // Stops the repair if something else has changed the cluster.
   void diagnose_and_check_drift() {
-    while (!has_converged()) {
-      if (wait_for_gossip() == Next::conclude) break;
-    }
+    wait_until_node_tables_agree();  // The full probe counts keys, which is too expensive to poll.
     const Topology previous = topology();
     diagnose_cluster(probe(ProbeScope::topology_and_data));
     require_same_cluster(previous, topology());
@@ -164,35 +161,39 @@ class Executor {
     }
   }
 
-  // Pauses once, or gives up if the pauses since the last plan have reached `max_wait`.
-  Next wait_for_gossip() {
-    const std::vector<UnmetCondition>& unmet = last_.plans.unmet;
+  // Pauses once for gossip. Returns false if `max_wait` has been used up since the last plan.
+  bool try_to_wait() {
+    const std::vector<UnmetCondition>& unmet = plans().unmet;
     environment_.context.on_progress(unmet.empty() ? "waiting for the cluster to converge"
                                                    : "waiting: " + unmet.front().fact);
-    return backoff_.wait(environment_) ? Next::diagnose_again : Next::conclude;
+    return backoff_.wait(environment_);
   }
+
+  Next wait_or_conclude() { return try_to_wait() ? Next::diagnose_again : Next::conclude; }
 
   void make_plans() {
     PlanOptions plan_options = options_.plan;
     plan_options.next_only = has_confirmed_;  // only the first confirmation shows all plans
     if (plan_options.cache == nullptr) plan_options.cache = &cache_;
-    last_.plans = plan_repairs(last_.evidence, last_.diagnosis, plan_options, environment_.context);
+    Assessment& last = result_.last;
+    last.plans = plan_repairs(last.evidence, last.diagnosis, plan_options, environment_.context);
     environment_.check_interrupt();
   }
 
-  // Executes one plan, or else waits if that may help.
+  // Executes one plan, or else waits if that may help. Another tool may be migrating slots too, so
+  // the masters' command counters are read before the planning and again after the confirmation.
   Next run_round() {
     Sessions sessions(environment_.transport, topology());
-    if (!last_.diagnosis.findings.empty()) sessions.start_watching_for_other_tools();
+    if (!diagnosis().findings.empty()) sessions.start_watching_for_other_tools();
     make_plans();
-    if (!last_.plans.next) return is_worth_waiting() ? wait_for_gossip() : Next::conclude;
-    const Finding& finding = last_.diagnosis.findings[*last_.plans.next];
-    const Repair& repair = last_.plans.repairs[*last_.plans.next];
+    if (!plans().next) return is_worth_waiting() ? wait_or_conclude() : Next::conclude;
+    const Finding& finding = diagnosis().findings[*plans().next];
+    const Repair& repair = plans().repairs[*plans().next];
     const SlotSet slots = make_slot_set(finding.slots);
     // No plan is completed twice, which bounds the number of rounds.
-    if (completed_.contains(repair, slots)) return wait_for_gossip();
+    if (completed_.contains(repair, slots)) return wait_or_conclude();
     if (!confirmed_.contains(repair, slots)) confirm();
-    sessions.disconnect();  // servers and proxies close connections that were idle at the prompt
+    sessions.reconnect_on_next_use();  // A server may have closed a connection at the prompt.
     sessions.require_no_other_tool();
     sessions.require_masters_unchanged();
     execute(finding, repair, sessions);
@@ -200,50 +201,46 @@ class Executor {
     return Next::diagnose_again;
   }
 
-  // Whether all slots are healthy. Nodes may have failed, if the repair's precondition allows it.
-  bool are_slots_healthy() const {
-    const Diagnosis& diagnosis = last_.diagnosis;
-    const bool is_state_ok = diagnosis.impact.refusing.empty();  // cluster_state, on all nodes
-    return diagnosis.findings.empty() && is_state_ok && last_.plans.unmet.empty();
-  }
+  bool is_cluster_state_ok() const { return diagnosis().impact.refusing.empty(); }  // on all nodes
 
+  // Decides whether a later diagnosis may be better, when there is no plan to execute.
   bool is_worth_waiting() const {
     const bool in_grace_period = result_.commands > 0 && backoff_.elapsed() < kGracePeriod;
-    if (are_slots_healthy()) {  // only the state of an unreachable replica may yet become known
-      return in_grace_period && !last_.diagnosis.list_unknown().empty();
-    }
-    const bool is_only_cluster_state_bad =
-        last_.diagnosis.findings.empty() && last_.plans.unmet.empty();
-    return in_grace_period || is_only_cluster_state_bad || last_.plans.is_obstacle_temporary();
+    const bool is_blocked = !diagnosis().findings.empty() || !plans().unmet.empty();
+    if (is_blocked) return in_grace_period || plans().is_obstacle_temporary();
+    if (!is_cluster_state_ok()) return true;  // Nothing else is wrong, so it should recover.
+    const bool has_unknown_facts = !diagnosis().list_unknown().empty();  // such as a silent replica
+    return in_grace_period && has_unknown_facts;
   }
 
   void confirm() {
-    const bool accepted = environment_.observer.confirm(last_);
+    const bool accepted = environment_.observer.confirm(result_.last);
     environment_.check_interrupt();
     if (!accepted) throw RepairStop{RepairOutcome::declined};
     if (!has_confirmed_) environment_.wait(kWatchTime);  // lets another tool reveal itself
     has_confirmed_ = true;
-    for (std::size_t i = 0; i < last_.plans.repairs.size(); ++i) {
-      confirmed_.add(last_.plans.repairs[i], make_slot_set(last_.diagnosis.findings[i].slots));
+    for (std::size_t i = 0; i < plans().repairs.size(); ++i) {
+      confirmed_.add(plans().repairs[i], make_slot_set(diagnosis().findings[i].slots));
     }
   }
 
   void execute(const Finding& finding, const Repair& repair, Sessions& sessions) {
     // The planner and confirm() guarantee these conditions. A bug there must not change a node.
-    SIM_ASSERT(last_.evidence.live && last_.plans.unmet.empty());
+    SIM_ASSERT(result_.last.evidence.live && plans().unmet.empty());
     SIM_ASSERT(repair.verification && repair.verification->fault_free.passed());
     SIM_ASSERT(confirmed_.contains(repair, make_slot_set(finding.slots)));
     const oper::Plan& plan = repair.chosen.plan;
-    environment_.observer.on_plan_start(last_);
+    environment_.observer.on_plan_start(result_.last);
     std::vector<Slot> slots = finding.slots;
-    if (repair.kind ==
-        RepairKind::locate_keys) {  // the server has not said in which slots they are
+    if (repair.kind == RepairKind::locate_keys) {
+      // INFO keyspace shows keys that the node counts in no slot. This plan only opens their slots,
+      // which must be found first. It moves no keys, so it needs no baseline.
       slots = locate_hidden_keys(environment_, topology(), sessions, plan);
     } else {
       record_baseline(finding, plan);
     }
-    const SlotSet done =
-        run_plan(environment_, topology(), sessions, plan, slots, /*started=*/may_be_open_);
+    // Even if it throws, run_plan() has added each slot that it has started to `may_be_open_`.
+    const SlotSet done = run_plan(environment_, topology(), sessions, plan, slots, may_be_open_);
     completed_.add(repair, done);
     environment_.observer.on_plan_end(done.count());
   }
@@ -258,43 +255,45 @@ class Executor {
       if (!member.facts.run_id.empty()) run_ids_.emplace(member.line.id, member.facts.run_id);
     }
     for (const oper::Step& step : plan) {
-      if (step.move &&
-          finding.status.holders.contains(step.move->from.value))  // the source has keys
-        receivers_.insert(topology().at(step.move->to.value).line.id);
+      if (!step.move) continue;
+      const bool source_has_keys = finding.status.holders.contains(step.move->from.value);
+      if (source_has_keys) receivers_.insert(topology().at(step.move->to.value).line.id);
     }
   }
 
+  // Sets the outcome, unless a check finds that keys are missing and throws RepairStop.
   void conclude() {
     result_.keys_after = count_keys(topology(), result_.slots);
     if (result_.slots.any() && result_.keys_after)
-      verify_key_total(environment_, start_, topology(), receivers_);  // throws for a loss
-    result_.outcome = classify_final_state();
+      verify_key_total(environment_, start_, topology(), receivers_);
+    const RepairOutcome outcome = classify_final_state();
+    if (outcome == RepairOutcome::verified)
+      verify_replicas(environment_, start_, topology(), receivers_);
+    result_.outcome = outcome;
     // The rounds end with a plan left only if that plan has been completed before.
-    const bool was_executed = result_.outcome == RepairOutcome::unrepaired && last_.plans.next;
+    const bool was_executed = outcome == RepairOutcome::unrepaired && plans().next;
     result_.reason = was_executed ? "a problem remains although its plan was executed" : "";
-    if (result_.outcome == RepairOutcome::verified)
-      verify_replicas(environment_, start_, topology(), receivers_);  // throws if they lack keys
   }
 
   RepairOutcome classify_final_state() const {
-    const Diagnosis& diagnosis = last_.diagnosis;
-    if (diagnosis.status() == Status::failed) {
-      const bool is_repair_allowed = last_.plans.unmet.empty();
-      if (!diagnosis.findings.empty())
+    if (diagnosis().status() == Status::failed) {
+      const bool is_repair_allowed = plans().unmet.empty();
+      if (!diagnosis().findings.empty())
         return is_repair_allowed ? RepairOutcome::unrepaired : RepairOutcome::refused;
       // The problem is a node, such as a dead replica, and no plan repairs a node. If there was
       // nothing else to do, that is the result. Otherwise the result is about the repaired slots.
       if (result_.commands == 0) return RepairOutcome::refused;
     }
-    const bool complete = diagnosis.list_unknown().empty() && result_.keys_after;
-    return are_slots_healthy() && complete ? RepairOutcome::verified : RepairOutcome::unverified;
+    const bool is_healthy =
+        diagnosis().findings.empty() && plans().unmet.empty() && is_cluster_state_ok();
+    const bool is_all_known = diagnosis().list_unknown().empty() && result_.keys_after;
+    return is_healthy && is_all_known ? RepairOutcome::verified : RepairOutcome::unverified;
   }
 
   const RepairEnvironment& environment_;
   const RepairOptions& options_;
   RepairResult& result_;
-  Assessment& last_;              // the latest diagnosis, with its evidence and plans
-  Backoff backoff_{kFirstPause};  // is reset after each completed plan
+  Backoff backoff_{kFirstPause};  // All waits between two plans share one time limit.
   VerificationCache cache_;
   PlanSet confirmed_, completed_;
   bool has_confirmed_ = false;

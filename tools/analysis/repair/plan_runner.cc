@@ -127,48 +127,33 @@ class MoveProgress {
   std::uint64_t key_count_ = 0;
 };
 
-// Verifies that moved keys reach the target and its replicas. Each source first moves a single key,
-// whose backup goes to the duplicates file if the key may have failed to arrive or to replicate.
+// Verifies that moved keys reach the target and its replicas. MIGRATE connects to the address that
+// the target announces. If another server listens there, it takes the keys, and the source deletes
+// them. So each source first tests its route with a single key. That key is read beforehand, and
+// is saved in the duplicates file if it may have failed to arrive or to replicate.
 class TransferCheck {
  public:
   TransferCheck(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions)
       : environment_(environment), topology_(topology), sessions_(sessions) {}
 
-  bool is_route_tested(const std::string& source) const { return tested_sources_.contains(source); }
-
-  // Moves `key` with `send_migrate`. MIGRATE connects to the address that the target announces,
-  // where another server may listen and take the key, so the target must count a RESTORE.
-  Reply test_route(const KeyBackup& key, const Member& target,
-                   const std::function<Reply()>& send_migrate) try {
-    backup_ = read_backup(key);
-    const std::optional<std::uint64_t> restores = sessions_.count_restores(target.name);
-    Reply reply = send_migrate();
-    const bool has_left = reply == Reply::ok();
-    if (!has_left) backup_.reset();
-    // Without statistics the route cannot be tested, and is accepted.
-    const bool has_arrived = !restores || sessions_.count_restores(target.name) != restores;
-    if (has_left && !has_arrived) {
-      throw RepairStop{
-          .reason = fmt::format("the target announces the address {}, but {} reaches another "
-                                "server there. That server "
-                                "now has one key of the slot{}. Correct cluster-announce-ip or "
-                                "cluster-announce-port, "
-                                "and restore the key",
-                                target.peer_address.text(), key.node,
-                                backup_ ? ", and so has the journal's duplicates file" : "")};
-    }
-    if (has_arrived) tested_sources_.insert(key.node);
-    return reply;
-  } catch (const RepairStop&) {
-    if (backup_) environment_.observer.save(*backup_);
-    throw;
+  // Cuts a reply to GETKEYSINSLOT to one key, unless the route from `source` has been tested.
+  void limit_batch(const std::string& source, Reply& keys) const {
+    if (!tested_sources_.contains(source) && keys.items.size() > 1) keys.items.resize(1);
   }
 
-  // Waits until the target's replicas have caught up. If keys have moved since the last call, the
-  // replicas must not have dropped anything meanwhile.
-  void require_replication(const Member& target, bool has_moved_keys) try {
+  // Calls `send_migrate`, and returns its reply. If the route is untested, this also tests it.
+  Reply move_batch(const std::string& source, const Member& target, const oper::StepCursor& batch,
+                   const std::function<Reply()>& send_migrate) {
+    if (tested_sources_.contains(source)) return send_migrate();
+    backup_ = read_backup(source, batch.database(), batch.keys.back());
+    return test_route(source, target, send_migrate);
+  }
+
+  // Waits until the target's replicas have caught up. Before the first batch of a move, this only
+  // notes how much they have rejected or evicted. After a batch, that number must not have grown.
+  void require_replication(const Member& target, bool has_moved_batch) try {
     const std::uint64_t drops = await_replicas(environment_, topology_, sessions_, target);
-    if (has_moved_keys && drops > earlier_drops_) {
+    if (has_moved_batch && drops > earlier_drops_) {
       throw RepairStop{.reason =
                            "a replica of " + target.name +
                            " has rejected a command or evicted a key, so it may lack moved keys. "
@@ -184,16 +169,39 @@ class TransferCheck {
   }
 
  private:
-  // Adds the value and TTL to `copy`. Uses a separate connection, as an oversized reply closes it.
-  std::optional<KeyBackup> read_backup(KeyBackup copy) const try {
-    std::vector<Args> commands = {{"ASKING"}, {"PTTL", copy.key}, {"ASKING"}, {"DUMP", copy.key}};
-    if (copy.database != 0)
-      commands.insert(commands.begin(), Args{"SELECT", std::to_string(copy.database)});
-    auto replies = Sessions(environment_.transport, topology_).call_all(copy.node, commands);
+  Reply test_route(const std::string& source, const Member& target,
+                   const std::function<Reply()>& send_migrate) try {
+    const std::optional<std::uint64_t> restores_before = sessions_.count_restores(target.name);
+    Reply reply = send_migrate();
+    const bool has_key_left = reply == Reply::ok();
+    if (!has_key_left) backup_.reset();
+    // Even a RESTORE that the target refuses proves the route. Without statistics, it is trusted.
+    if (!restores_before || sessions_.count_restores(target.name) != restores_before) {
+      tested_sources_.insert(source);
+      return reply;
+    }
+    if (!has_key_left) return reply;  // The next MIGRATE repeats the test.
+    const std::string reason = fmt::format(
+        "the target announces the address {}, but {} reaches another server there. That server "
+        "now has one key of the slot{}. Correct cluster-announce-ip or cluster-announce-port, "
+        "and restore the key",
+        target.peer_address.text(), source,
+        backup_ ? ", and so has the journal's duplicates file" : "");
+    throw RepairStop{.reason = reason};
+  } catch (const RepairStop&) {
+    if (backup_) environment_.observer.save(*backup_);
+    throw;
+  }
+
+  // Uses a separate connection, because an oversized reply closes it.
+  std::optional<KeyBackup> read_backup(const std::string& node, std::uint32_t database,
+                                       const std::string& key) const try {
+    std::vector<Args> commands = {{"ASKING"}, {"PTTL", key}, {"ASKING"}, {"DUMP", key}};
+    if (database != 0) commands.insert(commands.begin(), Args{"SELECT", std::to_string(database)});
+    auto replies = Sessions(environment_.transport, topology_).call_all(node, commands);
     if (replies.back().type != Reply::Type::bulk) return std::nullopt;
-    copy.ttl_ms = parse_ttl_ms(replies[replies.size() - 3]);  // the reply to PTTL
-    copy.payload = std::move(replies.back().text);
-    return copy;
+    const Reply& pttl = replies[replies.size() - 3];
+    return KeyBackup{node, database, key, parse_ttl_ms(pttl), std::move(replies.back().text)};
   } catch (const RepairStop&) {
     return std::nullopt;  // the key then moves without a backup
   }
@@ -225,9 +233,9 @@ class PlanRunner {
     throw;
   }
 
-  // Whether a CLUSTER NODES step has reported a config epoch that differs from the diagnosis.
+  // Whether a node has reported another config epoch for itself than in the diagnosis.
   bool has_new_epoch() const {
-    for (const auto& [id, epoch] : epochs_) {
+    for (const auto& [id, epoch] : own_epochs_) {
       const Member* member = topology_.find_by_id(id);
       if (member == nullptr || member->line.epoch != epoch) return true;
     }
@@ -235,6 +243,7 @@ class PlanRunner {
   }
 
  private:
+  // During a move, prepare_batch() calls this again for a few read-only steps, which have no move.
   void run_steps(oper::Plan steps) {
     oper::Operator op(std::move(steps), config_);
     Polls polls;
@@ -259,7 +268,8 @@ class PlanRunner {
 
   void check_for_other_tools(const oper::Operator& op) {
     // These queries must not fall into a transaction, or between ASKING and its command.
-    const bool may_query = starts_batch(op) || op.state().finished == 0;
+    const bool is_first_step = op.state().finished == 0;
+    const bool may_query = is_first_step || starts_batch(op);
     if (++commands_since_check_ < kCommandsPerActivityCheck || !may_query) return;
     commands_since_check_ = 0;
     sessions_.require_no_other_tool();
@@ -291,7 +301,7 @@ class PlanRunner {
     }
   }
 
-  // Repeats the CLUSTER NODES checks that directly precede the current step.
+  // A move can take long, so this repeats the CLUSTER NODES checks that directly precede it.
   void repeat_view_checks(const oper::Operator& op) {
     oper::Plan checks;
     const auto finished_steps = std::span(op.plan()).first(op.state().finished);
@@ -299,7 +309,7 @@ class PlanRunner {
       if (!is_check(step)) break;
       if (is_cluster_command(step, "NODES")) checks.push_back(step);
     }
-    run_steps(std::move(checks));  // they have no batches, so the recursion ends here
+    run_steps(std::move(checks));
     environment_.context.on_progress(
         fmt::format("{}: {} moved", title_, format_count(progress_.key_count(), "key")));
   }
@@ -310,13 +320,12 @@ class PlanRunner {
     if (request.purpose == Purpose::migrate) return migrate(op, args);
     Reply reply = send_with_journal(op, args);
     if (request.purpose == Purpose::list_keys) {
-      // Until one key has reached the target, let the operator move only one at a time.
-      if (!transfer_.is_route_tested(request.node) && reply.items.size() > 1) reply.items.resize(1);
+      transfer_.limit_batch(request.node, reply);
       progress_.add_batch(request.node, reply);
     }
     duplicates_.observe(environment_, op, reply);
     const oper::Step& step = current_step(op);
-    if (is_cluster_command(step, "NODES")) oper::record_reported_epoch(reply.text, epochs_);
+    if (is_cluster_command(step, "NODES")) oper::record_reported_epoch(reply.text, own_epochs_);
     if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
       saved_nodes_.erase(request.node);  // save_configs() must save the newly opened slot
     return reply;
@@ -328,10 +337,7 @@ class PlanRunner {
     const oper::StepCursor& batch = op.state().cursor;
     require_database(sessions_, target.name, batch.database());
     const auto send = [&] { return send_with_journal(op, args); };
-    Reply reply =
-        transfer_.is_route_tested(source)
-            ? send()
-            : transfer_.test_route({source, batch.database(), batch.keys.back()}, target, send);
+    Reply reply = transfer_.move_batch(source, target, batch, send);
     environment_.wait(environment_.options.batch_pause);
     return reply;
   }
@@ -367,9 +373,9 @@ class PlanRunner {
   TransferCheck transfer_{environment_, topology_, sessions_};
   DuplicateSaver duplicates_;
   MoveProgress progress_;
-  oper::ReportedEpochs epochs_;  // for has_new_epoch()
-  Names saved_nodes_;            // need no SAVECONFIG until they open another slot
-  std::string title_;            // of the progress line
+  oper::ReportedEpochs own_epochs_;  // by node ID, from the `myself` lines of CLUSTER NODES
+  Names saved_nodes_;                // need no SAVECONFIG until they open another slot
+  std::string title_;                // of the progress line
   std::uint64_t commands_since_check_ = 0, batches_ = 0;  // to space out the periodic checks
 };
 

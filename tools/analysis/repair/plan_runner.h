@@ -20,7 +20,7 @@ struct RepairEnvironment {
   void wait(sim::Duration time) const;
 };
 
-// Pauses that double from `first` up to one second, and add up to at most RepairOptions::max_wait.
+// Pauses that double from `first` up to 1 s, until their sum reaches RepairOptions::max_wait.
 class Backoff {
  public:
   explicit Backoff(sim::Duration first) : next_(first) {}

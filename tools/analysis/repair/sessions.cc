@@ -96,7 +96,7 @@ std::vector<Reply> Sessions::call_all(const std::string& node, const std::vector
                    .retry = true};
 }
 
-void Sessions::disconnect() {
+void Sessions::reconnect_on_next_use() {
   for (auto& [name, peer] : peers_) peer.session.reset();
 }
 

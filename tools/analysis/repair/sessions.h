@@ -16,7 +16,7 @@ struct RepairStop {  // thrown to end a round
   bool retry = false;  // the cause is likely to be temporary
 };
 
-// One connection to each node, opened on first use, and again only after disconnect().
+// One connection to each node, opened on first use.
 // ERRORS: all functions throw RepairStop if a reply is missing.
 class Sessions {
  public:
@@ -31,7 +31,7 @@ class Sessions {
     return std::move(call_all(node, {args}).front());
   }
 
-  void disconnect();
+  void reconnect_on_next_use();
 
   NodeFacts read_info(const std::string& node, const std::vector<std::string>& sections);
 

@@ -16,6 +16,7 @@ set(portable_sources
   report/explanation_report.cc
   web/cluster_json.cc
   web/page_api.cc
+  report/answer_banner.cc
   report/answer_report.cc
   report/assumptions.cc
   report/brief_report.cc

@@ -38,6 +38,8 @@ std::string format_run_table(const RunTable& table);  // Returns "" for a table 
 std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
                           const std::string& text);
 
+// Returns a line for each rule in which the checked server differs from its release.
+std::string describe_modified_rules(const CheckTarget& target);
 // Returns "Redis 7.0" for "redis-7.0", and "modified Redis 7.0" if a rule is added or removed.
 std::string format_dialect(const std::string& dialect);
 

@@ -1,0 +1,25 @@
+// The opening of the report of `slotlab check`. A banner is a paragraph that starts with a word
+// such as PASS or FAIL. At most one run is shown, which violates a property or reaches a goal.
+#pragma once
+
+#include "tools/cli/report/answer_report.h"
+
+namespace slotlab::cli {
+
+// Returns one or more banners, followed by the table of the run that is shown.
+std::string format_banners(const CheckTarget& target, const CheckResult& result,
+                           const AnswerParts& parts);
+
+bool shows_violation(const CheckResult& result);
+// A scenario can state the verdict that it expects for each property. By default, all must hold.
+bool shows_unexpected_violation(const CheckTarget& target, const CheckResult& result);
+std::string list_unexpected_verdicts(const CheckTarget& target, const CheckResult& result);
+// `tolerated` is a violation that is too mild to fail the check.
+bool is_mentioned_in_banner(const CheckResult& result, const properties::Violation& tolerated);
+// Whether some property was checked only in the runs with a limited number of delays.
+bool has_bounded_verdict(const CheckResult& result);
+
+// Joins the parts that are not empty with newlines.
+std::string join_answer_parts(std::vector<std::string> parts);
+
+}  // namespace slotlab::cli

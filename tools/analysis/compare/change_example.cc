@@ -44,7 +44,7 @@ void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& 
     if (!accepted.starts_with(change.kind + "@")) continue;
     const std::string checksum = accepted.substr(change.kind.size() + 1);
     if (current_checksums.contains(checksum)) continue;  // It accepts another change of this kind.
-    change.has_other_checksum = true;
+    change.differs_from_accepted = true;
     for (const Occurrence& addition : group.checksum.list_mismatches_missing_from(checksum)) {
       if (!runner.is_repeatable(*addition.run, addition.mismatch, cache)) continue;
       change.example = addition;
@@ -60,7 +60,7 @@ auto make_report_order(const ChangeGroup& group) {
   const Mismatch& mismatch = change.example.mismatch;
   const bool is_in_initial_state = mismatch.event == 0;
   return std::tuple(change.is_accepted, !mismatch.is_crash(), !change.has_example(),
-                    change.has_other_checksum, !change.rule, is_in_initial_state,
+                    change.differs_from_accepted, !change.rule, is_in_initial_state,
                     mismatch.field.kind);
 }
 

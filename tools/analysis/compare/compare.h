@@ -66,7 +66,7 @@ struct Change {
   // change of this kind is accepted with it. It is omitted if `rule` describes the change fully.
   std::string name = {};
   bool is_accepted = false;
-  bool has_other_checksum = false;  // its kind is accepted, but with another checksum
+  bool differs_from_accepted = false;  // its kind is accepted, but with another checksum
 
   std::optional<protocol::Rule> rule = {};  // that explains the change
   bool new_has_rule = false;  // true: the new side has gained `rule`; false: it has lost it

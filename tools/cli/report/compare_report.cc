@@ -130,7 +130,7 @@ std::vector<std::string> describe_mismatches(const std::vector<compare::Occurren
 std::string format_change(const Change& change, const CompareInvocation& invocation, bool shows_run,
                           bool has_new_binary) {
   std::string text = wrap_text("   ", printable(summarize_change(change)));
-  if (change.has_other_checksum) {
+  if (change.differs_from_accepted) {
     text += wrap_text("   ",
                       "A difference of this kind is accepted, but its runs now have other "
                       "values. Another change, or another selection of runs, causes that.");

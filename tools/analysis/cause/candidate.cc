@@ -21,8 +21,8 @@ bool lists_key(const Change& change, const Damage& damage) {
 std::string name_slot(const Candidate& c) {
   // In the model, damage.slot represents a range of slots that behave alike. Name them all.
   const auto& slots = c.violation->slots;
-  const bool is_range = c.is_model() && slots && slots->first == c.slot();
-  return is_range ? properties::format_slots(*c.violation) : c.format("slot {}", c.slot());
+  const bool is_range = c.is_model_run() && slots && slots->first == c.damage.slot;
+  return is_range ? properties::format_slots(*c.violation) : c.format("slot {}", c.damage.slot);
 }
 
 std::string expand_placeholder(const Candidate& c, const std::string& name) {
@@ -31,7 +31,7 @@ std::string expand_placeholder(const Candidate& c, const std::string& name) {
   if (name == "replica") return "replica " + mention_without_role(c.node);
   if (name == "slot") return name_slot(c);
   if (name == "key")
-    return "the key " + printable(c.is_key_damaged() ? c.damage.key : c.lost_keys.at(0));
+    return "the key " + printable(c.violation_names_key() ? c.damage.key : c.lost_keys.at(0));
   SIM_ASSERT(name == "command");
   const Change* const request = c.find_prior_request(
       c.node,
@@ -54,31 +54,37 @@ const History::Node* find_final_claimant(const History& history, protocol::Slot 
 
 bool Candidate::loses_key() const {
   // A change of owner cannot lose a write that is made later.
-  const bool is_write_later = damage.write && damage.write->time > time + kMaxReplyLatency;
-  if (is_write_later && (kind == Kind::release || kind == Kind::promotion)) return false;
+  const bool is_later = damage.lost_write && damage.lost_write->time > time + kMaxReplyLatency;
+  if (is_later && (kind == Kind::release || kind == Kind::promotion)) return false;
   return lists_key(*this, damage);
 }
 
-bool Candidate::is_command() const {
-  // On binaries, Reason::fix only means that `--cluster fix` was running at the time.
-  return reason == Reason::command || (reason == Reason::fix && is_model());
+bool Candidate::is_caused_by_command() const {
+  // On binaries, Reason::fix_tool only means that `--cluster fix` was running at the time.
+  return reason == Reason::command || (reason == Reason::fix_tool && is_model_run());
 }
 
 bool Candidate::is_importing(const SharedView& view) const {
-  return view && contains_slot(view->myself().importing, slot());
+  return view && contains_slot(view->myself().importing, damage.slot);
 }
 
 bool Candidate::is_migrating(const SharedView& view) const {
-  return view && contains_slot(view->myself().migrating, slot());
+  return view && contains_slot(view->myself().migrating, damage.slot);
 }
 
-const protocol::NodeLine* Candidate::find_listed_owner() const { return after->find_owner(slot()); }
+const protocol::NodeLine* Candidate::find_owner_in_view() const {
+  return view_after->find_owner(damage.slot);
+}
 
-const protocol::NodeLine* Candidate::find_listed_peer() const {
-  const auto line = std::ranges::find(after->nodes, peer, [&](const protocol::NodeLine& each) {
-    return history->find_name(each.id);
-  });
-  return peer.empty() || line == after->nodes.end() ? nullptr : &*line;
+const protocol::NodeLine* Candidate::find_peer_in_view() const {
+  for (const protocol::NodeLine& line : view_after->nodes) {
+    if (!peer.empty() && history->find_name(line.id) == peer) return &line;
+  }
+  return nullptr;
+}
+
+Candidate Candidate::at_end_of_run() const {
+  return {*this, history->changes().size(), history, violation, damage};
 }
 
 const Change* Candidate::find_prior(const Test& test) const {
@@ -94,7 +100,7 @@ const Change* Candidate::find_prior(const std::string& name, Kind wanted) const 
 
 const Change* Candidate::find_prior_for_slot(const std::string& name, Kind wanted) const {
   return find_prior(
-      [&](const Change& each) { return each.is(wanted, name) && each.affects(slot()); });
+      [&](const Change& each) { return each.is(wanted, name) && each.affects(damage.slot); });
 }
 
 const Change* Candidate::find_later(const Test& test) const {
@@ -113,16 +119,16 @@ const Change* Candidate::find_prior_request(const std::string& name,
 
 const Change* Candidate::find_prior_claim(const std::string& name) const {
   return find_prior(
-      [&](const Change& each) { return each.node == name && each.takes_slot(slot()); });
+      [&](const Change& each) { return each.node == name && each.takes_slot(damage.slot); });
 }
 
 const Change* Candidate::find_prior_failover_of(const std::string& master) const {
   return find_prior([&](const Change& each) { return each.replaces(master); });
 }
 
-const Change* Candidate::find_prior_gain() const {
+const Change* Candidate::find_prior_gain_by_any_master() const {
   return find_prior(
-      [&](const Change& each) { return each.kind == Kind::gain && each.affects(slot()); });
+      [&](const Change& each) { return each.kind == Kind::gain && each.affects(damage.slot); });
 }
 
 const Change* Candidate::find_prior_bump(const std::string& name,
@@ -134,12 +140,12 @@ const Change* Candidate::find_prior_bump(const std::string& name,
 
 bool Candidate::claims_later(const std::string& name) const {
   return find_later(
-      [&](const Change& each) { return each.node == name && each.takes_slot(slot()); });
+      [&](const Change& each) { return each.node == name && each.takes_slot(damage.slot); });
 }
 
 bool Candidate::has_claimed_before(const std::string& name) const {
   const History::Node* const other = history->find_node(name);
-  return find_prior_claim(name) != nullptr || (other && is_claimed(other->first_view, slot()));
+  return find_prior_claim(name) != nullptr || (other && is_claimed(other->first_view, damage.slot));
 }
 
 bool Candidate::stores_key_at_end(const std::string& name) const {
@@ -154,7 +160,7 @@ bool Candidate::ever_stores_key(const std::string& name) const {
   });
 }
 
-bool Candidate::deletes_key_now() const {
+bool Candidate::node_deletes_key() const {
   const sim::Instant latest = time + kMaxReplyLatency;  // On binaries, a deletion is seen late.
   return find_later([&](const Change& each) {
     return each.is(Kind::deletion, node) && each.time <= latest && lists_key(each, damage);
@@ -162,12 +168,12 @@ bool Candidate::deletes_key_now() const {
 }
 
 const AcknowledgedWrite* Candidate::find_lost_write_on(const std::string& name) const {
-  if (!damage.write || damage.write->node != name) return nullptr;
+  if (!damage.lost_write || damage.lost_write->node != name) return nullptr;
   const auto gets_slot_before_write = [&](const Change& each) {
-    if (each.node != name || each.time > damage.write->time) return false;
-    return each.takes_slot(slot()) || (each.kind == Kind::import && each.affects(slot()));
+    if (each.node != name || each.time > damage.lost_write->time) return false;
+    return each.takes_slot(damage.slot) || (each.kind == Kind::import && each.affects(damage.slot));
   };
-  return find_later(gets_slot_before_write) ? nullptr : &*damage.write;
+  return find_later(gets_slot_before_write) ? nullptr : &*damage.lost_write;
 }
 
 std::string Candidate::expand(std::string_view pattern,

@@ -20,8 +20,8 @@ inline constexpr sim::Duration kMaxReplyLatency = sim::milliseconds(60);
 // What a violation has damaged, as far as that is known.
 struct Damage {
   protocol::Slot slot = 0;
-  std::string key = {};                         // may be empty
-  std::optional<AcknowledgedWrite> write = {};  // a lost one, of `key`
+  std::string key = {};                              // may be empty
+  std::optional<AcknowledgedWrite> lost_write = {};  // of `key`
 };
 
 // Where a mechanism is documented.
@@ -29,6 +29,8 @@ struct DocEntry {
   const char* page = "";            // "docs/findings.md"; empty if it is not documented
   std::optional<int> finding = {};  // its number on that page
 };
+inline constexpr DocEntry kSeeCampaignPage{.page = "docs/campaign.md"};
+constexpr DocEntry see_finding(int number) { return {"docs/findings.md", number}; }
 
 struct Mechanism {
   constexpr Mechanism(const char* title, DocEntry where = {}) : name(title), entry(where) {}
@@ -70,24 +72,25 @@ struct Candidate : Change {
   std::string mention_id(const std::string& id) const { return mention(history->find_name(id)); }
 
   // The run and its violation.
-  bool is_model() const { return history->is_complete(); }  // Runs of binaries show fewer changes.
+  bool is_model_run() const { return history->is_complete(); }  // not a run of binaries
   bool violates(const char* property) const { return violation->row() == property; }  // by name
-  bool is_key_damaged() const { return !damage.key.empty(); }  // If not, only a slot is known.
-  protocol::Slot slot() const { return damage.slot; }
+  bool violation_names_key() const { return !damage.key.empty(); }
 
   // Whether this change deletes the key, or leaves it to be served by a node that lacks it. If the
   // violation names no key, any key of the slot counts.
   bool loses_key() const;
-  bool deletes_key_now() const;  // `node` deletes the key at the time of this change.
-  bool is_command() const;       // An operator's request causes this change.
+  bool loses_named_key() const { return violation_names_key() && loses_key(); }
+  bool node_deletes_key() const;      // `node` deletes the key at the time of this change.
+  bool is_caused_by_command() const;  // An operator's request causes this change.
 
   // The slot, as the nodes see it right after this change.
   bool is_importing(const SharedView& view) const;  // false if `view` is null
   bool is_migrating(const SharedView& view) const;
-  bool peer_claims_now() const { return is_claimed(peer_view, slot()); }
-  const protocol::NodeLine* find_listed_owner() const;  // in the view of `node`; null if none
-  const protocol::NodeLine* find_listed_peer() const;   // likewise
+  bool peer_claims_slot() const { return is_claimed(peer_view, damage.slot); }
+  const protocol::NodeLine* find_owner_in_view() const;  // in the view of `node`; null if none
+  const protocol::NodeLine* find_peer_in_view() const;   // likewise
 
+  Candidate at_end_of_run() const;  // a copy for which all changes of the run are prior
   // Each returns the nearest such change after or before this one, or null.
   const Change* find_later(const Test& test) const;
   const Change* find_prior(const Test& test) const;
@@ -97,7 +100,7 @@ struct Candidate : Change {
   const Change* find_prior(const std::string& name, Kind wanted) const;
   const Change* find_prior_for_slot(const std::string& name, Kind wanted) const;
   const Change* find_prior_claim(const std::string& name) const;  // The node takes the slot.
-  const Change* find_prior_gain() const;  // Any node takes the slot, other than by a failover.
+  const Change* find_prior_gain_by_any_master() const;  // of the slot; a failover is no gain
   const Change* find_prior_failover_of(const std::string& master) const;
   // The node gets one of these commands, such as "SETSLOT NODE".
   const Change* find_prior_request(const std::string& name,

@@ -1,9 +1,10 @@
-// Searches a run for the cause of a violation. The match_* functions (mechanisms/mechanisms.h) each
-// test one change, such as "B gives up slot 7", or the final view (CLUSTER NODES table) of one
-// node. ViewSearch applies them to the views, ChangeSearch to the changes, and MechanismFinder
-// chooses the searches for each kind of violation. The damage is the slot or key that the violation
-// names. From strong evidence to weak, a change can be a known failure, which no harmless run has,
-// a risk, which harmless runs have too, or a mere symptom. The first two are called harmful.
+// Searches a run for the cause of a violation. A match_* function recognizes mechanisms either in
+// one change, such as "B gives up slot 7", or in the final view (CLUSTER NODES table) of one node.
+// ViewSearch applies such functions to the views, and ChangeSearch to the changes. MechanismFinder
+// orders these searches for each kind of violation, from the most specific evidence to the least.
+//
+// The damage is the violated slot or key. A harmful change is a known failure, which no harmless
+// run has, or a risk, which harmless runs have too. A symptom only shows the damage.
 #include "tools/analysis/cause/cause.h"
 
 #include <fmt/ranges.h>
@@ -18,6 +19,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/mechanisms/mechanisms.h"
+#include "tools/analysis/cause/mechanisms/wrong_views.h"
 
 namespace slotlab::cause {
 namespace {
@@ -30,19 +32,14 @@ class ViewSearch {
   ViewSearch(const History& history, const properties::Violation& violation)
       : history_(history), violation_(violation), running_(history.list_running()) {}
 
-  // Tests what the final view of `node` says about `peer` and `slot`, if `matcher` uses those.
+  // Tests what the final view of `node` says about `peer` and `slot`, if `matcher` uses those. A
+  // matcher takes a change, so it gets one that follows all others and leaves the view as it is.
   OptionalMatch test(Matcher matcher, const Node& node, const std::string& peer = {},
                      protocol::Slot slot = 0) const {
-    const Node* const other = history_.find_node(peer);
-    const Change view{.kind = Kind::final_view,
-                      .node = node.name,
-                      .peer = peer,
-                      .before = node.view,
-                      .after = node.view,
-                      .peer_view = other == nullptr ? nullptr : other->view,
-                      .sync = node.sync};
-    return matcher(
-        {view, /*index=*/history_.changes().size(), &history_, &violation_, Damage{slot}});
+    Change end{.kind = Kind::final_view, .node = node.name, .peer = peer, .sync = node.sync};
+    end.view_before = end.view_after = node.view;
+    if (const Node* const other = history_.find_node(peer)) end.peer_view = other->view;
+    return matcher(Candidate{end, history_.changes().size(), &history_, &violation_, Damage{slot}});
   }
 
   OptionalMatch test_if_running(Matcher matcher, const Node* node) const {
@@ -64,11 +61,11 @@ class ViewSearch {
     const Node* const claimant = find_final_claimant(history_, slot);
     const std::string owner = claimant == nullptr ? "" : claimant->name;
     for (const Node* node : running_) {
-      if (auto match = test(match_blocked_view, *node, owner, slot)) return match;
+      if (auto match = test(match_ownership_flaw, *node, owner, slot)) return match;
       const protocol::NodeLine* const listed = node->view->find_owner(slot);
       const bool agrees = listed != nullptr && name(*listed) == owner;
-      const bool should_know_owner = claimant != nullptr && node->cluster == claimant->cluster;
-      if (agrees || !should_know_owner) continue;
+      // A run can have several clusters, and a node need only reach the members of its own.
+      if (agrees || claimant == nullptr || node->cluster != claimant->cluster) continue;
       if (auto match = test(match_old_address, *node, owner, slot)) return match;
     }
     return claimant == nullptr ? find_missing_failover(slot) : std::nullopt;
@@ -149,7 +146,7 @@ protocol::Slot find_affected_slot(const Change& change) {
 bool concerns_other_slots(const Candidate& c) {
   const std::set kinds = {Kind::gain,      Kind::release,      Kind::import,
                           Kind::migration, Kind::import_abort, Kind::migration_abort};
-  return kinds.contains(c.kind) && !c.affects(c.slot());
+  return kinds.contains(c.kind) && !c.affects(c.damage.slot);
 }
 
 OptionalMatch match_harmful(const Candidate& c) {
@@ -209,7 +206,7 @@ std::string list_last_changes(const History& history, const Node* node = nullptr
   for (const Change& change : history.changes()) {
     if (node && change.node != node->name) continue;
     std::string event = describe_change(change);
-    while (event.ends_with('.')) event.pop_back();
+    while (event.ends_with('.')) event.pop_back();  // of a line from a server's log
     if (node && change.kind == Kind::request)
       event = change.node + " receives " + join_with_spaces(change.command);
     if (!event.empty()) events.push_back(printable(event));
@@ -233,7 +230,7 @@ class MechanismFinder {
       return find_for_failed_server();
     if (violates(properties::kValidRedirections)) return {};  // The broken rule is the cause.
     if (violation_.kind == properties::Violation::Kind::left_open_by_tool)
-      return views_.test(match_open_slot, *first_node());
+      return views_.test(match_slot_left_by_tool, *first_node());
     // Any other can result from a merge of two clusters.
     const auto merge = std::ranges::find(history_.changes(), Kind::merge, &Change::kind);
     if (merge == history_.changes().end()) return find_for_property();
@@ -245,7 +242,12 @@ class MechanismFinder {
   std::map<std::size_t, std::string> add_context(const Match& main) const {
     std::map<std::size_t, std::string> sentences = {{main.index, main.text}};
     if (main.change.kind == Kind::redirection) {  // Add only the other half of the loop.
-      if (auto other = find_other_redirection(main.change)) sentences[other->index] = other->text;
+      const auto is_other = [&](const Change& c) {
+        return c.kind == Kind::redirection &&
+               (c.node != main.change.node || c.error_code != main.change.error_code);
+      };
+      const OptionalMatch other = changes_.find_first(match_symptom, {.only = is_other});
+      if (other) sentences[other->index] = other->text;
       return sentences;
     }
     std::set<Kind> described;  // Of each kind of change, only the last gets a sentence.
@@ -260,14 +262,15 @@ class MechanismFinder {
   }
 
  private:
-  bool violates(const char* property) const { return violation_.row() == property; }
+  bool violates(const char* property_name) const { return violation_.row() == property_name; }
   const Node* first_node() const { return history_.find_node(violation_.nodes.at(0)); }
 
   std::optional<Damage> identify_damage() const {
     const std::string& key = violation_.key;
     if (std::ranges::count(history_.keys(), key) > 0) {
+      // A client may add a unique element to a key with each write, which identifies a lost write.
       const bool has_element = violation_.kind == properties::Violation::Kind::lost_element;
-      const std::string element = has_element ? violation_.values[0] : "";  // names the lost write
+      const std::string element = has_element ? violation_.values[0] : "";
       return Damage{protocol::key_slot(key), key, history_.find_write(key, element)};
     }
     if (violation_.slots) return Damage{violation_.slots->first};
@@ -323,6 +326,8 @@ class MechanismFinder {
     return match ? match : views_.find_any_wrong_entry();
   }
 
+  // In the next two, a node that is too old to load migrated keys comes first. It is certain to
+  // lose data, and the record of the rejection does not say in which slot.
   OptionalMatch find_any_damage() const {
     if (auto match = changes_.find_first(match_rejected_payload)) return match;
     if (auto match = changes_.find_most_harmful({})) return match;
@@ -337,21 +342,27 @@ class MechanismFinder {
     return find_for_slot(damage.slot);
   }
 
-  // For a lost key, finds the last change that loses it. For a lost write, finds one since then.
+  // For a lost key, finds the last change that loses it. For a lost write, starts at that write.
   OptionalMatch find_recent_loss(const Damage& damage) const {
     const auto loses_key = [&](const Change& change) {  // A deletion is only the effect.
       return change.kind != Kind::deletion && std::ranges::count(change.lost_keys, damage.key) > 0;
     };
     if (violates(properties::kNoKeyLoss) || violates(properties::kNoOrphanedKeys))
       return changes_.find_last(match_harmful, {.damage = damage, .only = loses_key});
+    // A write has the time of its reply, which may arrive just after the change that loses it.
     const auto follows_write = [&](const Change& change) {
-      return damage.write && change.time + kMaxReplyLatency >= damage.write->time;
+      return damage.lost_write && change.time + kMaxReplyLatency >= damage.lost_write->time;
     };
     return changes_.find_most_harmful({.damage = damage, .only = follows_write});
   }
 
   OptionalMatch find_for_slot(protocol::Slot slot) const {
+    if (auto match = views_.find_wrong_owner(slot)) return match;
     if (auto match = find_since_last_claim(slot)) return match;
+    const Node* const claimant = find_final_claimant(history_, slot);
+    if (auto match = views_.test_all(match_outranked_owner, claimant, slot)) return match;
+    if (auto match = views_.test_all(match_late_claim, claimant, slot)) return match;
+    // The last claim has probably repaired any earlier harm, so even a symptom is better evidence.
     if (auto match = changes_.find_symptom(Damage{slot})) return match;
     if (auto match = changes_.find_most_harmful({Damage{slot}})) return match;
     // Nothing has happened to the slot itself, so look at its owner, and then at the procedure.
@@ -362,15 +373,11 @@ class MechanismFinder {
 
   // A claim gives the slot an owner, so the cause most likely lies in what follows the last claim.
   OptionalMatch find_since_last_claim(protocol::Slot slot) const {
-    if (auto match = views_.find_wrong_owner(slot)) return match;
     ChangeQuery recent{.damage = Damage{slot}};
     for (std::size_t i = 0; i < history_.changes().size(); ++i) {
       if (history_.changes()[i].takes_slot(slot)) recent.since = i;
     }
-    if (auto match = changes_.find_most_harmful(recent)) return match;
-    const Node* const claimant = find_final_claimant(history_, slot);
-    if (auto match = views_.test_all(match_outranked_owner, claimant, slot)) return match;
-    return views_.test_all(match_late_claim, claimant, slot);
+    return changes_.find_most_harmful(recent);
   }
 
   // Finds why a procedure or a client does not finish. The earliest kind in the list is preferred.
@@ -382,14 +389,6 @@ class MechanismFinder {
       if (auto match = changes_.find_first(match_symptom, query)) return match;
     }
     return {};
-  }
-
-  OptionalMatch find_other_redirection(const Change& first) const {
-    const auto is_other = [&](const Change& c) {
-      return c.kind == Kind::redirection &&
-             (c.node != first.node || c.error_code != first.error_code);
-    };
-    return changes_.find_first(match_symptom, {.only = is_other});
   }
 
   // Where no mechanism is known, these two report the last changes instead, with "" as the title.

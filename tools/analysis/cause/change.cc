@@ -32,10 +32,10 @@ const char* describe_reason(Reason reason) {
                                                        {forced, " (forced failover)"},
                                                        {takeover, " (takeover)"},
                                                        {old_votes, " (without a new election)"},
-                                                       {import, " (end of an import)"},
-                                                       {atomic, " (atomic migration)"},
+                                                       {setslot_import, " (end of an import)"},
+                                                       {atomic_migration, " (atomic migration)"},
                                                        {collision, " (epoch collision)"},
-                                                       {fix, " (during fix)"},
+                                                       {fix_tool, " (during fix)"},
                                                        {power_loss, " (not synced to disk)"}};
   return kTexts.contains(reason) ? kTexts.at(reason) : "";
 }
@@ -83,12 +83,13 @@ std::string describe_change(const Change& change) {
   if (change.lost_keys.size() > 1)
     keys += " and " + format_count(change.lost_keys.size() - 1, "other key");
   const auto epoch_of = [](const SharedView& view) { return view ? view->myself().epoch : 0; };
-  const std::string text = fmt::format(
-      fmt::runtime(action), fmt::arg("peer", change.peer), fmt::arg("keys", keys),
-      fmt::arg("from_peer", change.peer.empty() ? "" : " from " + change.peer),
-      fmt::arg("to_peer", change.peer.empty() ? "" : " to " + change.peer),
-      fmt::arg("slots", describe_ranges(change.slots)), fmt::arg("epoch", epoch_of(change.after)),
-      fmt::arg("old_epoch", epoch_of(change.before)));
+  const std::string text =
+      fmt::format(fmt::runtime(action), fmt::arg("peer", change.peer), fmt::arg("keys", keys),
+                  fmt::arg("from_peer", change.peer.empty() ? "" : " from " + change.peer),
+                  fmt::arg("to_peer", change.peer.empty() ? "" : " to " + change.peer),
+                  fmt::arg("slots", describe_ranges(change.slots)),
+                  fmt::arg("epoch", epoch_of(change.view_after)),
+                  fmt::arg("old_epoch", epoch_of(change.view_before)));
   return change.node + " " + text + describe_reason(change.reason);
 }
 

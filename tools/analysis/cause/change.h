@@ -80,15 +80,15 @@ enum class Reason : std::uint8_t {
   takeover,
   old_votes,  // The node is promoted without a new election.
   // For any other change of a view, and for a deletion:
-  import,     // the end of a migration with SETSLOT
-  atomic,     // an atomic migration
+  setslot_import,  // the end of a migration with SETSLOT
+  atomic_migration,
   collision,  // of config epochs
-  fix,        // redis-cli --cluster fix is running.
+  fix_tool,   // redis-cli --cluster fix is running.
   command,    // of an operator
   power_loss,
   restart,
   // Only in the model, each for one kind:
-  any_claim_wins,  // release: the node has seen the former owner drop the slot
+  any_claim_wins,  // release: having seen an owner drop the slot, the node ignores the epochs
   replication,     // owner_update: a replicated command
   transaction,     // disputed_write: EXEC
   retry,           // redirection: the client repeats its command, and never uses another node
@@ -127,8 +127,8 @@ struct Change {
 
   // The circumstances, which History fills in:
   sim::Instant time = {};
-  std::string sender = {};             // of the message that causes the change; empty if unknown
-  SharedView before = {}, after = {};  // the views of `node`; null if they are unknown
+  std::string sender = {};  // of the message that causes the change; empty if unknown
+  SharedView view_before = {}, view_after = {};  // of `node`; null if they are unknown
   SharedView peer_view = {};
   bool is_peer_down = false;
   unsigned shard = 0;  // of `node`; equal for a master, its replicas and its successors
@@ -138,6 +138,7 @@ struct Change {
   const std::string& old_master() const { return peer; }  // of a promotion or detachment
   const std::string& old_owner() const { return peer; }   // of a gain, promotion or import
   const std::string& new_owner() const { return peer; }   // of a release or owner_update
+  const SharedView& new_owner_view() const { return peer_view; }
 
   bool is(Kind wanted, const std::string& name) const { return kind == wanted && node == name; }
   bool replaces(const std::string& name) const { return kind == Kind::promotion && peer == name; }
@@ -149,8 +150,22 @@ struct Change {
   bool takes_slot(protocol::Slot slot) const;  // by a gain or a promotion
   bool is_setslot(protocol::Slot slot) const;  // `command` is CLUSTER SETSLOT for this slot.
   std::string name_command() const;            // `command` without operands: "SETSLOT NODE"
-  protocol::Epoch epoch_after() const { return after->myself().epoch; }  // the config epoch
+  // The node's own line in its views, and its config epoch.
+  const protocol::NodeLine& self_before() const { return view_before->myself(); }
+  const protocol::NodeLine& self_after() const { return view_after->myself(); }
+  protocol::Epoch epoch_after() const { return self_after().epoch; }
 };
+
+// Tests of a change that may be null, in which case they return false.
+inline bool is_promotion(const Change* change) { return change && change->kind == Kind::promotion; }
+inline bool has_reason(const Change* change, Reason why) { return change && change->reason == why; }
+inline bool ends_import(const Change* change) {
+  return has_reason(change, Reason::setslot_import) || has_reason(change, Reason::atomic_migration);
+}
+// Whether `change` has happened, and `other` has happened earlier or never (is null).
+inline bool is_after(const Change* change, const Change* other) {
+  return change && (!other || change > other);  // Both point into the history, which is in order.
+}
 
 // For example "B takes slot 7 from A (end of an import)". Empty for a change that a trace of
 // binaries omits, because another event shows it.

@@ -41,7 +41,7 @@ std::string describe_rule(protocol::Rule rule, bool is_enabled);
 // For example "A runs redis-7.2.11". Empty if no node has a dialect of its own.
 std::string describe_versions(const RunHistory& history);
 
-// For example "C starts with a view in which B owns slot 7".
+// For example "C starts with a wrong view in which B, not A, owns slot 7".
 std::string describe_initial_views(const RunHistory& history);
 
 // For example "B crashes permanently". REQUIRES: the event injects a fault.

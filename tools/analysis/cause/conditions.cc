@@ -2,8 +2,10 @@
 // run. If the violation is then gone, that circumstance is a condition of it. For example, if slot
 // 7 keeps its owner in a replay without B's crash, "B crashes after step 4" is a condition.
 // A position is the number of an event, from 1; `op` is an index of the scenario's operators.
-// A test that returns a bool returns whether the violation was gone. Only the `run_.length` events
-// of the counterexample are replayed; `history_` continues beyond them until the cluster settles.
+// A test that returns a bool returns whether it has found a condition.
+//
+// The counterexample has `run_.length` events, and only those are replayed. `history_` continues
+// until the cluster settles. Its outcome_position() is where the violation is finally judged.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -22,12 +24,6 @@ namespace slotlab {
 namespace {
 
 constexpr std::size_t kMaxNamedCommands = 2, kMaxTestedCommands = 8;
-
-const char* name_operator_tool(oper::ToolKind kind) {
-  if (kind == oper::ToolKind::reshard) return "redis-cli --cluster reshard";
-  if (kind == oper::ToolKind::fix) return "redis-cli --cluster fix";
-  return kind == oper::ToolKind::controller ? "the controller" : "redis-cli --cluster rebalance";
-}
 
 std::string describe_policy(const client::Policy& policy) {
   if (!policy.asking) return "does not send ASKING";
@@ -58,8 +54,11 @@ class ConditionFinder {
   Conditions find() {
     // The tests prove nothing if the violation is already gone in a replay without any change.
     if (is_gone_after({})) return {};
-    // Unless an unfinished procedure is itself a condition, later replays finish the procedures.
-    if (!test_unfinished_procedure()) {
+    if (is_gone_after({.finishes_procedures = true})) {
+      add_unsent_step();  // The violation only occurs because an operator stops halfway.
+    } else {
+      // All further replays let the operators finish, so that a change which merely postpones the
+      // violation to a later step does not seem to prevent it.
       finishes_procedures_ = true;
       test_procedures();
     }
@@ -69,8 +68,11 @@ class ConditionFinder {
     test_initial_views();
     test_heartbeats();
     test_undocumented_commands();
+    for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
+      if (history_.is_fix(op)) test_tool(op);  // redis-cli --cluster fix
+    }
     test_concurrency();
-    if (!test_client_policies()) test_client_requests();
+    test_clients();
     test_faults();
     if (confirmed_.empty() && conditions_.rules.empty()) test_last_command();
     if (confirmed_.empty() && history_.result().first_violation == 0)
@@ -107,21 +109,20 @@ class ConditionFinder {
 
   bool test_changed_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
     Hypothesis flaw{change.difference, change.line, change.advice, position};
-    // The table shows where a plan ends, and the cause already begins "In an atomic migration".
+    // Other parts of the report already say that a plan ends early, or that a migration is atomic.
     flaw.is_implied = change.is_unfinished || starts_atomic_migration(history_, position);
     if (!flaw.advice.empty() && scenario_.operators.size() > 1)
       flaw.advice.insert(0, "in " + scenario_.operators[op].name.value + ", ");
     return test(flaw, {.scenario = change_plan(scenario_, op, change),
                        .changed_operator = op,
-                       .new_phases = change.new_phases});
+                       .new_step_indices = change.new_indices});
   }
 
-  bool test_unfinished_procedure() {
+  void add_unsent_step() {
     const auto op = history_.find_unfinished_operator(run_.length);
-    // A tool plans its steps as it goes, so it can have more to do, but no next step to name.
-    if (!op) return is_gone_after({.finishes_procedures = true});
-    return test({"the operator never sends " + describe_next_step(history_, run_.length, *op)},
-                {.finishes_procedures = true});
+    if (!op) return;  // A tool plans its steps as it goes, so it has no next step to name.
+    confirmed_.push_back(
+        {"the operator never sends " + describe_next_step(history_, run_.length, *op)});
   }
 
   // Tests each step that is missing or out of order, compared with the documented migration.
@@ -190,14 +191,14 @@ class ConditionFinder {
   }
 
   void test_versions() {
+    const std::string versions = describe_versions(history_);
+    if (versions.empty()) return;
     scenario::Scenario other = scenario_;
     for (scenario::NodeSpec& node : other.nodes) {
       node.dialect = {};
       node.upgrade = false;
     }
-    if (const std::string versions = describe_versions(history_); !versions.empty()) {
-      test({.text = versions, .advice = "run the same version on all nodes"}, {.scenario = other});
-    }
+    test({.text = versions, .advice = "run the same version on all nodes"}, {.scenario = other});
   }
 
   void test_initial_views() {
@@ -236,7 +237,7 @@ class ConditionFinder {
       if (!op || scenario_.operators[*op].tool || history_.event(position).label.to.empty()) {
         continue;  // A tool has no steps to drop, and an event without a receiver sends nothing.
       }
-      const std::size_t index = history_.event(position - 1).operators[*op].phase;
+      const std::size_t index = history_.event(position - 1).operators[*op].step_index;
       const auto& command = scenario_.operators[*op].steps[index].send;  // unset for a move of keys
       const std::string name = history_.command_name(position);
       const bool only_reads =
@@ -263,14 +264,13 @@ class ConditionFinder {
       if (++tested > kMaxTestedCommands || named == kMaxNamedCommands) break;
       if (test_command(step)) ++named;
     }
-    for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
-      if (history_.is_fix(op)) test_tool(op);  // redis-cli --cluster fix
-    }
   }
 
   void test_tool(std::size_t op) {
     scenario::Scenario other = scenario_;
-    const std::string tool = name_operator_tool(other.operators[op].tool->kind);
+    const oper::ToolKind kind = other.operators[op].tool->kind;
+    const std::string name = oper::kToolKindNames[static_cast<std::size_t>(kind)];
+    const auto tool = (kind == oper::ToolKind::controller ? "the " : "redis-cli --cluster ") + name;
     other.operators[op].tool.reset();
     test({.text = tool + " runs", .line = other.operators[op].name.at.line}, {.scenario = other});
   }
@@ -279,9 +279,8 @@ class ConditionFinder {
     std::set<std::size_t> positions;
     for (std::size_t position = 1; position <= run_.length; ++position) {
       const sim::Action action = history_.event(position).action;
-      if (action.kind() == sim::ActionKind::step && action.actor() == actor) {
-        positions.insert(position);
-      }
+      const bool is_step = action.kind() == sim::ActionKind::step;
+      if (is_step && action.actor() == actor) positions.insert(position);
     }
     return positions;
   }
@@ -315,22 +314,31 @@ class ConditionFinder {
     }
   }
 
-  bool test_client_policies() {
-    for (std::size_t i = 0; i < scenario_.clients.sessions.size(); ++i) {
-      const scenario::SessionSpec& session = scenario_.clients.sessions[i];
-      const std::uint32_t line = session.name.at.line;
-      const std::string behaviour = describe_policy(session.policy);
-      scenario::Scenario careful = scenario_;
-      careful.clients.sessions[i].policy = {};  // The default is the policy 'careful'.
-      const Hypothesis policy{"the client " + behaviour, line, "use the client policy 'careful'"};
-      if (!behaviour.empty() && test(policy, {.scenario = careful})) return true;
-      careful = scenario_;
-      careful.clients.sessions[i].reads_from.clear();
-      const std::string replica = "the replica " + mention_without_role(session.reads_from);
-      const Hypothesis reads{"the client reads from " + replica, line, "read from masters"};
-      if (!session.reads_from.empty() && test(reads, {.scenario = careful})) return true;
+  bool test_client_policy(std::size_t client) {
+    const scenario::SessionSpec& session = scenario_.clients.sessions[client];
+    const std::string behaviour = describe_policy(session.policy);
+    if (behaviour.empty()) return false;
+    scenario::Scenario other = scenario_;
+    other.clients.sessions[client].policy = {};  // The default is the policy 'careful'.
+    const std::string advice = "use the client policy 'careful'";
+    return test({"the client " + behaviour, session.name.at.line, advice}, {.scenario = other});
+  }
+
+  bool test_replica_reads(std::size_t client) {
+    const scenario::SessionSpec& session = scenario_.clients.sessions[client];
+    if (session.reads_from.empty()) return false;
+    scenario::Scenario other = scenario_;
+    other.clients.sessions[client].reads_from.clear();
+    const std::string text =
+        "the client reads from the replica " + mention_without_role(session.reads_from);
+    return test({text, session.name.at.line, "read from masters"}, {.scenario = other});
+  }
+
+  void test_clients() {
+    for (std::size_t client = 0; client < scenario_.clients.sessions.size(); ++client) {
+      if (test_client_policy(client) || test_replica_reads(client)) return;
     }
-    return false;
+    test_client_requests();
   }
 
   void test_client_requests() {
@@ -378,10 +386,12 @@ class ConditionFinder {
         const std::string reply = mention(event.label.to) + " to " + event.label.description;
         test({.text = "the reply of " + reply + " is lost", .position = position},
              {.omitted = {position}});
-      } else if (const auto* fault = history_.find_fault(position); fault && test_fault(position)) {
-        if (cuts_off_delayed_messages(position) || drops_delayed_gossip(*fault))
-          has_unexplained_delays = false;
       }
+      const sim::FaultRule* const fault = history_.find_fault(position);
+      if (fault == nullptr) continue;
+      const bool is_condition = test_fault(position);
+      if (is_condition && (cuts_off_delayed_messages(position) || drops_delayed_gossip(*fault)))
+        has_unexplained_delays = false;
     }
     // The delays come last. They need no test: `run_.delays` has only those that the outcome needs.
     if (has_unexplained_delays)

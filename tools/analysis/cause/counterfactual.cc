@@ -14,17 +14,16 @@ constexpr std::size_t kMaxInsertedCommands = 200;  // An operator may retry fore
 // A changed plan sends each command at the point of the run where the original plan sent it.
 class CounterfactualReplay {
  public:
-  // `executor` runs the changed scenario.
-  CounterfactualReplay(const ExaminedRun& original, Continuation& executor,
+  CounterfactualReplay(const ExaminedRun& original, Continuation& changed_system,
                        const Counterfactual& change)
       : original_(original),
         history_(original.history),
         change_(change),
-        links_(executor.system()->spec().links),
-        replay_(executor) {}
+        links_(changed_system.system()->spec().links),
+        replay_(changed_system) {}
 
   sim::Run run() {
-    for (; repeated_ < original_.length; ++repeated_) repeat_event(/*position=*/repeated_ + 1);
+    for (; position_ <= original_.length; ++position_) repeat_event();
     for (std::size_t op = 0; op < history_.roles().operators.size(); ++op) finish_operator(op);
     return replay_.result();
   }
@@ -32,20 +31,26 @@ class CounterfactualReplay {
  private:
   // Handles the messages, and the timers due before `next`, that the original does not delay.
   void let_time_pass(sim::Action next = {}) {
-    replay_.run_pending(original_.delays, repeated_, next);
+    replay_.run_pending(original_.delays, /*index=*/position_ - 1, next);
   }
 
-  void repeat_event(std::size_t position) {
-    const std::optional<sim::Action> action = translate_action(position);
+  void repeat_event() {
+    const std::optional<sim::Action> action = translate_action(position_);
     if (!action) return;
     let_time_pass(*action);  // also for an omitted event, so that the timing stays the same
-    if (change_.omitted.contains(position)) return;
-    const auto op = history_.find_operator(position);
-    if (!op || !has_changed_plan(*op)) {
-      replay_.try_take(*action);
-    } else if (send_added_steps(*op)) {
-      send_next_command(*op);
-    }
+    if (change_.omitted.contains(position_)) return;
+    const auto op = history_.find_operator(position_);
+    if (op && has_changed_plan(*op)) return repeat_command_of_changed_plan(*op);
+    replay_.try_take(*action);
+  }
+
+  void repeat_command_of_changed_plan(std::size_t op) {
+    const std::optional<std::size_t> step = find_due_step(op);
+    if (!step) return;
+    advance_to_step(op, *step);  // sends the steps that the new plan inserts before it
+    // The operator may be stuck before the step. It may also be past it, for example if the step
+    // repeats MIGRATE, and there are now fewer keys to move.
+    if (replay_.step_index(actor(op)) == *step) send_next_command(op);
   }
 
   void finish_operator(std::size_t op) {
@@ -53,21 +58,21 @@ class CounterfactualReplay {
     const bool was_omitted = std::ranges::any_of(change_.omitted, [&](std::size_t position) {
       return history_.find_operator(position) == op;
     });
-    if (change_.finishes_procedures && !was_omitted) return advance_to_phase(op, SIZE_MAX);
-    if (has_changed_plan(op)) send_added_steps(op);
+    if (change_.finishes_procedures && !was_omitted) return advance_to_step(op, SIZE_MAX);
+    if (!has_changed_plan(op)) return;
+    if (const auto step = find_due_step(op)) advance_to_step(op, *step);
   }
 
-  // Brings the operator to the step that is next at this point of the original run. Returns false
-  // if that step is dropped, cannot be reached, or has already finished with fewer commands.
-  bool send_added_steps(std::size_t op) {
-    const std::size_t phase = change_.new_phases[history_.event(repeated_).operators[op].phase];
-    if (phase == PlanChange::kDropped) return false;
-    advance_to_phase(op, phase);
-    return replay_.phase(actor(op)) == phase;
+  // Finds the step that the operator has reached at this point of the original run, and returns its
+  // index in the new plan, or nullopt if that plan drops it.
+  std::optional<std::size_t> find_due_step(std::size_t op) const {
+    const RunHistory::OperatorState& before_event = history_.event(position_ - 1).operators[op];
+    const std::size_t step = change_.new_step_indices[before_event.step_index];
+    return step == PlanChange::kDropped ? std::nullopt : std::optional(step);
   }
 
   bool has_changed_plan(std::size_t op) const {
-    return op == change_.changed_operator && !change_.new_phases.empty();
+    return op == change_.changed_operator && !change_.new_step_indices.empty();
   }
 
   // Returns the action of an original event. A delivery gets the index that its link has in the
@@ -94,8 +99,8 @@ class CounterfactualReplay {
            try_step(Operator::kPollDependency);
   }
 
-  void advance_to_phase(std::size_t op, std::size_t phase) {
-    for (std::size_t i = 0; i < kMaxInsertedCommands && replay_.phase(actor(op)) < phase; ++i) {
+  void advance_to_step(std::size_t op, std::size_t step) {
+    for (std::size_t i = 0; i < kMaxInsertedCommands && replay_.step_index(actor(op)) < step; ++i) {
       if (!send_next_command(op)) return;
       let_time_pass();
     }
@@ -105,15 +110,15 @@ class CounterfactualReplay {
   const RunHistory& history_;  // of the original
   const Counterfactual& change_;
   const std::vector<sim::LinkSpec>& links_;  // of the changed scenario
-  PromptReplay replay_;                      // the new run so far
-  std::size_t repeated_ = 0;                 // the number of original events that have been handled
+  PromptReplay replay_;       // builds the new run, in which messages arrive promptly
+  std::size_t position_ = 1;  // of the next original event to repeat
 };
 
 // Whether an operator is refused that had no error in the original run. Such an operator ends
 // early, which avoids the violation without addressing its cause.
-bool has_new_refusal(const RunHistory& history, const Continuation& final_state) {
+bool has_new_refusal(const RunHistory& history, const Continuation& changed_system) {
   bool found = false;
-  final_state.visit([&](const auto& view) {
+  changed_system.visit([&](const auto& view) {
     const std::vector<sim::ActorId>& operators = history.roles().operators;
     for (std::size_t op = 0; op < operators.size(); ++op) {
       const bool had_error = !history.event(history.size()).operators[op].error.empty();
@@ -137,9 +142,21 @@ std::optional<CheckTarget> make_changed_target(scenario::Scenario scenario) {
 
 bool is_gone_or_different(const Classification& outcome, const Classification& original) {
   if (!outcome.is_violation || outcome.severity < original.severity) return true;
-  // Other damage is another failure. But damage where there was none is no improvement.
-  return outcome.severity == original.severity && original.damage &&
-         outcome.damage != original.damage;
+  if (outcome.severity > original.severity) return false;
+  // If the original loses a key and the replay a slot instead, that is a different failure.
+  return original.damage && outcome.damage != original.damage;
+}
+
+// `classifier` and `property` are those of the changed scenario.
+bool is_gone_in_replay(const ExaminedRun& run, const Counterfactual& change, Classifier& classifier,
+                       std::size_t property) {
+  Continuation& changed_system = classifier.continuation();
+  const sim::Run replayed = CounterfactualReplay(run, changed_system, change).run();
+  // This executes the run on `changed_system` until the cluster settles, and leaves it there.
+  const Classification outcome = classifier.evaluate(property, replayed);
+  const bool edits_plan = !change.new_step_indices.empty();
+  if (edits_plan && has_new_refusal(run.history, changed_system)) return false;
+  return is_gone_or_different(outcome, run.history.result());
 }
 
 }  // namespace
@@ -151,6 +168,7 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
   scenario::OperatorSpec& spec = scenario.operators[op];
   spec.steps = change.plan;
   // A fault's window is bounded by the labels of two steps, which may be dropped or reordered now.
+  // A replay ignores windows, but the search that later verifies the advice to the user needs them.
   const auto find = [&](const std::optional<Sourced<std::string>>& label) {
     return label ? std::ranges::find(spec.steps, *label, &oper::Step::label) : spec.steps.end();
   };
@@ -167,23 +185,15 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
 }
 
 bool removes_violation(const ExaminedRun& run, const Counterfactual& change) {
-  const RunHistory& history = run.history;
-  const auto replay = [&](Classifier& judge, std::size_t property) {
-    CounterfactualReplay changed_run(run, judge.continuation(), change);
-    const Classification outcome = judge.evaluate(property, changed_run.run());
-    // evaluate() has left judge.continuation() in the final state of the changed run.
-    const bool ends_early =
-        !change.new_phases.empty() && has_new_refusal(history, judge.continuation());
-    return !ends_early && is_gone_or_different(outcome, history.result());
-  };
-  if (!change.scenario) return replay(run.classifier, run.property);
+  if (!change.scenario) return is_gone_in_replay(run, change, run.classifier, run.property);
   const std::optional<CheckTarget> changed = make_changed_target(*change.scenario);
   if (!changed) return false;
-  const std::string& name = history.target().properties[run.property].name;
+  const std::string& name = run.history.target().properties[run.property].name;
   const auto same = std::ranges::find(changed->properties, name, &sim::Property::name);
   if (same == changed->properties.end()) return false;
-  Classifier judge(*changed);  // It continues a run until quiescence, and rates the outcome.
-  return replay(judge, static_cast<std::size_t>(same - changed->properties.begin()));
+  const auto property = static_cast<std::size_t>(same - changed->properties.begin());
+  Classifier classifier(*changed);
+  return is_gone_in_replay(run, change, classifier, property);
 }
 
 }  // namespace slotlab

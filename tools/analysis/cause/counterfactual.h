@@ -27,10 +27,10 @@ struct ExaminedRun {
 // How a replay differs from the original run. For example, {.omitted = {5}} leaves out event 5.
 struct Counterfactual {
   std::optional<scenario::Scenario> scenario = {};  // replaces the target's; has the same actors
-  // If `scenario` edits the steps of an operator: its index, and for each phase (number of
-  // finished steps) of its original plan, the matching phase of the new one.
+  // If `scenario` edits the steps of an operator: that operator, and for each step index of its
+  // original plan the index in the new one. A step inserted after the first yields {0, 2, 3, ...}.
   std::size_t changed_operator = 0;
-  std::vector<std::size_t> new_phases = {};
+  std::vector<std::size_t> new_step_indices = {};
   std::set<std::size_t> omitted = {};  // positions of the events that do not happen
   bool finishes_procedures = false;    // Operators then send their remaining steps.
 };

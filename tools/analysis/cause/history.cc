@@ -76,8 +76,8 @@ std::size_t History::add(const Node& node, Change change, const SharedView& befo
   change.node = node.name;
   change.time = now();
   change.sender = sender();
-  change.before = before ? before : node.view;
-  change.after = node.view;
+  change.view_before = before ? before : node.view;
+  change.view_after = node.view;
   if (const Node* peer = find_node(change.peer)) {
     change.peer_view = peer->view;
     change.is_peer_down = !is_running(*peer);
@@ -198,28 +198,30 @@ class History::ViewComparer {
     for (const char* subcommand : subcommands) {
       if (node_.pending_subcommands.contains(subcommand)) return Reason::command;
     }
-    return history_.is_fix_running() ? Reason::fix : Reason::other;
+    return history_.is_fix_running() ? Reason::fix_tool : Reason::other;
   }
 
-  // Adds to the lost keys of the change at `index` those of `keys` that are in `slots`, and that
-  // `server` lacks. That is the node which serves the slots from now on, or null.
-  void add_missing_keys(std::size_t index, const std::set<std::string>& keys,
-                        const SlotRanges& slots, Node* server) {
-    if (server != nullptr) history_.observe_keys(*server, slots);
-    std::vector<std::string>& lost = history_.changes_[index].lost_keys;
+  // Returns those of `keys` in `slots` that `node` lacks. If `node` is null, that is all of them.
+  std::vector<std::string> list_missing_keys(const std::set<std::string>& keys,
+                                             const SlotRanges& slots, Node* node) {
+    if (node != nullptr) history_.observe_keys(*node, slots);
+    std::vector<std::string> missing;
     for (const std::string& key : keys) {
-      if (server != nullptr && server->keys.contains(key)) continue;
-      if (contains_slot(slots, protocol::key_slot(key))) lost.push_back(key);
+      if (node != nullptr && node->keys.contains(key)) continue;
+      if (contains_slot(slots, protocol::key_slot(key))) missing.push_back(key);
     }
+    return missing;
   }
 
-  // The same for the slots of the change, and the keys that `holder` has or has just deleted.
-  void set_lost_keys(std::size_t index, Node& holder, Node* server) {
+  // Sets the lost keys of the change at `index`, after which clients look for the keys of `from` on
+  // `to`. The change is added first so that it precedes the deletions that observe_keys() records.
+  void set_lost_keys(std::size_t index, Node& from, Node* to) {
     const SlotRanges slots = history_.changes_[index].slots;
-    std::set<std::string> held = holder.keys;
-    history_.observe_keys(holder, slots);
-    held.insert(holder.keys.begin(), holder.keys.end());
-    add_missing_keys(index, held, slots, server);
+    std::set<std::string> keys = from.keys;  // These include any that it has only just deleted.
+    history_.observe_keys(from, slots);
+    keys.insert(from.keys.begin(), from.keys.end());
+    const auto lost = list_missing_keys(keys, slots, to);
+    history_.changes_[index].lost_keys = lost;
   }
 
   void add_promotion() {
@@ -237,7 +239,8 @@ class History::ViewComparer {
     std::ranges::copy(master->view->myself().slots, std::back_inserter(slots));
     std::ranges::copy(current().slots, std::back_inserter(slots));
     history_.observe_keys(*master, slots);
-    add_missing_keys(index, master->keys, slots, &node_);
+    const auto lost = list_missing_keys(master->keys, slots, &node_);
+    history_.changes_[index].lost_keys = lost;
   }
 
   // Records the slots that the node newly claims, and returns the reason of the last such change.
@@ -256,17 +259,18 @@ class History::ViewComparer {
   }
 
   Reason explain_gain(bool was_importing) const {
-    if (evidence_.has_atomic_import) return Reason::atomic;
+    if (evidence_.has_atomic_import) return Reason::atomic_migration;
     const Reason reason = infer_reason({"SETSLOT", "ADDSLOTS", "ADDSLOTSRANGE"});
-    return was_importing && reason != Reason::fix ? Reason::import : reason;
+    return was_importing && reason != Reason::fix_tool ? Reason::setslot_import : reason;
   }
 
   Reason explain_new_epoch(Reason reason_of_gain) const {
-    const bool has_gain = reason_of_gain != Reason::other;
-    if (evidence_.has_collision && !has_gain) return Reason::collision;
+    // An import or a command that gives the node a slot also accounts for its new epoch.
+    const bool has_explained_gain = reason_of_gain != Reason::other;
+    if (evidence_.has_collision && !has_explained_gain) return Reason::collision;
     // A master can be demoted and promoted again between two observed views (saves of nodes.conf).
     if (evidence_.failover) return *evidence_.failover;
-    if (has_gain) return reason_of_gain;  // It has bumped its epoch in order to take a slot.
+    if (has_explained_gain) return reason_of_gain;
     if (const Reason reason = infer_reason({"BUMPEPOCH"}); reason != Reason::other) return reason;
     // Redis 8 logs a collision only at verbose level, so infer it if a master has the old epoch.
     const auto is_tied = [&](const auto& line) { return line.master && line.epoch == old().epoch; };
@@ -280,7 +284,8 @@ class History::ViewComparer {
       if (owner != nullptr) history_.catch_up(*owner);  // records its gain before this release
       const Reason reason =
           infer_reason({"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
-      set_lost_keys(add(Kind::release, id, slots, reason), node_, owner);
+      const std::size_t index = add(Kind::release, id, slots, reason);
+      set_lost_keys(index, /*from=*/node_, /*to=*/owner);
     }
   }
 
@@ -318,20 +323,21 @@ class History::ViewComparer {
     const protocol::NodeLine* const owner = node_.view->find_owner(open.slot);
     // After SETSLOT NODE for itself, a Valkey node can take the slot and lose it to the source
     // again between two observed views. That is recorded as a gain and a release.
-    if (reason == Reason::command && was_assigned(open.slot) && owner && owner->id == open.id) {
-      add(Kind::gain, open.id, slots, Reason::import);
-      set_lost_keys(add(Kind::release, open.id, slots), node_, find_by_id(open.id));
-    } else {
-      set_lost_keys(add(Kind::import_abort, open.id, slots, reason), node_, find_by_id(open.id));
-    }
+    const bool is_at_source = owner && owner->id == open.id;
+    const bool was_taken = reason == Reason::command && was_assigned(open.slot) && is_at_source;
+    if (was_taken) add(Kind::gain, open.id, slots, Reason::setslot_import);
+    const std::size_t index = was_taken ? add(Kind::release, open.id, slots)
+                                        : add(Kind::import_abort, open.id, slots, reason);
+    set_lost_keys(index, /*from=*/node_, /*to=*/find_by_id(open.id));
   }
 
   void add_migration_abort(const OpenSlot& open) {
     const Reason reason = infer_reason({"SETSLOT"});
     // On binaries, redis-cli --cluster fix reopens and closes slots faster than they are observed.
-    if (reason == Reason::fix && !history_.is_complete()) return;
+    if (reason == Reason::fix_tool && !history_.is_complete()) return;
     const std::size_t index = add(Kind::migration_abort, open.id, to_ranges({open}), reason);
-    if (Node* const destination = find_by_id(open.id)) set_lost_keys(index, *destination, &node_);
+    Node* const destination = find_by_id(open.id);  // Clients are no longer redirected to it.
+    if (destination != nullptr) set_lost_keys(index, /*from=*/*destination, /*to=*/&node_);
   }
 
   // Records that the node replicates a new master. If that is in another shard, the full sync will
@@ -342,7 +348,7 @@ class History::ViewComparer {
     const Reason reason = infer_reason({"REPLICATE"});
     if (master != nullptr && master->shard != node_.shard) {
       const std::size_t index = add(Kind::follow, id, to_ranges(old().importing), reason);
-      if (old().master) set_lost_keys(index, node_, master);
+      if (old().master) set_lost_keys(index, /*from=*/node_, /*to=*/master);
       node_.shard = master->shard;
       node_.sync = Sync::new_shard;
     } else {

@@ -26,7 +26,8 @@ bool is_replication(const RunHistory& run, std::size_t position) {
   return link && link->stream == protocol::kReplication;
 }
 
-// A node that has seen the owner drop a slot accepts any claim, even without a higher epoch.
+// B sees A drop the slot, and flags it as `unclaimed`. The flag can stay when B takes the slot.
+// B then yields it to any claimant, even to one without a higher config epoch.
 bool yields_to_any_claim(const State& old, const State& state, protocol::SlotClass slot) {
   const auto winner = state.config.nodes.find(state.config.owner[slot]);
   const bool is_outranked =
@@ -34,7 +35,8 @@ bool yields_to_any_claim(const State& old, const State& state, protocol::SlotCla
   return old.claims(slot) && !state.claims(slot) && old.unclaimed.has(slot) && !is_outranked;
 }
 
-// Searches the whole run, because a MIGRATE can time out before or after its key arrives.
+// Searches the whole run, because a MIGRATE can time out before or after its key arrives. As
+// an approximation, any timeout is attributed to the MIGRATE of the key.
 bool has_migrate_timeout(const RunHistory& run) {
   const auto is_timeout = [](const auto& reply) { return reply.has_error("IOERR"); };
   for (std::size_t position = 1; position <= run.size(); ++position) {
@@ -96,7 +98,7 @@ class ModelHistory : public History {
       ++position_;
       record_event();
     }
-    if (const auto server = find_serving_node(); server && has_lost_key())
+    if (const auto server = find_serving_node(); server && violation_names_key())
       record_missed_value(*server);
     record_blocked_migrates();
     record_refusals();
@@ -114,8 +116,10 @@ class ModelHistory : public History {
   sim::Instant now() const override { return {position_ * kEventInterval.us}; }
   std::string sender() const override { return sender_; }
   const RunHistory::Event& event() const { return run_.event(position_); }
-  bool has_lost_key() const { return !violation().key.empty(); }
+  bool violation_names_key() const { return !violation().key.empty(); }
 
+  // These two return the state after the event at `position_`, or at 0 the initial state.
+  const auto& get_operator_state(std::size_t op) const { return event().operators[op]; }
   const State& get_state(const Node& node) const {
     return run_.state(position_, static_cast<std::size_t>(&node - nodes_.data()));
   }
@@ -143,7 +147,7 @@ class ModelHistory : public History {
         for (const auto& entry : run_.state(p, index).keys[run_.slot()]) keys.insert(entry.first);
       }
     }
-    if (has_lost_key()) keys.insert(violation().key);
+    if (violation_names_key()) keys.insert(violation().key);
     keys_.assign(keys.begin(), keys.end());
     for (const protocol::Identity& identity : run_.roles().directory.identities) {
       if (sim::index(identity.actor) < nodes_.size())  // Nodes are the first actors.
@@ -177,9 +181,14 @@ class ModelHistory : public History {
     if (event().action.kind() == sim::ActionKind::deliver) sender_ = event().label.from;
     for (std::size_t index = 0; index < nodes_.size(); ++index) {
       if (run_.state(position_, index) != run_.state(position_ - 1, index)) record_node(index);
-      if (has_lost_key()) record_key(index);
+      if (!violation_names_key()) continue;
+      record_last_write(index);
+      const std::optional<std::size_t> sender = run_.find_node(sender_);
+      if (!sender || event().label.to != nodes_[index].name) continue;
+      record_migrated_key(*sender, /*target=*/index);
+      if (is_replication(run_, position_)) record_rejected_payload(*sender, /*replica=*/index);
     }
-    for (std::size_t op = 0; op < event().operators.size(); ++op) {
+    for (std::size_t op = 0; op < run_.roles().operators.size(); ++op) {
       if (run_.replies_to(position_, run_.roles().operators[op])) end_request(op);
     }
     if (!violation().slots && violation().property == properties::kBoundedRedirects)
@@ -187,14 +196,14 @@ class ModelHistory : public History {
     sender_.clear();
   }
 
-  // Records an operator's command in the next event, while the node still has its keys.
+  // Records an operator's command in the next event, before that command can delete any keys.
   void record_next_request() {
     const auto op = run_.find_operator(position_ + 1);
     if (!op) return;
     end_request(*op);  // The operator acts again, so it has stopped waiting for a reply.
     const sim::EventLabel& label = run_.event(position_ + 1).label;
     if (!run_.find_node(label.to)) return;
-    const std::string& step = event().operators[*op].next_step;
+    const std::string& step = get_operator_state(*op).next_step;
     record_request(label.to, label.id.args, run_.format_step(*op, step));
     requests_[*op] = label.id;
   }
@@ -215,7 +224,8 @@ class ModelHistory : public History {
     if (is_timer && old.pauses_writes && !state.pauses_writes) add(node, {Kind::pause_timeout});
     if (state.config != old.config) record_new_view(index);  // `config` is its nodes.conf.
     if (state.is_synced) node.sync = Sync::done;
-    observe_keys(node, protocol::kEverySlot, old.has_atomic_job ? Reason::atomic : Reason::other);
+    observe_keys(node, protocol::kEverySlot,
+                 old.has_atomic_job ? Reason::atomic_migration : Reason::other);
   }
 
   void record_new_view(std::size_t index) {
@@ -227,6 +237,7 @@ class ModelHistory : public History {
     const SharedView before = set_view(node, make_view(state.config, run_.roles()));
     if (state.config.me != old.config.me)
       return record_new_id(node, before, run_.name(old.config.me));
+    // An atomic import ends by a message or a timer. A command takes a slot by other means.
     Evidence evidence{.reason = find_special_reason(index),
                       .has_collision = run_.resolves_collision(position_, index),
                       .has_atomic_import = old.has_atomic_job && !run_.find_operator(position_)};
@@ -246,7 +257,7 @@ class ModelHistory : public History {
     if (is_changed_by_message(index) && yields_to_any_claim(old, state, run_.slot()))
       return Reason::any_claim_wins;
     for (const auto& [op, request] : requests_) {
-      if (request.peer == nodes_[index].name && run_.is_fix(op)) return Reason::fix;
+      if (request.peer == nodes_[index].name && run_.is_fix(op)) return Reason::fix_tool;
     }
     if (!run_.is_fault_or_recovery(position_)) return std::nullopt;
     const sim::FaultRule* const fault = run_.find_fault(position_);
@@ -282,32 +293,30 @@ class ModelHistory : public History {
         {.kind = Kind::owner_update, .peer = peer, .slots = get_slot(), .reason = reason}, before);
   }
 
-  // Records the last write of the lost key, and a faulty transfer of it by MIGRATE or replication.
-  void record_key(std::size_t index) {
-    const auto& write = focus_.last_write;
-    if (write && write->position == position_ && write->node == index) record_client_write(index);
-    const std::optional<std::size_t> sender = run_.find_node(sender_);
-    if (!sender || event().label.to != nodes_[index].name) return;
-    const State& state = run_.state(position_, index);
-    const bool has_key = run_.find_value(position_, index).has_value();
-    const bool arrives_by_migrate =
-        state.is_master() && has_key && !run_.find_value(position_ - 1, index);
-    if (arrives_by_migrate) {
-      payload_version_ = run_.state(position_, *sender).rdb_version;
-      if (has_migrate_timeout(run_)) add(nodes_[index], {Kind::stray_copy});
-    }
-    // A replica may lack its master's key because it cannot load the payload of the MIGRATE.
-    if (!is_replication(run_, position_) || state.is_master() || has_key) return;
-    const bool can_load = protocol::can_load_rdb(state.rdb_version, payload_version_);
-    if (run_.find_value(position_, *sender) && !can_load)
-      add(nodes_[index], {Kind::rejected_payload});
+  // Notes that the key arrives by MIGRATE. After a timeout, the source keeps its own copy too.
+  void record_migrated_key(std::size_t source, std::size_t target) {
+    if (!run_.state(position_, target).is_master()) return;
+    if (run_.find_value(position_ - 1, target) || !run_.find_value(position_, target)) return;
+    payload_version_ = run_.state(position_, source).rdb_version;
+    if (has_migrate_timeout(run_)) add(nodes_[target], {Kind::stray_copy});
   }
 
-  // Notes the write. It also becomes a Change if another node claims the slot at that time.
-  void record_client_write(std::size_t index) {
+  // The target later passes that MIGRATE payload to its replicas, which may be too old to load it.
+  void record_rejected_payload(std::size_t master, std::size_t replica) {
+    const State& state = run_.state(position_, replica);
+    if (state.is_master() || protocol::can_load_rdb(state.rdb_version, payload_version_)) return;
+    if (run_.find_value(position_, master) && !run_.find_value(position_, replica))
+      add(nodes_[replica], {Kind::rejected_payload});
+  }
+
+  // Notes a client's last write of the key, if the node executes it in this event. The write also
+  // becomes a Change if another node claims the slot at that time.
+  void record_last_write(std::size_t index) {
+    const auto& write = focus_.last_write;
+    if (!write || write->position != position_ || write->node != index) return;
     Node& node = nodes_[index];
-    record_write(node.name, run_.key(), /*element=*/"");  // This assumes that the key now exists.
-    if (!run_.find_value(position_, index)) node.keys.erase(run_.key());  // a deletion
+    record_write(node.name, run_.key(), /*element=*/"");
+    if (!write->value) node.keys.erase(run_.key());  // After a DEL, the absent key is not a loss.
     const bool is_exec = run_.is_client(position_) && run_.command_name(position_) == "EXEC";
     const Reason reason = is_exec ? Reason::transaction : Reason::other;
     if (get_state(node).is_open(run_.slot())) return;  // A migration allows writes on both nodes.
@@ -381,8 +390,8 @@ class ModelHistory : public History {
 
   // Records the error replies that have ended a procedure.
   void record_refusals() {
-    for (std::size_t op = 0; op < event().operators.size(); ++op) {
-      const std::string& error = event().operators[op].error;
+    for (std::size_t op = 0; op < run_.roles().operators.size(); ++op) {
+      const std::string& error = get_operator_state(op).error;
       if (error.empty()) continue;  // Otherwise, its last command was refused.
       const std::size_t last = RunHistory::find_last(
           position_, [&](std::size_t p) { return run_.find_operator(p) == op; });

@@ -30,11 +30,11 @@ class DelayReducer {
 
  private:
   void delay_everything() {
-    for (const sim::LinkSpec& link : space_.system().spec().links) {
+    for (const sim::LinkSpec& link : continuation_.space().system().spec().links) {
       if (!delays_.empty() && covers_link(delays_.back(), link)) continue;  // no duplicates
       delays_.push_back({classify_link(link), link.from, link.to, 0, actions_.size()});
     }
-    for (std::size_t i = 0; i < space_.system().actor_count(); ++i) {
+    for (std::size_t i = 0; i < continuation_.space().system().actor_count(); ++i) {
       const auto actor = static_cast<sim::ActorId>(i);
       delays_.push_back({Delay::Kind::timers, actor, actor, 0, actions_.size()});
     }
@@ -44,7 +44,7 @@ class DelayReducer {
   // Tries to keep only the delays whose `side` (sender or receiver) is one actor. That is the
   // simplest explanation, and remove_chunks() can miss it.
   bool try_single_actor(sim::ActorId Delay::* side) {
-    for (std::size_t i = 0; i < space_.system().actor_count(); ++i) {
+    for (std::size_t i = 0; i < continuation_.space().system().actor_count(); ++i) {
       std::vector<Delay> fewer = delays_;
       std::erase_if(fewer, [&](const Delay& delay) { return sim::index(delay.*side) != i; });
       if (try_delays(fewer)) return true;
@@ -90,7 +90,6 @@ class DelayReducer {
   }
 
   Continuation& continuation_;  // executes the runs
-  const sim::SystemSpace& space_ = continuation_.space();
   const std::vector<sim::Action>& actions_;
   const std::function<bool(const sim::Run&)>& has_same_outcome_;
   std::vector<Delay> delays_;

@@ -44,8 +44,8 @@ std::optional<MigrationStep> parse_migration_step(const oper::Step& step) {
 PlanChange copy_plan(const oper::Plan& plan) {
   PlanChange change;
   change.plan = plan;
-  change.new_phases.resize(plan.size() + 1);
-  std::iota(change.new_phases.begin(), change.new_phases.end(), std::size_t{0});
+  change.new_indices.resize(plan.size() + 1);
+  std::iota(change.new_indices.begin(), change.new_indices.end(), std::size_t{0});
   return change;
 }
 
@@ -138,8 +138,8 @@ class MigrationComparer {
       oper::Step step = make_step(number);
       step.label.value = fmt::format("added {} (slot {})", number, slot_);
       change.plan.insert(
-          change.plan.begin() + static_cast<std::ptrdiff_t>(change.new_phases[index]), step);
-      for (std::size_t i = index; i < change.new_phases.size(); ++i) ++change.new_phases[i];
+          change.plan.begin() + static_cast<std::ptrdiff_t>(change.new_indices[index]), step);
+      for (std::size_t i = index; i < change.new_indices.size(); ++i) ++change.new_indices[i];
       change.line = plan_[std::min(index, plan_.size() - 1)].label.at.line;
       commands.push_back(format_command(number));
       names.push_back(numbers.size() == 1 ? format_step(number) : std::to_string(number));
@@ -225,8 +225,8 @@ PlanChange drop_step(const oper::Plan& plan, std::size_t index) {
   PlanChange change = copy_plan(plan);
   change.line = plan[index].label.at.line;
   change.plan.erase(change.plan.begin() + static_cast<std::ptrdiff_t>(index));
-  change.new_phases[index] = PlanChange::kDropped;
-  for (std::size_t i = index + 1; i < change.new_phases.size(); ++i) --change.new_phases[i];
+  change.new_indices[index] = PlanChange::kDropped;
+  for (std::size_t i = index + 1; i < change.new_indices.size(); ++i) --change.new_indices[i];
   return change;
 }
 

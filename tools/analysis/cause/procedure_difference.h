@@ -20,9 +20,9 @@ struct PlanChange {
   std::uint32_t line = 0;      // in the scenario file
   bool is_unfinished = false;  // The operator's plan merely ends before the added steps.
   oper::Plan plan;
-  // Maps each phase (number of finished steps) of the operator's plan to that of `plan`, or to
-  // kDropped if its next step is dropped. Only added and dropped steps shift the phases.
-  std::vector<std::size_t> new_phases;
+  // Maps each step index of the operator's plan, and its end, to that of `plan` or to kDropped, so
+  // that a replay can keep the timing. Only added and dropped steps shift the indices.
+  std::vector<std::size_t> new_indices;
   static constexpr std::size_t kDropped = SIZE_MAX;
 };
 

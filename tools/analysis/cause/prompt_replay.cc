@@ -34,7 +34,7 @@ bool PromptReplay::try_take(sim::Action action) {
   return true;
 }
 
-std::uint32_t PromptReplay::phase(sim::ActorId actor) const {
+std::uint32_t PromptReplay::step_index(sim::ActorId actor) const {
   return scheduler_.stepper().local_state(state_, actor).phase;
 }
 

@@ -29,8 +29,8 @@ class PromptReplay {
   // Takes the actions that would precede `next`, the event at `index` of the original run. A delay
   // in `active` holds back its links or timers only if it is in effect at `index`.
   void run_pending(std::vector<Delay> active, std::size_t index, sim::Action next);
-  bool try_take(sim::Action action);              // Returns false if the action is not enabled.
-  std::uint32_t phase(sim::ActorId actor) const;  // An operator's number of finished steps.
+  bool try_take(sim::Action action);  // Returns false if the action is not enabled.
+  std::uint32_t step_index(sim::ActorId actor) const;  // of an operator, in its plan
   const sim::Run& result() const { return run_; }
 
  private:

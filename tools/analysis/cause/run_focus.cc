@@ -1,4 +1,7 @@
 // Decides what the cause of a counterexample must explain: find_run_focus() of model_history.h.
+// A position is the number of an event, from 1 to history.size(). The property first fails at
+// `first_violation`, and the run continues until the cluster settles. outcome_position() is that
+// end or, if the violation passes without damage, the event at which it last began.
 #include <algorithm>
 
 #include "models/properties/names.h"
@@ -23,8 +26,8 @@ enum class Subject { key, slot, neither };
 // Returns what the violation is about. Lasting damage takes precedence over the checked property.
 Subject find_subject(const RunHistory& history, const sim::Property& checked) {
   if (history.result().damage) return history.loses_data() ? Subject::key : Subject::slot;
-  const auto is = [&](const char* name) { return properties::has_row(checked, name); };
-  const properties::PropertyInfo* const built_in = properties::find_row(checked);
+  const properties::PropertyInfo* const built_in = properties::find_row(checked);  // or null
+  const auto is = [&](std::string_view name) { return built_in && built_in->name == name; };
   const properties::Scope reads = built_in ? built_in->scope : properties::Scope::cluster;
   if (reads == properties::Scope::data || is(properties::kNoOrphanedKeys)) return Subject::key;
   // No state of a slot shows a hang, or a violation in past events, such as too many redirections.
@@ -32,21 +35,22 @@ Subject find_subject(const RunHistory& history, const sim::Property& checked) {
     return Subject::neither;
   if (is(properties::kNoOpenSlots) || is(properties::kMigrationPeersAreMasters))
     return Subject::slot;
+  // Any other violation is about the slot only if the owner of the slot is in doubt.
   return has_agreed_owner(history, history.outcome_position()) ? Subject::neither : Subject::slot;
 }
 
 // If the run leaves damage (a lost key or slot, differing views or an undone failover), that damage
 // is the violation to explain, whichever property was checked.
-properties::Violation identify_violation(const RunHistory& history, const sim::Property& checked) {
+properties::Violation identify_violation(const RunHistory& history, const sim::Property& checked,
+                                         Subject subject) {
   const Classification& result = history.result();
   const properties::PropertyInfo* const built_in = properties::find_row(checked);
   const std::string checked_name(built_in ? built_in->name : checked.name);
-  properties::Violation violation{.property = result.damage ? result.outcome.row() : checked_name,
-                                  .severity = result.severity};
+  const std::string property_name = result.damage ? result.outcome.row() : checked_name;
+  properties::Violation violation{.property = property_name, .severity = result.severity};
   if (result.damage == properties::Damage::Kind::undone_failover ||
       violation.property == properties::kReplicasHaveMaster)
     violation.nodes = result.outcome.nodes;  // Only these two causes are looked up by their nodes.
-  const Subject subject = find_subject(history, checked);
   if (subject == Subject::neither) return violation;
   if (subject == Subject::key) violation.key = history.key();
   return properties::at_slot(history.roles(), history.slot(), violation);
@@ -80,10 +84,11 @@ std::optional<RunFocus::Write> find_last_write(const RunHistory& history, std::s
   return std::nullopt;
 }
 
-std::size_t find_end_of_cause(const RunHistory& history, const RunFocus& focus) {
-  if (focus.wrong_read) return *focus.wrong_read;
-  if (!focus.violation.slots) return history.size();       // Include all redirections.
-  const std::size_t outcome = history.outcome_position();  // where the outcome is visible
+// Returns the position of the last event that can belong to the cause.
+std::size_t find_end_of_cause(const RunHistory& history, Subject subject) {
+  // Any event can contribute to a hang or to a loop of redirections.
+  if (subject == Subject::neither) return history.size();
+  const std::size_t outcome = history.outcome_position();
   const bool is_fault = outcome > 0 && history.is_fault_or_recovery(outcome);
   // If a fault leaves the slot without an owner, include the failover that follows.
   return is_fault && !history.has_owner(outcome, history.slot()) ? history.size() : outcome;
@@ -92,13 +97,14 @@ std::size_t find_end_of_cause(const RunHistory& history, const RunFocus& focus) 
 }  // namespace
 
 RunFocus find_run_focus(const RunHistory& history, const sim::Property& property) {
-  RunFocus focus{identify_violation(history, property)};
+  const Subject subject = find_subject(history, property);
+  RunFocus focus{identify_violation(history, property, subject)};
   if (!focus.violation.key.empty()) {
     if (history.has_wrong_reply()) focus.wrong_read = find_wrong_read(history);
     focus.last_write =
         find_last_write(history, focus.wrong_read.value_or(history.result().first_violation));
   }
-  focus.end = find_end_of_cause(history, focus);
+  focus.end = focus.wrong_read ? *focus.wrong_read : find_end_of_cause(history, subject);
   return focus;
 }
 

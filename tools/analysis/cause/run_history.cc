@@ -74,15 +74,12 @@ protocol::SlotClass select_slot(const RunHistory& history, const KeyStatuses& at
 // session} and the commands, with ";" between them.
 std::vector<protocol::Args> list_client_commands(const sim::EventId& id) {
   if (id.args[0] == "refresh") return {{"CLUSTER", "SLOTS"}};
-  std::vector<protocol::Args> commands(1);
+  std::vector<protocol::Args> commands;
   for (std::size_t i = 2; i < id.args.size(); ++i) {
-    if (id.args[i] == ";") {
-      commands.emplace_back();
-    } else {
-      commands.back().push_back(id.args[i]);
-    }
+    if (id.args[i] == ";") continue;
+    if (commands.empty() || id.args[i - 1] == ";") commands.emplace_back();
+    commands.back().push_back(id.args[i]);
   }
-  std::erase(commands, protocol::Args());
   return commands;
 }
 
@@ -169,15 +166,14 @@ void RunHistory::record(const sim::World& world, Event event) {
       next.blocked_on = now.memory.migration->target;
       next.blocked_slot = now.memory.migration->slot;
     }
-    std::shared_ptr<const NodeState> state;
-    if (!events_.empty()) state = events_.back().nodes[index];
-    if (!state || *state != next) state = std::make_shared<const NodeState>(std::move(next));
-    event.nodes.push_back(std::move(state));
+    const auto old = events_.empty() ? nullptr : events_.back().nodes[index];
+    const bool is_unchanged = old && *old == next;
+    event.nodes.push_back(is_unchanged ? old : std::make_shared<const NodeState>(std::move(next)));
   }
   for (const sim::ActorId id : roles().operators) {
     const oper::Operator& op = properties::get_operator(world, id);
     OperatorState& state = event.operators.emplace_back();
-    state.phase = op.phase();
+    state.step_index = op.phase();
     if (op.phase() > 0 && op.phase() <= op.plan().size())
       state.previous_step = op.plan()[op.phase() - 1].label.value;
     if (op.phase() < op.plan().size()) {

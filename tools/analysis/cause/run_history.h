@@ -42,11 +42,11 @@ class RunHistory {
   };
 
   struct OperatorState {
-    std::uint32_t phase = 0;    // finished steps
-    std::string previous_step;  // the label of the last finished step, or empty
-    std::string next_step;      // the label of the step that runs or was refused, or empty
-    std::string step_name;      // that label without a node or slot: "6" for "6 (C)"
-    std::string error;          // the reply that ended the procedure, or empty
+    std::uint32_t step_index = 0;  // in its plan; the number of finished steps
+    std::string previous_step;     // the label of the last finished step, or empty
+    std::string next_step;         // the label of the step that runs or was refused, or empty
+    std::string step_name;         // that label without a node or slot: "6" for "6 (C)"
+    std::string error;             // the reply that ended the procedure, or empty
   };
 
   struct Reply {

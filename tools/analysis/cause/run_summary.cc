@@ -74,15 +74,15 @@ class RunDescriber {
       summary.outcome = fmt::format("the violation ends when {}, and nothing is lost",
                                     describe_event(history, *result_.recovery));
     }
-    if (const auto match = cause::explain_model_run(history, target_.properties[property_])) {
+    const auto match = cause::explain_model_run(history, target_.properties[property_]);
+    if (match) {
       summary.mechanism = match->mechanism.name;
       summary.finding = match->mechanism.entry.finding;
-      mechanism_text_ = match->text;
     }
     try {
       if (is_too_long()) shorten_stem();
       if (!is_too_long()) {
-        find_cause(history, summary);
+        find_cause(history, match ? match->text : "", summary);
       } else {
         summary.delays = {"not analyzed: the run is too long for a cluster of this size"};
       }
@@ -113,7 +113,7 @@ class RunDescriber {
   }
 
   // Replays variants of the run to set `decisive_event`, `delays` and `cause` in `summary`.
-  void find_cause(const RunHistory& history, RunSummary& summary) {
+  void find_cause(const RunHistory& history, const std::string& mechanism, RunSummary& summary) {
     if (!has_same_outcome(stem_)) {  // The default schedule leaves the cycle.
       summary.delays = {"the order of events in the cycle must repeat forever"};
       summary.cause = "Messages and timers keep occurring in one unfavourable order.";
@@ -129,7 +129,7 @@ class RunDescriber {
     if (conditions.clauses.empty() && conditions.rules.empty()) return;
     summary.line = conditions.line;
     summary.changes = conditions.changes;
-    summary.cause = format_run_cause(history, conditions, mechanism_text_);
+    summary.cause = format_run_cause(history, conditions, mechanism);
     if (summary.finding)
       summary.cause += fmt::format(" This is finding {} of docs/findings.md.", *summary.finding);
   }
@@ -155,8 +155,7 @@ class RunDescriber {
   const std::size_t property_;
   const sim::Budget& budget_;
   const Classification result_;
-  sim::Run stem_;               // Unlike `result_`, it is not continued to quiescence.
-  std::string mechanism_text_;  // the sentences that describe the mechanism
+  sim::Run stem_;  // Unlike `result_`, it is not continued to quiescence.
 };
 
 }  // namespace

@@ -8,11 +8,13 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "models/protocol/packet.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
+#include "tools/analysis/cause/prompt_replay.h"
 #include "tools/analysis/check/event_clause.h"
 
 namespace slotlab {
@@ -28,17 +30,17 @@ bool is_data_command(const RunHistory& history, std::size_t position) {
   return kNames.contains(history.command_name(position));
 }
 
-// Returns " -> REPLY, ..." for errors and for the replies to reads and writes, or "" if none.
+// Returns " -> REPLY, ..." or "". A row shows errors, the replies to reads and writes, and all that
+// a client gets except its slot map.
 std::string format_row_replies(const RunHistory& history, std::size_t position) {
   const RunHistory::Event& event = history.event(position);
   if (event.action.kind() == sim::ActionKind::drop_reply) return " -> the reply is lost";
-  const bool is_slot_map = history.command_name(position) == "SLOTS";
   std::vector<std::string> texts;
   for (const RunHistory::Reply& reply : event.replies) {
-    const bool is_for_client = reply.caller == history.roles().clients && !is_slot_map;
-    const bool is_shown =
-        reply.value.is_error() || is_for_client || is_data_command(history, position);
-    if (!is_shown || reply.text.find('\n') != std::string::npos) continue;  // A row is one line.
+    if (reply.text.find('\n') != std::string::npos) continue;  // A row is one line.
+    const bool is_for_client =
+        reply.caller == history.roles().clients && history.command_name(position) != "SLOTS";
+    if (!reply.value.is_error() && !is_data_command(history, position) && !is_for_client) continue;
     texts.push_back(reply.text);
     for (const char* code : {"TRYAGAIN", "CLUSTERDOWN"}) {
       if (reply.has_error(code)) texts.back() = code;  // without its long message
@@ -47,36 +49,57 @@ std::string format_row_replies(const RunHistory& history, std::size_t position) 
   return texts.empty() ? "" : fmt::format(" -> {}", fmt::join(texts, ", "));
 }
 
-// Returns "B> SETSLOT 7 NODE B" or "A> MIGRATE k to B", or "" if the event only reads the topology.
-std::string format_row_command(const RunHistory& history, std::size_t position) {
-  static const std::set<std::string> kQueries = {"COUNTKEYSINSLOT",
-                                                 "GETKEYSINSLOT",
-                                                 "GETSLOTMIGRATIONS",
-                                                 "INFO",
-                                                 "NODES",
-                                                 "PING",
-                                                 "ROLE",
-                                                 "SLOTS"};
-  const RunHistory::Event& event = history.event(position);
-  std::string text = event.label.description;
-  // An event without a command is a timeout, or a poll of a condition, which gets no row.
-  if (event.commands.empty()) return event.label.id.args.front() == "poll" ? "" : text;
-  const std::string name = history.command_name(position);
-  const std::string replies = format_row_replies(history, position);
-  if (kQueries.contains(name) && replies.empty()) return {};
-  const protocol::Args& args = event.commands.front();
-  if (equals_ignore_case(args[0], "CLUSTER"))
-    text = oper::format_args({args.begin() + 1, args.end()});
-  if (const auto keys = std::ranges::find(args, "KEYS"); name == "MIGRATE" && keys != args.end())
-    text = fmt::format("MIGRATE {} to {}", oper::format_args({keys + 1, args.end()}), args[1]);
-  return event.label.to + "> " + text + replies;
+// Returns "MIGRATE k to B", "SETSLOT 7 NODE B" without the word CLUSTER, or else the whole command.
+std::string shorten_row_command(const RunHistory& history, std::size_t position) {
+  const protocol::Args& args = history.event(position).commands.front();
+  const auto keys = std::ranges::find(args, "KEYS");
+  if (history.command_name(position) == "MIGRATE" && keys != args.end()) {
+    const std::string& target = args[1];  // The history has a node's name in place of its address.
+    return fmt::format("MIGRATE {} to {}", oper::format_args({keys + 1, args.end()}), target);
+  }
+  if (!equals_ignore_case(args[0], "CLUSTER")) return history.event(position).label.description;
+  return oper::format_args({args.begin() + 1, args.end()});
 }
+
+// Returns "B> SETSLOT 7 NODE B" and any replies, or "" if the event only reads the topology.
+std::string format_row_command(const RunHistory& history, std::size_t position) {
+  static const std::set<std::string> kQueries = {
+      "COUNTKEYSINSLOT",   "INFO", "NODES", "PING",
+      "GETSLOTMIGRATIONS", "ROLE", "SLOTS", "GETKEYSINSLOT"};
+  const RunHistory::Event& event = history.event(position);
+  if (event.commands.empty())  // This is a timeout, or a poll of a condition, which gets no row.
+    return event.label.id.args.front() == "poll" ? "" : event.label.description;
+  const std::string replies = format_row_replies(history, position);
+  if (kQueries.contains(history.command_name(position)) && replies.empty()) return {};
+  return event.label.to + "> " + shorten_row_command(history, position) + replies;
+}
+
+// Consecutive messages of one kind to different nodes share a row: "B and C hear from A".
+struct DeliveryGroup {
+  Delay::Kind kind;  // of their links: the cluster bus, replication, or any other connection
+  std::vector<std::string> senders = {}, receivers = {};
+
+  void add(const std::string& sender, const std::string& receiver) {
+    if (std::ranges::count(senders, sender) == 0) senders.push_back(sender);
+    receivers.push_back(receiver);
+  }
+
+  RunTable::Row make_row() const {
+    const bool is_mutual = receivers.size() > 1 && std::ranges::is_permutation(receivers, senders);
+    const std::string text = fmt::format(
+        "{} {}{} from {}", join_with_and(receivers), kind == Delay::Kind::bus ? "hear" : "receive",
+        receivers.size() == 1 ? "s" : "", is_mutual ? "each other" : join_with_and(senders));
+    if (kind == Delay::Kind::bus) return {"gossip", text, /*cells=*/{}};
+    return {kind == Delay::Kind::replication ? "sync" : "data", text, /*cells=*/{}};
+  }
+};
 
 class RunTableBuilder {
  public:
   RunTableBuilder(const RunHistory& history, std::size_t decisive)
       : history_(history), slot_(history.slot()), decisive_(decisive) {
     const bool has_clients = history.roles().clients != sim::kNoActor;
+    // Keys are left out if they would only distract from a violation that concerns ownership.
     const bool keys_matter = history.loses_data() || has_clients || !history.result().is_violation;
     shows_keys_ = keys_matter && !history.key().empty();
     shows_epochs_ = history.result().damage == properties::Damage::Kind::undone_failover;
@@ -99,21 +122,20 @@ class RunTableBuilder {
 
  private:
   ColumnRank rate_node(std::size_t node) const {
-    bool has_fault_or_data = false, has_new_role_or_epoch = false;
+    ColumnRank rank = has_wrong_view(node) ? ColumnRank::wrong_view : ColumnRank::none;
+    const auto raise_to = [&](ColumnRank other) { rank = std::max(rank, other); };
     for (std::size_t position = 0; position <= history_.size(); ++position) {
       const RunHistory::NodeState& state = history_.state(position, node);
       const bool moves_slot = state.is_master() && state.is_open(slot_);
       if (state.claims(slot_) || moves_slot) return ColumnRank::owns_or_moves_slot;
-      if (state.status != sim::Status::up) has_fault_or_data = true;
+      if (state.status != sim::Status::up) raise_to(ColumnRank::fault_or_data);
       if (position == 0) continue;
-      if (history_.find_replaced_master(position, node)) has_new_role_or_epoch = true;
-      if (history_.resolves_collision(position, node)) has_new_role_or_epoch = true;
+      if (history_.find_replaced_master(position, node)) raise_to(ColumnRank::new_role_or_epoch);
+      if (history_.resolves_collision(position, node)) raise_to(ColumnRank::new_role_or_epoch);
       const bool is_receiver = history_.event(position).label.to == history_.name(node);
-      if (is_receiver && is_data_command(history_, position)) has_fault_or_data = true;
+      if (is_receiver && is_data_command(history_, position)) raise_to(ColumnRank::fault_or_data);
     }
-    if (has_new_role_or_epoch) return ColumnRank::new_role_or_epoch;
-    if (has_fault_or_data) return ColumnRank::fault_or_data;
-    return has_wrong_view(node) ? ColumnRank::wrong_view : ColumnRank::none;
+    return rank;
   }
 
   // Whether the run ends with differing views, and `node` disagrees with a live node's claim.
@@ -164,6 +186,7 @@ class RunTableBuilder {
     const auto& operators = history_.target().scenario->operators;
     if (operators.size() > 1) return operators[op].name.value;
     const RunHistory::OperatorState& state = history_.event(position - 1).operators[op];
+    // The label of a step is free text, or numbered like "6 (C)", whose `step_name` is "6".
     const bool is_numbered = state.next_step.find_first_of("0123456789") == 0;
     return is_numbered ? "step " + state.step_name : state.next_step;
   }
@@ -188,46 +211,38 @@ class RunTableBuilder {
   }
 
   void add_row(std::size_t position, std::string kind, std::string event) {
-    table_.rows.push_back({std::move(kind), std::move(event), format_cells(position)});
+    table_.rows.push_back({std::move(kind), std::move(event), /*cells=*/{}});
     row_position_ = position;
-    senders_.clear();
-    receivers_.clear();
-    update_row(position);
+    deliveries_.reset();
+    show_state_in_last_row(position);
   }
 
-  void update_row(std::size_t position) {  // Makes the last row show the state at `position`.
+  void show_state_in_last_row(std::size_t position) {
     table_.rows.back().cells = format_cells(position);
-    // If the decisive event has no row, mark the first row that is added or updated after it.
-    if (decisive_ == 0 || position < decisive_) return;
-    table_.rows.back().is_decisive = true;
-    decisive_ = 0;
+    // The decisive event may have no row, so mark the first row whose state includes that event.
+    if (shown_position_ < decisive_ && decisive_ <= position) table_.rows.back().is_decisive = true;
+    shown_position_ = position;
   }
 
-  // Adds a row "B hears from A", or extends the last row to "B and C hear from A".
   void add_delivery(std::size_t position) {
-    const RunHistory::Event& event = history_.event(position);
+    const sim::EventLabel& message = history_.event(position).label;
     const std::uint8_t stream = history_.find_link(position)->stream;
-    const bool is_migrate = stream == protocol::kData || stream == protocol::kDataReplies;
-    const RunTable::Row& last = table_.rows.back();
     // The transfer of the keys only updates the row of its MIGRATE command.
-    if (is_migrate && history_.command_name(row_position_) == "MIGRATE")
-      return update_row(position);
-    const bool is_gossip = stream == protocol::kOutbound || stream == protocol::kReplies;
-    const char* kind = is_gossip ? "gossip" : "data";
-    if (stream == protocol::kReplication) kind = "sync";
-    // Deliveries of one kind to different nodes share a row, unless one of them is decisive.
-    const bool is_same_kind = last.kind == kind && !receivers_.empty();
-    const bool is_new_receiver = std::ranges::count(receivers_, event.label.to) == 0;
-    const bool is_decisive = last.is_decisive || position == decisive_;
-    if (!is_same_kind || !is_new_receiver || is_decisive) add_row(position, kind, "");
-    if (std::ranges::count(senders_, event.label.from) == 0) senders_.push_back(event.label.from);
-    receivers_.push_back(event.label.to);
-    const bool is_mutual =
-        receivers_.size() > 1 && std::ranges::is_permutation(receivers_, senders_);
-    table_.rows.back().event = fmt::format(
-        "{} {}{} from {}", join_with_and(receivers_), is_gossip ? "hear" : "receive",
-        receivers_.size() == 1 ? "s" : "", is_mutual ? "each other" : join_with_and(senders_));
-    update_row(position);
+    const bool is_transfer = stream == protocol::kData || stream == protocol::kDataReplies;
+    if (is_transfer && history_.command_name(row_position_) == "MIGRATE")
+      return show_state_in_last_row(position);
+    const Delay::Kind kind = classify_link(*history_.find_link(position));
+    const bool fits_last_row = deliveries_ && deliveries_->kind == kind &&
+                               std::ranges::count(deliveries_->receivers, message.to) == 0;
+    // The decisive event shares its row with no other.
+    if (!fits_last_row || table_.rows.back().is_decisive || position == decisive_) {
+      table_.rows.emplace_back();
+      row_position_ = position;
+      deliveries_ = DeliveryGroup{kind};
+    }
+    deliveries_->add(message.from, message.to);
+    table_.rows.back() = deliveries_->make_row();
+    show_state_in_last_row(position);
   }
 
   void add_event(std::size_t position) {
@@ -256,12 +271,13 @@ class RunTableBuilder {
   }
 
   const RunHistory& history_;
-  const protocol::SlotClass slot_;  // the slot that the violation concerns
-  std::size_t decisive_;            // the position of the event to mark; 0 once a row is marked
-  std::size_t row_position_ = 0;    // of the event that has added the last row
+  const protocol::SlotClass slot_;           // the slot that the violation concerns
+  const std::size_t decisive_;               // the position of the event to mark, or 0
+  std::size_t shown_position_ = 0;           // of the latest state that the table shows
+  std::size_t row_position_ = 0;             // of the event that has added the last row
+  std::optional<DeliveryGroup> deliveries_;  // set while the last row shows messages
   bool shows_keys_ = false, shows_epochs_ = false;
-  std::vector<std::size_t> columns_;              // the nodes that are shown
-  std::vector<std::string> senders_, receivers_;  // of the last row, if it has deliveries
+  std::vector<std::size_t> columns_;  // the nodes that are shown
   RunTable table_;
 };
 

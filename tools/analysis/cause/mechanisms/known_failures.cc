@@ -1,23 +1,29 @@
-// Recognizes the change at which a known failure happens. For example, if `c` promotes A1 before it
-// has ever synced with A, the match is finding 9. The last function selects by the kind of change.
+// Recognizes the change at which a known failure happens. The last function selects by its kind.
+//
+// A Candidate `c` is one change of a run, such as "`c.node` gives up the slot to `c.peer`". The
+// slot and the key are those of the violation. A change loses the key if it deletes it, or lets a
+// node serve it that lacks it. A claim is a change by which a node takes the slot. c.find_prior*()
+// returns the latest such change before `c`, or null, which is_after() takes as the start of the
+// run. c.match() takes a title, with a reference to the documentation if any, and a sentence.
 #include <algorithm>
 
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
+#include "tools/analysis/cause/mechanisms/claims.h"
 #include "tools/analysis/cause/mechanisms/mechanisms.h"
 
 namespace slotlab::cause {
 namespace {
 
-constexpr Mechanism kPowerLoss{"A power loss undoes SETSLOT", kCampaign};
+constexpr Mechanism kPowerLoss{"A power loss undoes SETSLOT", kSeeCampaignPage};
 constexpr Mechanism kAtomicDeadlock{"MIGRATE and an atomic migration block each other",
-                                    finding(12)};
+                                    see_finding(12)};
 
 // Whether `c.node` has left a master that still has slots, without a command.
 bool is_replica_migration(const Candidate& c) {
   const Change* const move = c.find_prior(c.node, Kind::follow);
   if (move == nullptr || !move->is_unprompted()) return false;
-  const auto* const old_master = move->after->find_node(move->before->myself().master_id);
+  const auto* const old_master = move->view_after->find_node(move->self_before().master_id);
   return old_master && !old_master->slots.empty();
 }
 
@@ -25,12 +31,12 @@ bool is_replica_migration(const Candidate& c) {
 Match match_promotion_before_sync(const Candidate& c) {
   std::string text =
       c.format("{node} is promoted before its first sync with {peer}, so it lacks {key}.");
-  // A promotion with old votes counts as manual, as it usually follows repeated CLUSTER FAILOVERs.
+  // Reusing the votes of an earlier election usually follows repeated manual failovers.
   if (c.reason == Reason::manual || c.reason == Reason::old_votes)
-    return c.match({"A manual failover promotes an empty replica", finding(4)},
+    return c.match({"A manual failover promotes an empty replica", see_finding(4)},
                    "{} The manual failover does not wait for the sync.", text);
   if (is_replica_migration(c)) text = c.format("Replica migration moves {node} to {peer}. ") + text;
-  return c.match({"A replica is promoted before its first sync", finding(9)}, "{}", text);
+  return c.match({"A replica is promoted before its first sync", see_finding(9)}, "{}", text);
 }
 
 // `c.node` replaces its master `c.peer`.
@@ -38,31 +44,30 @@ Match match_promotion_before_sync(const Candidate& c) {
 OptionalMatch match_faulty_promotion(const Candidate& c) {
   if (c.sync == Sync::new_shard && c.loses_key()) return match_promotion_before_sync(c);
   // Old votes lose a key only when the failover is undone, which match_undone_claim() reports.
-  if (c.reason == Reason::old_votes && !c.is_key_damaged() && c.takes_slot(c.slot()))
+  if (c.reason == Reason::old_votes && !c.violation_names_key() && c.takes_slot(c.damage.slot))
     return c.match(
         kOldVotes,
         "{node} replaces {peer} with the votes and the config epoch {} of an earlier election.",
         c.epoch_after());
   if (!lacks_importing_state(c) || !c.loses_key()) return {};
-  if (c.deletes_key_now())
-    return c.match(
-        kMissedImport,
-        "{node} has missed SETSLOT IMPORTING, so it deletes {key} when it replaces {peer}.");
-  return c.match(
-      kMissedImport,
-      "{node} replaces {peer} without its importing state for {slot}, and without {key}.");
+  const char* const text =
+      c.node_deletes_key()
+          ? "{node} has missed SETSLOT IMPORTING, so it deletes {key} when it replaces {peer}."
+          : "{node} replaces {peer} without its importing state for {slot}, and without {key}.";
+  return c.match(kMissedImport, text);
 }
 
 // The master `c.node` becomes a replica of `c.peer`.
 OptionalMatch match_demotion(const Candidate& c) {
-  if (c.is_importing(c.before) && c.loses_key())
-    return c.match({"An importing master loses its last slot", kCampaign},
+  if (c.is_importing(c.view_before) && c.loses_key())
+    return c.match({"An importing master loses its last slot", kSeeCampaignPage},
                    "{node} becomes a replica of {peer} while it imports {slot}. The full sync "
                    "discards the keys that it has imported.");
   const Change* const reset = c.find_prior(c.peer, Kind::detachment);  // as by CLUSTER RESET
-  const bool is_detached = reset && is_after(reset, c.find_prior(c.peer, Kind::follow));
-  if (!is_detached || reset->old_master() != c.node || c.reason == Reason::command) return {};
-  return c.match({"A master follows its replica after a reset", kCampaign},
+  if (reset == nullptr || reset->old_master() != c.node) return {};
+  const bool has_peer_rejoined = is_after(c.find_prior(c.peer, Kind::follow), reset);
+  if (has_peer_rejoined || c.reason == Reason::command) return {};
+  return c.match({"A master follows its replica after a reset", kSeeCampaignPage},
                  "{peer} becomes a master without a failover, and keeps its shard ID and its own "
                  "config epoch {}. {node} takes that for a failover, and becomes its replica.",
                  c.peer_view->myself().epoch);
@@ -75,15 +80,15 @@ OptionalMatch match_foreign_epoch(const Candidate& c) {
   // Slightly later changes count too, because Valkey can send a new epoch before saving it.
   protocol::Epoch greatest = c.peer_view->myself().epoch;
   for (const Change& each : c.history->changes()) {
-    if (each.node != c.peer || each.time > c.time + kMaxReplyLatency || !each.after) continue;
-    greatest = std::max({greatest, each.before->myself().epoch, each.epoch_after()});
+    if (each.node != c.peer || each.time > c.time + kMaxReplyLatency || !each.view_after) continue;
+    greatest = std::max({greatest, each.self_before().epoch, each.epoch_after()});
   }
-  const protocol::NodeLine* const listed = c.find_listed_owner();
+  const protocol::NodeLine* const listed = c.find_owner_in_view();  // the line of the peer
   if (listed == nullptr || listed->epoch <= greatest) return {};
   for (const History::Node& other : c.history->nodes()) {
     const bool is_foreign = other.cluster != c.history->find_node(c.node)->cluster;
     if (!is_foreign || !other.view || other.view->myself().epoch != listed->epoch) continue;
-    return c.match({"A node is listed with the epoch of another cluster", kCampaign},
+    return c.match({"A node is listed with the epoch of another cluster", kSeeCampaignPage},
                    "{node} lists {peer} with config epoch {}, which is that of {}, a node of "
                    "another cluster. An old claim of {peer} then wins, and {node} gives up {slot}.",
                    listed->epoch, mention(other.name));
@@ -95,18 +100,19 @@ OptionalMatch match_foreign_epoch(const Candidate& c) {
 // SOURCE: Redis 7.0.15, clusterManagerFixOpenSlot in src/redis-cli.c.
 OptionalMatch match_claim_by_fix(const Candidate& c) {
   const Change* const claim = find_newer_claim_of_peer(c);
-  if (!has_reason(claim, Reason::fix)) return {};
-  if (!c.is_migrating(c.before) && !c.is_importing(claim->before))  // The slot was not open.
-    return c.match({"fix takes the slots of a running master", kCampaign},
+  if (!has_reason(claim, Reason::fix_tool)) return {};
+  const bool was_open = c.is_migrating(c.view_before) || c.is_importing(claim->view_before);
+  if (!was_open)
+    return c.match({"fix takes the slots of a running master", kSeeCampaignPage},
                    "{node} is serving {slot} when fix reassigns it. {}", describe_release(c));
   if (!c.loses_key()) return {};
-  return c.match({"fix bumps the epoch before it moves the keys", finding(1)}, "{}",
+  return c.match({"fix bumps the epoch before it moves the keys", see_finding(1)}, "{}",
                  describe_release(c));
 }
 
 // Whether `change` happens after `c.node` has got the slot, and before it takes the lost write.
 bool precedes_lost_write(const Candidate& c, const Change& change) {
-  const auto& write = c.damage.write;
+  const auto& write = c.damage.lost_write;
   return write && is_after(&change, c.find_prior_claim(c.node)) && change.time <= write->time;
 }
 
@@ -120,7 +126,8 @@ bool has_pause_timed_out(const Candidate& c, const Change* cancel) {
 
 // Estimates whether the destination's `claim` ends the cancelled migration, and not a later one.
 bool ends_cancelled_migration(const Candidate& c, const Change& claim, const Change& cancel) {
-  // A write after the claim is further evidence, as a later migration would have paused it.
+  // The limits are heuristic. The wide one applies if the source still takes a write after the
+  // claim, because a later migration would have paused that write.
   const auto limit = writes_after_claim_of_peer(c) ? sim::seconds(60) : sim::milliseconds(600);
   return claim.time <= cancel.time + limit;
 }
@@ -129,19 +136,19 @@ bool ends_cancelled_migration(const Candidate& c, const Change& claim, const Cha
 // taken the slot. Here it resumes too early, and acknowledges a write that the destination lacks.
 OptionalMatch match_write_during_handoff(const Candidate& c) {
   const Change* const claim = find_newer_claim_of_peer(c);
-  if (!has_reason(claim, Reason::atomic) || !c.find_lost_write_on(c.node)) return {};
+  if (!has_reason(claim, Reason::atomic_migration) || !c.find_lost_write_on(c.node)) return {};
   const Change* const cancel =
       c.find_prior_request(c.node, {"MIGRATION CANCEL", "CANCELSLOTMIGRATIONS"});
   if (has_pause_timed_out(c, cancel)) {
     // No view shows that the destination is blocked in MIGRATE, so a migrating slot stands for it.
-    const bool is_blocked = !claim->before->myself().migrating.empty();
+    const bool is_blocked = !claim->self_before().migrating.empty();
     return c.match(is_blocked ? kAtomicDeadlock : kPauseTimeout,
                    "{node} pauses writes to hand {slot} to {peer}{}. The pause times out, and "
                    "{peer} takes the slot without later writes.",
                    is_blocked ? ", which is blocked in a MIGRATE" : "");
   }
   if (cancel && precedes_lost_write(c, *cancel) && ends_cancelled_migration(c, *claim, *cancel))
-    return c.match({"An atomic migration is cancelled after the handoff", kCampaign},
+    return c.match({"An atomic migration is cancelled after the handoff", kSeeCampaignPage},
                    "{node} has already granted {slot} when the migration is cancelled. {}",
                    describe_release(c));
   if (!writes_after_claim_of_peer(c)) return {};
@@ -150,22 +157,24 @@ OptionalMatch match_write_during_handoff(const Candidate& c) {
                  describe_release(c));
 }
 
-// The slot migrates to the shard of `c.node`, and the source fails over to `c.peer`, its successor.
-// The successor gets the slot back: with its promotion, only in the node's view, or afterwards.
+// The slot migrates from A to the shard of B (`c.node`), and A1 (`c.peer`) replaces A. There are
+// three ways in which B then gives the slot to A1.
 OptionalMatch match_failover_of_source(const Candidate& c) {
   const Change* const promotion = c.find_prior(c.peer, Kind::promotion);
   if (promotion == nullptr || promotion->shard == c.shard) return {};
-  const Change* const gain = c.find_prior_gain();
+  const Change* const gain = c.find_prior_gain_by_any_master();
   const bool has_migrated_here = gain && gain->shard == c.shard;
+  // A1 still lists the slot under A when it is promoted, and so inherits it.
   const bool is_promoted_with_slot = c.find_prior_claim(c.peer) == promotion;
   if (has_migrated_here && is_promoted_with_slot)
     return c.match(
-        {"The source's replica is promoted before it learns of the migration", kCampaign}, "{}",
-        describe_release(c));
-  if (has_migrated_here && !c.peer_claims_now() && c.reason != Reason::command)
-    return c.match({"A node assigns a migrated slot to the source's successor", finding(16)}, "{}",
-                   describe_release(c));
-
+        {"The source's replica is promoted before it learns of the migration", kSeeCampaignPage},
+        "{}", describe_release(c));
+  // A1 does not claim the slot, but B lists it under A1 although no operator has asked for that.
+  if (has_migrated_here && !c.peer_claims_slot() && c.reason != Reason::command)
+    return c.match({"A node assigns a migrated slot to the source's successor", see_finding(16)},
+                   "{}", describe_release(c));
+  // A1 takes the slot from A only after its promotion.
   const std::string& source = promotion->old_master();
   const Change* const claim = find_newer_claim_of_peer(c);
   const bool takes_it_afterwards = claim && is_after(claim, promotion) && claim->is_unprompted();
@@ -176,24 +185,25 @@ OptionalMatch match_failover_of_source(const Candidate& c) {
                  mention(source), mention(source), describe_release(c));
 }
 
-// Two shards have imported the slot at the same time, from one source that still owned it.
+// Two shards import the slot at the same time, from one source, the peer of both imports.
 OptionalMatch match_concurrent_imports(const Candidate& c) {
   const auto opens = [&](const Change& each) {
-    return each.kind == Kind::import && each.affects(c.slot());
+    return each.kind == Kind::import && each.affects(c.damage.slot);
   };
   const Change* const second = c.find_prior(opens);
   const Change* const first =
       c.find_prior([&](const Change& each) { return opens(each) && &each != second; });
-  if (first == nullptr || first->shard == second->shard) return {};
-  const bool source_still_owns = is_claimed(second->peer_view, c.slot());
+  if (!first || !second || first->shard == second->shard) return {};
+  const bool source_still_owns = is_claimed(second->peer_view, c.damage.slot);
   if (first->old_owner() != second->old_owner() || !source_still_owns) return {};
   const bool has_first_ended = c.find_prior([&](const Change& each) {
     const bool is_end = each.kind == Kind::import_abort || each.kind == Kind::release;
-    return is_end && each.affects(c.slot()) && is_after(&each, first) && is_after(second, &each);
+    return is_end && each.affects(c.damage.slot) && is_after(&each, first) &&
+           is_after(second, &each);
   });
   if (has_first_ended) return {};
   const bool yields = c.kind == Kind::release && !c.peer.empty();
-  return c.match({"Two migrations move the same slot", finding(15)},
+  return c.match({"Two migrations move the same slot", see_finding(15)},
                  "Both {} and {} import {slot}. One gets the keys, and the other the slot.{}",
                  mention(first->node), mention(second->node),
                  yields ? " " + describe_release(c) : "");
@@ -202,10 +212,11 @@ OptionalMatch match_concurrent_imports(const Candidate& c) {
 // `c.peer` completes an import too early, or after `c.node` has imported the same slot.
 OptionalMatch match_faulty_import(const Candidate& c) {
   const Change* const claim = find_newer_claim_of_peer(c);
-  if (!has_reason(claim, Reason::import)) return {};
+  if (!has_reason(claim, Reason::setslot_import)) return {};
   const Change* const heartbeat = c.find_prior(c.peer, Kind::claim_by_heartbeat);
-  if (c.loses_key() && is_after(heartbeat, c.find_prior(c.peer, Kind::import)))
-    return c.match({"A heartbeat ends an import", kCampaign},
+  const bool ends_by_heartbeat = is_after(heartbeat, c.find_prior(c.peer, Kind::import));
+  if (ends_by_heartbeat && c.loses_key())
+    return c.match({"A heartbeat ends an import", kSeeCampaignPage},
                    "{peer} ends its import without SETSLOT NODE, because a heartbeat of the source "
                    "does not claim the slot. {}",
                    describe_release(c));
@@ -232,7 +243,7 @@ OptionalMatch match_faulty_release(const Candidate& c) {
   if (auto match = match_claim_by_fix(c)) return match;
   if (auto match = match_write_during_handoff(c)) return match;
   if (auto match = match_failover_of_source(c)) return match;
-  if (c.is_key_damaged() && !c.loses_key()) return {};  // The key was not lost with the slot.
+  if (c.violation_names_key() && !c.loses_key()) return {};  // The key is lost elsewhere.
   if (auto match = match_concurrent_imports(c)) return match;
   return match_faulty_import(c);
 }
@@ -254,8 +265,8 @@ OptionalMatch match_faulty_abort(const Candidate& c) {
 OptionalMatch match_misplaced_write(const Candidate& c) {
   const Change* const claim = c.find_prior_claim(c.node);
   const Change* const job = c.find_prior(c.node, Kind::atomic_import);
-  const std::optional<AcknowledgedWrite>& write = c.damage.write;
-  if (!c.loses_key() || !write || !job || !has_reason(claim, Reason::atomic)) return {};
+  const std::optional<AcknowledgedWrite>& write = c.damage.lost_write;
+  if (!c.loses_key() || !write || !job || !has_reason(claim, Reason::atomic_migration)) return {};
   if (write->node != claim->old_owner() || write->time < job->time) return {};
   const std::string value = quote_input(c.value);  // A Violation stores its values in this form.
   const std::vector<std::string>& read_and_expected = c.violation->values;
@@ -274,7 +285,7 @@ OptionalMatch match_misplaced_write(const Candidate& c) {
 
 OptionalMatch match_known_failure(const Candidate& c) {
   if (c.kind == Kind::promotion) return match_faulty_promotion(c);
-  if (c.kind == Kind::follow && c.before->myself().master) return match_demotion(c);
+  if (c.kind == Kind::follow && c.self_before().master) return match_demotion(c);
   if (c.kind == Kind::release) return match_faulty_release(c);
   if (c.kind == Kind::import_abort || c.kind == Kind::migration_abort) return match_faulty_abort(c);
   if (c.kind == Kind::other_database) return match_misplaced_write(c);

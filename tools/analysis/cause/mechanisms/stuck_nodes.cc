@@ -1,10 +1,9 @@
 // Explains why `c.node` ends the run as the replica of a master that is gone, or with an open slot.
 // `c.peer` is that master, or the other node of the migration. For example: "A is gone, and its
 // replica A1 does not replace it: no majority can elect it, as only 1 of 3 is left."
-#include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
-#include "tools/analysis/cause/mechanisms/mechanisms.h"
+#include "tools/analysis/cause/mechanisms/wrong_views.h"
 
 namespace slotlab::cause {
 namespace {
@@ -15,7 +14,7 @@ constexpr Mechanism kUnfinished{"A migration is left unfinished"};
 // For example ", as only 1 of 3 is left". Empty if a majority of the masters with slots is running.
 std::string describe_missing_majority(const Candidate& c) {
   unsigned running = 0, total = 0;
-  for (const protocol::NodeLine& line : c.after->nodes) {  // `after` is the final view of the node.
+  for (const protocol::NodeLine& line : c.view_after->nodes) {  // the final view of the node
     if (line.slots.empty()) continue;
     const History::Node* const voter = c.history->find_node(c.history->find_name(line.id));
     if (voter != nullptr && voter->view && c.history->is_running(*voter)) ++running;
@@ -38,13 +37,13 @@ bool is_opened_at_start(const Candidate& c) {
 
 bool was_demoted_with_open_slot(const Candidate& c) {
   const Change* const demotion = c.find_prior(c.node, Kind::follow);
-  return c.after->myself().replica && demotion && demotion->before->myself().master &&
-         (c.is_importing(demotion->after) || c.is_migrating(demotion->after));
+  return c.self_after().replica && demotion && demotion->self_before().master &&
+         (c.is_importing(demotion->view_after) || c.is_migrating(demotion->view_after));
 }
 
 bool last_setslot_closes_slot(const Candidate& c) {
   const Change* const last = c.find_prior([&](const Change& each) {
-    return each.is(Kind::request, c.node) && each.is_setslot(c.slot());
+    return each.is(Kind::request, c.node) && each.is_setslot(c.damage.slot);
   });
   if (last == nullptr) return false;
   const std::string& action = last->command[3];  // CLUSTER SETSLOT <slot> <action>
@@ -60,24 +59,24 @@ OptionalMatch match_missing_failover(const Candidate& c) {
     return c.match(mechanism, "{peer} is gone, and its {replica} {}does not replace it{}.",
                    is_synced ? "" : "has not synced and ", reason);
   };
-  const protocol::NodeLine& master = *c.find_listed_peer();  // in the replica's CLUSTER NODES
+  const protocol::NodeLine& master = *c.find_peer_in_view();  // in the replica's CLUSTER NODES
   const std::string no_majority = describe_missing_majority(c);
   const bool has_majority = no_majority.empty();
   const Change* const election = c.find_prior(c.node, Kind::candidacy);
   if (!c.history->has_automatic_failover() && has_majority)
     return match("Automatic failover is off", ": automatic failover is off");
   if (!master.fail && master.no_addr)
-    return match({"A master without an address is never flagged as failing", kCampaign},
+    return match({"A master without an address is never flagged as failing", kSeeCampaignPage},
                  ": another ID has replied at its address before it was flagged as failing");
   if (!master.fail)
     return match("A failure is not confirmed by a majority",
                  ": no majority of the masters reports the failure" + no_majority);
   if (!has_majority)
     return match("A failover lacks a majority", ": no majority can elect it" + no_majority);
-  if (c.after->myself().no_failover)
+  if (c.self_after().no_failover)
     return match("A replica is not allowed to fail over", ": cluster-replica-no-failover is set");
   if (!is_synced)
-    return match({"A replica that has not synced does not fail over", kCampaign},
+    return match({"A replica that has not synced does not fail over", kSeeCampaignPage},
                  ", as it has restarted or changed its master");
   if (is_after(c.find_prior(c.node, Kind::stale_data), election))
     return match("A replica is too stale to fail over",
@@ -100,18 +99,20 @@ OptionalMatch match_demoted_master(const Candidate& c) {
                  c.mention_id(c.peer_view->myself().master_id));
 }
 
+OptionalMatch match_slot_left_by_tool(const Candidate& c) {
+  const std::string last_output = printable(c.violation->values.at(1));
+  return c.match({"A tool reports success and leaves a slot open", kSeeCampaignPage},
+                 "The tool does not close the slot. Its last output is: {}", last_output);
+}
+
 OptionalMatch match_open_slot(const Candidate& c) {
-  if (c.violation->kind == properties::Violation::Kind::left_open_by_tool)
-    return c.match({"A tool reports success and leaves a slot open", kCampaign},
-                   "The tool does not close the slot. Its last output is: {}",
-                   printable(c.violation->values.at(1)));
-  const char* const state = c.is_importing(c.after) ? "importing state" : "migrating state";
+  const char* const state = c.is_importing(c.view_after) ? "importing state" : "migrating state";
   if (c.find_prior(Kind::refusal))  // An error reply has ended the procedure.
     return c.match(kUnfinished, "Nothing clears the {} of {node}.", state);
   if (was_demoted_with_open_slot(c))
     return c.match("A demoted master keeps its open slot",
                    "{node} keeps its {} when it becomes a replica, and nothing clears it.", state);
-  if (c.after->myself().replica)
+  if (c.self_after().replica)
     return c.match("A replica keeps the open slot of its master",
                    "{node} copies the {} from its master, and nothing clears it afterwards.",
                    state);

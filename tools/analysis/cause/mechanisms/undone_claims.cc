@@ -1,11 +1,15 @@
-// In the change `c`, `c.node` gives a slot back to `c.peer`, after it had taken it by a failover or
-// an import. Usually `c.peer` has got a config epoch that is at least as great (`bump` below), so
-// its old claim wins. For example, A1 replaces A with epoch 4, while A completes an import and
-// bumps its epoch to 5: "The end of an import undoes a failover".
+// Recognizes that `c.node` gives the damaged slot back to `c.peer`, from which it had taken it by a
+// failover or an import. For example, A1 replaces A with config epoch 4. Meanwhile A completes an
+// import and bumps its epoch to 5. The old claim of A now wins, so A1 gives up its slots.
+//
+// The Candidate `c` is that last change. c.find_prior*() returns the latest such change before it,
+// or null, which is_after() takes as the start of the run. c.match() makes the result from a title,
+// with a reference to the documentation if there is any, and a sentence.
 // SOURCE: Redis 7.0.15, clusterBumpConfigEpochWithoutConsensus and clusterUpdateSlotsConfigWith.
 #include <algorithm>
 #include <span>
 
+#include "tools/analysis/cause/mechanisms/claims.h"
 #include "tools/analysis/cause/mechanisms/mechanisms.h"
 
 namespace slotlab::cause {
@@ -14,30 +18,32 @@ namespace {
 // Returns the promotion or gain by which the node had taken the slot from the peer, or null.
 const Change* find_undone_claim(const Candidate& c) {
   const Change* const promotion = c.find_prior(c.node, Kind::promotion);
-  if (promotion && promotion->replaces(c.peer) && c.after->myself().replica) {
+  if (promotion && promotion->replaces(c.peer) && c.self_after().replica) {
     // If the old master has changed its role since, it has accepted that failover.
     const bool has_peer_changed_role = is_after(c.find_prior(c.peer, Kind::promotion), promotion) ||
                                        is_after(c.find_prior(c.peer, Kind::follow), promotion);
     if (!has_peer_changed_role) return promotion;
   }
   if (find_newer_claim_of_peer(c)) return nullptr;  // The peer wins by a new claim, not an old one.
-  // The same holds at the end of a migration, where Valkey may save that claim only later.
-  if (c.is_migrating(c.before)) return nullptr;
+  // If the node was migrating the slot, the peer has a new claim too. That may not be recorded yet,
+  // because a binary is observed through its nodes.conf, which Valkey saves with a delay.
+  if (c.is_migrating(c.view_before)) return nullptr;
   const Change* const claim = c.find_prior_claim(c.node);
   return claim && claim->old_owner() == c.peer ? claim : nullptr;
 }
 
-// Returns the change that gave `c.peer` at least the config epoch of `undone`, or null.
+// Returns the change that gave `c.peer` at least the config epoch of the claim `undone`, or null.
 const Change* find_winning_bump(const Candidate& c, const Change& undone) {
   const auto wins = [&](const Change& each) {
     return each.sets_epoch_of(c.peer) && each.epoch_after() >= undone.epoch_after();
   };
-  if (is_promotion(&undone)) {  // The first such bump already undoes the failover.
+  if (is_promotion(&undone)) {  // The report tells when the old master first catches up.
     const auto earlier = std::span(c.history->changes()).first(c.index);
     const auto first = std::ranges::find_if(earlier, wins);
     return first == earlier.end() ? nullptr : &*first;
   }
-  // For an import, take the last. A collision may only break the tie that another bump has made.
+  // For an import, it tells where the present epoch of the source comes from. A collision is the
+  // second choice, because it may only break the tie that another bump has made.
   const Change* const bump = c.find_prior(
       [&](const Change& each) { return wins(each) && each.reason != Reason::collision; });
   return bump != nullptr ? bump : c.find_prior(wins);
@@ -45,7 +51,7 @@ const Change* find_winning_bump(const Candidate& c, const Change& undone) {
 
 // The replica's config epoch was already too low when it was promoted.
 Match match_low_epoch(const Candidate& c, const Change& promotion) {
-  const protocol::Epoch rival = c.find_listed_owner()->epoch;  // the peer's, in the node's view
+  const protocol::Epoch rival = c.find_owner_in_view()->epoch;  // the peer's, in the node's view
   const std::string origin = describe_epoch_origin(c, c.find_prior_bump(c.peer, rival));
   const std::string epoch =
       c.format("config epoch {}, which does not beat {peer}'s {}{}, so {peer} takes its slots back",
@@ -54,7 +60,8 @@ Match match_low_epoch(const Candidate& c, const Change& promotion) {
     return c.match(kOldVotes, "{node} reuses the result of its earlier election, {}.", epoch);
   Mechanism mechanism = "A promoted replica does not outrank its master";
   if (promotion.reason == Reason::takeover)
-    mechanism = {"TAKEOVER chooses a config epoch that does not outrank the master", kCampaign};
+    mechanism = {"TAKEOVER chooses a config epoch that does not outrank the master",
+                 kSeeCampaignPage};
   return c.match(mechanism, "{node} is promoted with {}.", epoch);
 }
 
@@ -75,8 +82,8 @@ std::string describe_undone_failover(const Candidate& c, const Change& promotion
 
 Match match_undone_failover(const Candidate& c, const Change& promotion) {
   const Change* const bump = find_winning_bump(c, promotion);
-  const bool is_late_takeover = promotion.reason == Reason::takeover && is_after(&promotion, bump);
-  if (!bump || is_late_takeover || promotion.reason == Reason::old_votes)
+  if (!bump || promotion.reason == Reason::old_votes) return match_low_epoch(c, promotion);
+  if (promotion.reason == Reason::takeover && is_after(&promotion, bump))  // unaware of the bump
     return match_low_epoch(c, promotion);
   const auto match = [&](Mechanism mechanism, const std::string& action) {
     return c.match(mechanism, "{}", describe_undone_failover(c, promotion, *bump, action));
@@ -85,14 +92,14 @@ Match match_undone_failover(const Candidate& c, const Change& promotion) {
   const std::string and_bumps = " and bumps its config epoch to " + epoch + " without a vote";
   if (ends_import(bump)) {
     const std::string action = "completes the import" + and_bumps;
+    // In finding 8, the replaced master restarts, and a heartbeat then ends its SETSLOT import.
+    // A run of binaries may not show that heartbeat, so there it is assumed.
     const Change* const restart = c.find_prior(c.peer, Kind::restart);
     const bool restarts_in_between = is_after(restart, &promotion) && is_after(bump, restart);
-    // In finding 8, a heartbeat ends the import. Only a run of the model can rule that out.
-    const bool may_end_by_heartbeat =
-        !c.is_model() || c.find_prior(c.peer, Kind::claim_by_heartbeat);
-    if (bump->reason == Reason::import && restarts_in_between && may_end_by_heartbeat)
-      return match({"A restarted destination undoes a failover", finding(8)}, action);
-    return match({"The end of an import undoes a failover", finding(7)}, action);
+    const bool by_heartbeat = !c.is_model_run() || c.find_prior(c.peer, Kind::claim_by_heartbeat);
+    if (bump->reason == Reason::setslot_import && restarts_in_between && by_heartbeat)
+      return match({"A restarted destination undoes a failover", see_finding(8)}, action);
+    return match({"The end of an import undoes a failover", see_finding(7)}, action);
   }
   // On binaries, a demotion and a takeover in quick succession show only as a new epoch.
   if (is_promotion(bump) || bump->reason == Reason::takeover)
@@ -114,11 +121,12 @@ std::string name_old_master(const Candidate& c, const std::string& name) {
 
 // Says how the destination took the slot, or returns "".
 std::string describe_import(const Candidate& c, const Change& gain) {
-  // The destination's missing bump matters only against a source that has not bumped since either.
-  const bool bump_matters = c.peer_claims_now() && !is_after(c.find_prior_bump(c.peer), &gain);
-  const std::string missing_bump = bump_matters ? describe_missing_bump(c, &gain) : "";
-  // In the model, the cause already begins with "In a migration from A to B".
-  if (!missing_bump.empty() || c.is_model()) return missing_bump;
+  // If the source wins with the epoch that it already had, the destination may have failed to bump.
+  const bool has_source_bumped = is_after(c.find_prior_bump(c.peer), &gain);
+  if (c.peer_claims_slot() && !has_source_bumped) {
+    if (std::string text = describe_missing_bump(c, &gain); !text.empty()) return text;
+  }
+  if (c.is_model_run()) return {};  // Its report already begins with "In a migration from A to B".
   return c.format("{node} takes the slot from {peer}. ");
 }
 
@@ -126,38 +134,41 @@ Mechanism classify_bump_of_source(const Candidate& c, const Change* bump) {
   if (has_reason(bump, Reason::collision))
     return "The source outranks the destination after an epoch collision";
   if (is_promotion(bump)) return "The source outranks the destination after its promotion";
-  if (has_reason(bump, Reason::fix))
-    return {"The source outranks the destination after fix", finding(14)};
-  if (ends_import(bump)) return {"The source outranks the destination after an import", finding(6)};
+  if (has_reason(bump, Reason::fix_tool))
+    return {"The source outranks the destination after fix", see_finding(14)};
+  if (ends_import(bump))
+    return {"The source outranks the destination after an import", see_finding(6)};
   if (bump && c.find_prior_request(c.peer, {"BUMPEPOCH"}))
     return "The source outranks the destination after BUMPEPOCH";
   return "The source outranks the destination";
 }
 
 OptionalMatch match_undone_import(const Candidate& c, const Change& gain) {
-  const protocol::Epoch epoch = c.before->myself().epoch;
+  const protocol::Epoch epoch = c.self_before().epoch;
   const Change* const update = c.find_prior(c.node, Kind::new_epoch);
-  if (update && is_after(update, &gain) && update->epoch_after() < update->before->myself().epoch)
-    return c.match({"The config epoch of a new master goes back", finding(17)},
+  const bool lowers_epoch = update && update->epoch_after() < update->self_before().epoch;
+  if (lowers_epoch && is_after(update, &gain))
+    return c.match({"The config epoch of a new master goes back", see_finding(17)},
                    "{node} takes {slot} from {peer}, but a late message from {} lowers its epoch "
                    "to {}. The old claim of {peer} then wins.",
                    name_old_master(c, update->sender), epoch);
-  const bool is_outranked = c.find_listed_owner()->epoch > epoch;
-  if (!is_outranked && is_after(c.find_prior_request(c.node, {"MIGRATESLOTS"}), &gain))
-    return c.match({"A stale heartbeat ends a handoff", finding(18)},
+  const bool is_outranked = c.find_owner_in_view()->epoch > epoch;
+  const bool is_migrating_back = is_after(c.find_prior_request(c.node, {"MIGRATESLOTS"}), &gain);
+  if (is_migrating_back && !is_outranked)
+    return c.match({"A stale heartbeat ends a handoff", see_finding(18)},
                    "{node} is migrating {slot} back to {peer}, and takes an old heartbeat for the "
                    "takeover. It gives up the slot and its keys, and {peer} never takes it.");
   const Change* const bump = find_winning_bump(c, gain);
   const std::string text = describe_import(c, gain) + describe_release(c);
   if (bump || is_outranked) return c.match(classify_bump_of_source(c, bump), "{}", text);
-  if (c.is_command()) return {};  // An operator has asked the node to give the slot back.
+  if (c.is_caused_by_command()) return {};  // An operator has asked the node to give the slot back.
   return c.match("The destination returns a slot to the source", "{}", text);
 }
 
 }  // namespace
 
 OptionalMatch match_undone_claim(const Candidate& c) {
-  if (c.peer.empty() || !c.find_listed_owner()) return {};  // The helpers above need both.
+  if (c.peer.empty() || !c.find_owner_in_view()) return {};  // The helpers above need both.
   const Change* const claim = find_undone_claim(c);
   if (claim == nullptr) return {};
   return is_promotion(claim) ? match_undone_failover(c, *claim) : match_undone_import(c, *claim);

@@ -36,7 +36,7 @@ bool is_interrupted(const ActorRoles& roles, const sim::SystemView& view) {
 }
 
 Damage make_data_damage(const Rating& rating, Violation violation, std::size_t event) {
-  violation.rate(rating);
+  violation.set_rating(rating);
   const bool is_excused = !rating.excuse.empty();
   return {is_excused ? Damage::Kind::documented_data : Damage::Kind::data, violation, event};
 }
@@ -396,7 +396,7 @@ std::vector<Damage> DamageMonitor::list_damage(const sim::SystemView& view) cons
     // A node ignores gossip about a slot that it is importing.
     const LossFacts dispute{.is_unfinished = is_open_on_any(slot),
                             .was_interrupted = is_interrupted(roles_, view)};
-    violation->rate(is_unowned ? rate_gone_owner(slot) : classify(dispute));
+    violation->set_rating(is_unowned ? rate_gone_owner(slot) : classify(dispute));
     Damage::Kind kind = is_unowned ? Damage::Kind::unowned_slot : Damage::Kind::views;
     if (!violation->excuse.empty()) kind = Damage::Kind::documented_slot;
     slots.try_emplace(kind, Damage{kind, *violation, event});

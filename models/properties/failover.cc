@@ -131,9 +131,9 @@ std::optional<Violation> find_replica_without_master(const ActorRoles& roles,
     Violation violation{.kind = master_config == nullptr ? gone_master : general,
                         .nodes = {name, master.name}};
     const node::DurableState& last = node_state(view, master.actor).config;
-    violation.rate(classify({.holder_was_master = is_master(last),
-                             .holder_is_gone = master_config == nullptr,
-                             .holder_was_empty = !last.owner.has(last.me)}));
+    violation.set_rating(classify({.holder_was_master = is_master(last),
+                                   .holder_is_gone = master_config == nullptr,
+                                   .holder_was_empty = !last.owner.has(last.me)}));
     if (violation.excuse.empty()) return violation;
     excused = violation;
   }

@@ -92,7 +92,7 @@ std::vector<PropertyInfo> make_registry() {
   return rows;
 }
 
-// The sim::Property::explain of a row. Its type leads find_row() back to that row.
+// The sim::Property::explain of a row. Its type leads find_property_info() back to that row.
 struct RowExplainer {
   const PropertyInfo* row = nullptr;
   ActorRolesPtr roles;
@@ -171,13 +171,13 @@ sim::Property make_leads_to(std::string_view from, std::string_view to, ActorRol
   return property;
 }
 
-const PropertyInfo* find_row(const sim::Property& property) {
+const PropertyInfo* find_property_info(const sim::Property& property) {
   const auto* const explainer = property.explain.target<RowExplainer>();
   return explainer == nullptr ? nullptr : explainer->row;
 }
 
 bool has_row(const sim::Property& property, std::string_view name) {
-  const PropertyInfo* const row = find_row(property);
+  const PropertyInfo* const row = find_property_info(property);
   return row != nullptr && row->name == name;
 }
 

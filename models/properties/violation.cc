@@ -44,7 +44,7 @@ Rating classify(const LossFacts& facts) {
 
 bool Violation::is_documented_loss() const {
   using enum Excuse::Kind;
-  if (row() == kTopologyRepliesAgree) return false;
+  if (detected_by() == kTopologyRepliesAgree) return false;
   return excuse.kind == unreplicated_write || excuse.kind == volatile_write ||
          excuse.kind == only_copy;
 }
@@ -54,7 +54,7 @@ void Violation::report_as(const std::string& check) {
   property = check;
 }
 
-void Violation::rate(const Rating& rating) {
+void Violation::set_rating(const Rating& rating) {
   severity = rating.severity;
   excuse = rating.excuse;
 }

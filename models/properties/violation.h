@@ -95,13 +95,13 @@ struct Violation {
   std::string anchor_owner = {};  // the node whose anchor slot `slots` is, if any
   std::string found_by = {};      // see report_as(); empty unless that has been called
 
-  // Returns the name of the row of the registry that has found the violation.
-  const std::string& row() const { return found_by.empty() ? property : found_by; }
+  // Returns the name of the built-in property that has found the violation.
+  const std::string& detected_by() const { return found_by.empty() ? property : found_by; }
   // Whether a slot, key or write is lost in a documented way. An open slot is no loss, for example.
   bool is_documented_loss() const;
   // Attributes the violation to another check: one of Q to "P leads to Q", for example.
   void report_as(const std::string& check);
-  void rate(const Rating& rating);
+  void set_rating(const Rating& rating);  // Sets `severity` and `excuse`.
   // Applies `rename` to each member that can contain the ID or the address of a node.
   void rename_nodes(const std::function<std::string(const std::string&)>& rename);
 

@@ -18,7 +18,7 @@ const char* find_message(const Violation& violation) {
 #define SLOTLAB_MESSAGE(kind, message) message,
   static constexpr const char* kMessages[] = {"", SLOTLAB_VIOLATION_KINDS(SLOTLAB_MESSAGE)};
 #undef SLOTLAB_MESSAGE
-  const PropertyInfo* const row = find_property(violation.row());
+  const PropertyInfo* const row = find_property(violation.detected_by());
   if (violation.kind == Violation::Kind::general && row != nullptr) return row->message;
   return kMessages[static_cast<std::size_t>(violation.kind)];
 }

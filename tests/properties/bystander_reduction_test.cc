@@ -61,11 +61,11 @@ TEST(BystanderReduction, PreservesScenarioVerdicts) {
     for (const std::string& dialect : read_scenario_dialects(file)) {
       slotlab::CheckTarget target = slotlab::load_target(file, dialect, {});
       slotlab::prune_bystanders(target);
-      if (!target.reduced) continue;
+      if (!target.pruned) continue;
       SCOPED_TRACE(file + " " + dialect + " without " + target.pruned_description);
       ++reducible;
       const slotlab::CheckResult reduced = check_with_limit(target);
-      EXPECT_TRUE(target.reduced) << "a reduced trace does not replay on the full cluster";
+      EXPECT_TRUE(target.pruned) << "a reduced trace does not replay on the full cluster";
       slotlab::CheckTarget full_target = slotlab::load_target(file, dialect, {});
       const slotlab::CheckResult full = check_with_limit(full_target);
       EXPECT_EQ(diff_verdicts(reduced, full), "");
@@ -162,10 +162,10 @@ RC_GTEST_PROP(BystanderReduction, PreservesVerdictsOfRandomClusters, ()) {
   RC_LOG() << text;
   slotlab::CheckTarget target = slotlab::parse_target("random", text, {}, {});
   slotlab::prune_bystanders(target);
-  const bool is_reduced = target.reduced != nullptr;
+  const bool is_reduced = target.pruned != nullptr;
   RC_PRE(is_reduced);
   const slotlab::CheckResult reduced = check_with_limit(target);
-  const bool confirmed = target.reduced != nullptr;
+  const bool confirmed = target.pruned != nullptr;
   RC_ASSERT(confirmed);
   slotlab::CheckTarget full_target = slotlab::parse_target("random", text, {}, {});
   const slotlab::CheckResult full = check_with_limit(full_target);

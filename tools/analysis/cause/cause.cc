@@ -262,7 +262,9 @@ class MechanismFinder {
   }
 
  private:
-  bool violates(const char* property_name) const { return violation_.row() == property_name; }
+  bool violates(const char* property_name) const {
+    return violation_.detected_by() == property_name;
+  }
   const Node* first_node() const { return history_.find_node(violation_.nodes.at(0)); }
 
   std::optional<Damage> identify_damage() const {

@@ -26,7 +26,8 @@ enum class Subject { key, slot, neither };
 // Returns what the violation is about. Lasting damage takes precedence over the checked property.
 Subject find_subject(const RunHistory& history, const sim::Property& checked) {
   if (history.result().damage) return history.loses_data() ? Subject::key : Subject::slot;
-  const properties::PropertyInfo* const built_in = properties::find_row(checked);  // or null
+  const properties::PropertyInfo* const built_in =
+      properties::find_property_info(checked);  // or null
   const auto is = [&](std::string_view name) { return built_in && built_in->name == name; };
   const properties::Scope reads = built_in ? built_in->scope : properties::Scope::cluster;
   if (reads == properties::Scope::data || is(properties::kNoOrphanedKeys)) return Subject::key;
@@ -44,9 +45,9 @@ Subject find_subject(const RunHistory& history, const sim::Property& checked) {
 properties::Violation identify_violation(const RunHistory& history, const sim::Property& checked,
                                          Subject subject) {
   const Classification& result = history.result();
-  const properties::PropertyInfo* const built_in = properties::find_row(checked);
+  const properties::PropertyInfo* const built_in = properties::find_property_info(checked);
   const std::string checked_name(built_in ? built_in->name : checked.name);
-  const std::string property_name = result.damage ? result.outcome.row() : checked_name;
+  const std::string property_name = result.damage ? result.outcome.detected_by() : checked_name;
   properties::Violation violation{.property = property_name, .severity = result.severity};
   if (result.damage == properties::Damage::Kind::undone_failover ||
       violation.property == properties::kReplicasHaveMaster)

@@ -131,7 +131,7 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
     if (options.budget.exhausted()) break;
     restore_epochs_and_ids(*target.scenario, change.scenario);
     if (!has_default_checks(target)) keep_only_check(violated.name, change.scenario);
-    const std::uint32_t needed = std::max(kMinDelays, result.origins.at(property).delays);
+    const std::uint32_t needed = std::max(kRequiredDelays, result.origins.at(property).delays);
     const std::uint32_t delays = result.max_delays.value_or(needed);  // The user's bound wins.
     const CheckResult found = check_variant(change.scenario, target, delays, options);
     const std::string advice = make_sentence(change.advice);
@@ -164,8 +164,8 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
   }
   if (const auto own = find_own_violation(target, documented, options)) {
     // The user does not know the client that make_fault_free() has added, or its limit.
-    const bool is_loop =
-        own->row() == properties::kBoundedRedirects && target.scenario->clients.sessions.empty();
+    const bool is_loop = own->detected_by() == properties::kBoundedRedirects &&
+                         target.scenario->clients.sessions.empty();
     const std::string effect = is_loop ? "a client is redirected in a loop" : format_headline(*own);
     comparison.effect = make_sentence(
         fmt::format("because {}, {}, even without a fault", join_with_and(differences), effect));

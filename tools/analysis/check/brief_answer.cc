@@ -12,7 +12,8 @@ namespace slotlab {
 namespace {
 
 std::string find_inconclusive_reason(const CheckResult& result) {
-  if (!result.unchecked().empty()) return result.unchecked();  // what the model has ignored
+  if (!result.describe_unmodelled().empty())
+    return result.describe_unmodelled();  // what the model has ignored
   const std::optional<sim::StopCause> cause = result.search.stopped_by;
   if (cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided) {
     return format_stop_cause(*cause);  // a limit or an interrupt; the other two are normal ends

@@ -1,6 +1,7 @@
 // check_target() chooses a search, runs it through search(), and then derives the verdict, the
 // assumptions, the exit status and the timelines from its result. A target without a `system` is a
-// textbook model. searched() is `reduced` (the cluster without uninvolved nodes), if there is one.
+// textbook model. without_pruned_nodes() is `reduced` (the cluster without uninvolved nodes), if
+// there is one.
 #include "tools/analysis/check/check.h"
 
 #include <fmt/format.h>
@@ -39,7 +40,7 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
   sim::Verdict verdict = sim::Verdict::holds;
   for (const sim::PropertyResult& property : properties) {
     // A textbook model reports its unreachable states, but does not fail on them.
-    if (!target.must_reach && property.modality == sim::Modality::sometimes) continue;
+    if (target.is_textbook() && property.modality == sim::Modality::sometimes) continue;
     if (property.verdict == sim::Verdict::violated) return sim::Verdict::violated;
     if (property.verdict == sim::Verdict::inconclusive || verdict == sim::Verdict::holds)
       verdict = property.verdict;  // `inconclusive` outweighs `bounded`, which outweighs `holds`.
@@ -110,7 +111,7 @@ std::uint32_t count_events_to_violation(const CheckTarget& target, std::size_t p
 bool map_run_to_full_cluster(const CheckTarget& target, std::size_t index,
                              sim::PropertyResult& property) {
   const std::size_t events = property.run->actions.size();
-  const Timeline timeline = *make_property_timeline(*target.reduced, property);
+  const Timeline timeline = *make_property_timeline(*target.pruned, property);
   property.run = validate_counterexample(target, timeline, index);
   if (!property.run) return false;
   // Validation has inserted the operators' commands to the pruned nodes, which changes the depth.
@@ -127,7 +128,7 @@ bool map_runs_to_full_cluster(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     const CheckTarget& ordered = find_run_target(target, result, i);  // with its epochs and IDs
-    if (property.run && ordered.reduced && !map_run_to_full_cluster(ordered, i, property))
+    if (property.run && ordered.pruned && !map_run_to_full_cluster(ordered, i, property))
       return false;
   }
   return true;
@@ -169,9 +170,9 @@ std::vector<scenario::Assumption> find_restrictions(const CheckTarget& target,
     list.push_back(
         {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
   }
-  if (target.reduced) list.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
+  if (target.pruned) list.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
   if (result.bounded && !result.search.complete &&
-      !make_bounded_model(target.searched()).bystanders.empty()) {
+      !make_bounded_model(target.without_pruned_nodes()).bystanders.empty()) {
     list.push_back({"bystanders", "routine gossip with uninvolved nodes is on time"});
   }
   return list;
@@ -201,7 +202,7 @@ void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
     const properties::Violation violation =
-        select_outcome(find_run_target(target, result, i).searched(), i, *property.run);
+        select_outcome(find_run_target(target, result, i).without_pruned_nodes(), i, *property.run);
     if (violation.severity == sim::Severity::permanent) continue;
     result.tolerated.push_back(violation);
     property = judge_permanent_violations(result, i);
@@ -215,7 +216,7 @@ void draw_conclusions(const CheckTarget& target, CheckResult& result) {
   result.unexpected.assign(result.search.properties.size(), false);
   if (target.has_expectations) compare_with_expected(target, result);
   // Even an expected counterexample may depend on what the model has ignored.
-  if (!result.unhonoured.empty() && result.status == Status::passed)
+  if (!result.ignored_input.empty() && result.status == Status::passed)
     result.status = Status::inconclusive;
 }
 
@@ -227,7 +228,7 @@ CheckResult run_search(const CheckTarget& target, const SearchOptions& options,
         fmt::format("the textbook model '{}' is always searched exhaustively; omit the delay bound",
                     target.name));
   }
-  return search(target.searched(),
+  return search(target.without_pruned_nodes(),
                 ExhaustiveSearch{make_exhaustive_options(target, options, context)});
 }
 
@@ -236,8 +237,7 @@ CheckResult run_search(const CheckTarget& target, const SearchOptions& options,
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index) {
   sim::Verdict verdict = result.search.properties[index].verdict;
   if (verdict == sim::Verdict::bounded) verdict = sim::Verdict::holds;
-  // The expectation depends on the verdict, as an unlisted release may or may not have a bug.
-  if (verdict != find_expected_verdict(target, index, verdict)) return false;
+  if (!is_acceptable_verdict(target, index, verdict)) return false;
   if (!target.has_expectations || verdict != sim::Verdict::violated) return true;
   const std::optional<sim::Severity> severity = target.expected_severity[index];
   return !severity || severity == result.search.properties[index].severity;
@@ -251,7 +251,7 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   // then report different runs.
   summarize_violations(target, context.communicator ? sim::Budget{} : options.budget, result);
   if (!map_runs_to_full_cluster(target, result)) {
-    target.reduced = nullptr;  // the reduction is not valid here, so search the full cluster
+    target.pruned = nullptr;  // the reduction is not valid here, so search the full cluster
     target.pruned_nodes.clear();
     return check_target(target, options, context);
   }
@@ -259,8 +259,8 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
     result.timelines.push_back(
         make_property_timeline(find_run_target(target, result, i), result.search.properties[i]));
   }
-  if (target.reduced) target.settings = target.reduced->settings;  // Report what was searched.
-  result.assumptions = select_assumptions(target.searched(), result);
+  if (target.pruned) target.settings = target.pruned->settings;  // Report what was searched.
+  result.assumptions = select_assumptions(target.without_pruned_nodes(), result);
   std::ranges::move(find_restrictions(target, result), std::back_inserter(result.assumptions));
   add_option_bounds(options, choose_max_states(target, options), result.search);
   result.initial_states = target.space->initial().size();
@@ -295,7 +295,7 @@ std::optional<std::size_t> find_reported_property(const CheckResult& result) {
   return first;
 }
 
-std::optional<std::size_t> find_displayed_property(const CheckResult& result) {
+std::optional<std::size_t> find_reported_property_or_witness(const CheckResult& result) {
   const auto& properties = result.search.properties;
   const auto is_goal = [](const auto& each) { return each.modality == sim::Modality::sometimes; };
   if (result.selected_property || !std::ranges::all_of(properties, is_goal)) {

@@ -79,7 +79,7 @@ struct CheckResult {
 
   // What the search has not covered, as text for the report, or "".
   std::vector<std::string> gaps;  // Per property: why it cannot pass, though no run may violate it.
-  std::string unhonoured;         // What the model ignores in the scenario. Then nothing can pass.
+  std::string ignored_input;      // What the model ignores in the scenario. Then nothing can pass.
   std::string unreached_step;     // "no run completes step 2"; listed among the assumptions
 
   // The conclusions. An expected violation has the answer `fail`, but the status `passed`.
@@ -103,7 +103,9 @@ struct CheckResult {
     return static_cast<std::uint32_t>(bounded->level_states.size() - 1);
   }
   // Returns what the model lacks: a part of the scenario, or a server rule that a run has needed.
-  const std::string& unchecked() const { return unhonoured.empty() ? search.omission : unhonoured; }
+  const std::string& describe_unmodelled() const {
+    return ignored_input.empty() ? search.omission : ignored_input;
+  }
 };
 
 // Returns the target on which the run of `property` replays. `result` may own it.
@@ -117,9 +119,9 @@ std::optional<std::size_t> find_reported_property(const CheckResult& result);
 
 // Like find_reported_property(), except that a scenario with only `sometimes` properties is
 // answered by the witness of its first one.
-std::optional<std::size_t> find_displayed_property(const CheckResult& result);
+std::optional<std::size_t> find_reported_property_or_witness(const CheckResult& result);
 
-// Explores the target and evaluates its properties. If `target.reduced` (the cluster without its
+// Explores the target and evaluates its properties. If `target.pruned` (the cluster without its
 // uninvolved nodes) is set, explores that instead and validates its traces on the full cluster. If
 // validation fails, discards the reduction and explores the full cluster. See stages.h for the
 // searches that `options.allow_bounded` adds.

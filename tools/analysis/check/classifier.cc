@@ -153,7 +153,7 @@ void Classifier::set_outcome(const sim::Property& property,
   const auto damage = select_damage(property, monitor.list_damage(end));
   if (!lasting && !damage) {
     result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
-    result.outcome.rate(properties::classify({.has_recovered = true}));  // sets the severity
+    result.outcome.set_rating(properties::classify({.has_recovered = true}));  // sets the severity
     result.shown_at = result.first_violation;
     return;
   }
@@ -164,9 +164,10 @@ void Classifier::set_outcome(const sim::Property& property,
   } else {
     result.outcome = *lasting;
     // Set its severity. A violation about keys, or one with an excuse, keeps the one that it has.
-    const properties::PropertyInfo* const built_in = properties::find_row(property);
+    const properties::PropertyInfo* const built_in = properties::find_property_info(property);
     if (!is_data_property(property) && lasting->excuse.empty())
-      result.outcome.rate(monitor.rate_lasting_violation(built_in ? built_in->name : "", end));
+      result.outcome.set_rating(
+          monitor.rate_lasting_violation(built_in ? built_in->name : "", end));
   }
 
   // The reader must see the violation begin. The damage must be shown too if nothing else lasts, or

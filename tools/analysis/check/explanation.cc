@@ -99,7 +99,7 @@ void explain_graph(const CheckTarget& target, const ExplainOptions& options,
 
 ExplanationReport explain_result(const CheckTarget& target, const CheckResult& result,
                                  const ExplainOptions& options, const AnalysisContext& context) {
-  SIM_ASSERT(options.trace == nullptr || !target.reduced);
+  SIM_ASSERT(options.trace == nullptr || !target.pruned);
   const sim::ExploreResult& search = result.search;
   ExplanationReport report;
   report.property =
@@ -118,7 +118,8 @@ ExplanationReport explain_result(const CheckTarget& target, const CheckResult& r
   } else {
     context.on_progress("analysing the state graph");
     // Use the cluster in which the run was found: with its epochs and IDs, without pruned nodes.
-    explain_graph(find_run_target(target, result, *report.property).searched(), options, report);
+    explain_graph(find_run_target(target, result, *report.property).without_pruned_nodes(), options,
+                  report);
   }
   return report;
 }

@@ -36,7 +36,7 @@ struct ExplainOptions {
 // Explains the selected or reported property of `result` without repeating the search. If
 // uninvolved nodes were pruned (prune_bystanders()), the explanation refers to the smaller cluster.
 // REQUIRES: `result` is from check_target(target) with `needs_graph`. If options.trace is set, no
-// node was pruned (target.reduced is null), because the trace may involve any node.
+// node was pruned (target.pruned is null), because the trace may involve any node.
 ExplanationReport explain_result(const CheckTarget& target, const CheckResult& result,
                                  const ExplainOptions& options,
                                  const AnalysisContext& context = {});

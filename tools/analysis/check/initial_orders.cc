@@ -1,5 +1,6 @@
 // An epoch or ID is "stated" if the scenario gives it, and "open" if this class may choose it.
-// A target may have a `reduced` copy without the uninvolved nodes. If so, searched() returns that.
+// A target may have a `reduced` copy without the uninvolved nodes. If so, without_pruned_nodes()
+// returns that.
 #include "tools/analysis/check/initial_orders.h"
 
 #include <fmt/format.h>
@@ -71,7 +72,7 @@ InitialOrders::InitialOrders(const CheckTarget& target)
   }
   epoch_order_count_ = orders_.size();
   // A named property might tell the uninvolved nodes apart, but the default ones cannot.
-  if (target.reduces_bystanders && has_default_checks(target)) add_symmetric_pairs();
+  if (target.simplifies_bystanders && has_default_checks(target)) add_symmetric_pairs();
 }
 
 // Replica migration compares IDs: the replica with the least one moves to an orphaned master. If C
@@ -113,16 +114,16 @@ std::shared_ptr<CheckTarget> InitialOrders::compile(const Order& order) const {
   target.name = original_.name;
   const bool is_as_written = &order == &orders_.front();
   if (is_as_written) target.scenario_text = original_.scenario_text;
-  if (original_.has_own_properties) set_properties(original_.properties, target);
+  if (original_.has_replaced_properties) set_properties(original_.properties, target);
   add_procedure_goals(original_, target);
-  if (target.reduced) add_procedure_goals(original_, *target.reduced);
+  if (target.pruned) add_procedure_goals(original_, *target.pruned);
   return std::make_shared<CheckTarget>(std::move(target));
 }
 
 // Returns the pairs of nodes whose IDs the runs of order.target have compared, on any MPI rank.
 std::vector<InitialOrders::IdPair> InitialOrders::list_compared_ids(
     const Order& order, sim::Communicator* ranks) const {
-  const protocol::Directory& searched = order.target->searched().roles->directory;
+  const protocol::Directory& searched = order.target->without_pruned_nodes().roles->directory;
   const auto find_node = [&](protocol::NodeId id) {
     return protocol::index(original_.roles->directory.by_name(searched[id].name));
   };
@@ -186,7 +187,7 @@ std::string InitialOrders::describe(std::size_t index, const sim::Run& run) cons
   std::vector<IdPair> compared;
   if (!order.chosen.empty()) {      // Otherwise no other order of the IDs was tried.
     order.target = compile(order);  // A fresh target records only the comparisons of this run.
-    Continuation replay(order.target->searched());
+    Continuation replay(order.target->without_pruned_nodes());
     for (const sim::Action action : run.actions) replay.take(action);
     replay.finish([](const sim::SystemView&) {});
     compared = list_compared_ids(order, nullptr);

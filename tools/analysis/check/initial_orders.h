@@ -33,7 +33,8 @@ class InitialOrders {
   // Call it after each search of target(index). Under MPI, all `ranks` must call it together.
   void add_id_orders(std::size_t index, sim::Communicator* ranks);
   // For example "config epochs B 1, A 2; node IDs A1 < B", or "" if the scenario states them all.
-  // Lists only the IDs compared in `run`, a path of target(index)->searched(), or its continuation.
+  // Lists only the IDs compared in `run`, a path of target(index)->without_pruned_nodes(), or its
+  // continuation.
   std::string describe(std::size_t index, const sim::Run& run) const;
 
  private:

@@ -22,7 +22,7 @@ sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
 }
 
 std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result) {
-  const auto reported = find_displayed_property(result);
+  const auto reported = find_reported_property_or_witness(result);
   if (!reported) return std::nullopt;
   const sim::PropertyResult& property = result.search.properties[*reported];
   const bool is_exhaustive = property.found_by == sim::SearchStage::exhaustive;

@@ -74,7 +74,7 @@ bool OrderSearch::search_exhaustively(std::uint64_t max_states) {
 }
 
 sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t max_states) {
-  const CheckTarget& searched = orders_.target(order)->searched();
+  const CheckTarget& searched = orders_.target(order)->without_pruned_nodes();
   ExhaustiveSearch request{.options = exhaustive_options_, .requires_coverage = false};
   request.options.max_states = max_states;
   CheckResult found = search(searched, request);
@@ -164,7 +164,7 @@ sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch re
   request.options.progress = [&](const std::string& text) {
     context_.on_progress(fmt::format("order {} of {}, {}", order + 1, orders_.size(), text));
   };
-  CheckResult found = search(orders_.target(order)->searched(), request);
+  CheckResult found = search(orders_.target(order)->without_pruned_nodes(), request);
   summary_.work += found.bounded->work;
   summary_.walks += found.bounded->walks;
   for (std::size_t i = 0; i < request.properties.size(); ++i) {
@@ -192,7 +192,7 @@ void OrderSearch::record_property(std::size_t property, const sim::PropertyResul
 void OrderSearch::record_search(std::size_t order, const CheckResult& found) {
   orders_.add_id_orders(order, context_.communicator);  // one for each pair of compared node IDs
   result_.coverage.add(found.coverage);
-  result_.unhonoured = found.unhonoured;
+  result_.ignored_input = found.ignored_input;
   // An omission is a server rule that a run has needed, but that the model lacks. Keep any one.
   result_.search.omission = std::max(result_.search.omission, found.search.omission);
   // Bounds are limits such as "1 crash of B". A complete search has already shown which are hit.
@@ -245,7 +245,7 @@ std::uint32_t OrderSearch::next_level() const {
 
 std::string OrderSearch::describe_unfinished() const {
   if (is_cancelled()) return "the search stopped early";
-  if (next_level() > requested_delays().value_or(kMinDelays)) return {};
+  if (next_level() > requested_delays().value_or(kRequiredDelays)) return {};
   return fmt::format("level {} is incomplete", next_level());
 }
 
@@ -279,7 +279,7 @@ CheckResult OrderSearch::make_result() {
   const std::string unfinished = describe_unfinished();
   for (PropertyEvidence evidence : properties()) {
     // If the model lacks a part of the scenario or a server rule, that is a gap in every property.
-    if (!result.unchecked().empty()) evidence.gap = result.unchecked();
+    if (!result.describe_unmodelled().empty()) evidence.gap = result.describe_unmodelled();
     result.search.properties.push_back(evidence.decide(unfinished));
     result.gaps.push_back(evidence.gap.empty() ? unfinished : evidence.gap);
     RunOrigin origin{.target = orders_.target(0)};

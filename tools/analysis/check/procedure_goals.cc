@@ -111,7 +111,7 @@ std::vector<sim::Property> list_effect_goals(const scenario::Scenario& scenario,
 
 // Returns whether a run without faults and delays reaches each of list_effect_goals().
 std::vector<bool> find_goals_of_default_run(const CheckTarget& target) {
-  const CheckTarget& pruned = target.searched();  // without uninvolved nodes
+  const CheckTarget& pruned = target.without_pruned_nodes();  // without uninvolved nodes
   const std::vector<sim::Property> goals = list_effect_goals(*target.scenario, pruned);
   std::vector<bool> is_reached(goals.size());
   if (goals.empty()) return is_reached;

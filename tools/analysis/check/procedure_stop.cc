@@ -20,7 +20,7 @@ constexpr std::uint64_t kMaxLivenessWork = 200'000;  // about that many transiti
 // Describes how the run in `evidence` ends. REQUIRES: an operator is then not done.
 std::optional<ProcedureStop> describe_stop(OrderSearch& search, const PropertyEvidence& evidence) {
   if (!evidence.worst) return std::nullopt;
-  const CheckTarget& target = search.orders().target(evidence.worst->order)->searched();
+  const CheckTarget& target = search.orders().target(evidence.worst->order)->without_pruned_nodes();
   const sim::Run& run = *evidence.worst->result.run;
   sim::World world(target.system);
   for (const sim::Action action : run.actions) world.take(action, sim::TraceLevel::none);
@@ -87,7 +87,7 @@ std::optional<ProcedureStop> find_endless_wait(OrderSearch& main) {
   prune_bystanders(target);
   OrderSearch search = main.make_variant(target, {});
   // The levels that a verdict needs have no limit on work.
-  search.search_levels(main.requested_delays().value_or(kMinDelays), UINT64_MAX);
+  search.search_levels(main.requested_delays().value_or(kRequiredDelays), UINT64_MAX);
   search.search_levels(main.requested_delays().value_or(kMaxDefaultDelays), kMaxLivenessWork);
   main.adopt_cancellation(search);
   const PropertyEvidence& always_terminates = search.properties()[0];

@@ -100,9 +100,9 @@ std::string find_coverage_gap(const CheckTarget& target, const CheckResult& resu
 
 CheckResult reject_unsound_verdicts(const CheckTarget& target, const auto& request,
                                     CheckResult result) {
-  result.unhonoured = describe_unhonoured(target);
+  result.ignored_input = describe_unhonoured(target);
   // The first two rules. No longer search would help, so this replaces any other explanation.
-  const std::string& unmodelled = result.unchecked();
+  const std::string& unmodelled = result.describe_unmodelled();
   for (sim::PropertyResult& property : result.search.properties) {
     if (unmodelled.empty() || property.run) continue;
     property.verdict = sim::Verdict::inconclusive;
@@ -131,8 +131,9 @@ CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
   sim::BoundedModel model = make_bounded_model(target);
   if (!request.properties.empty()) model.properties.clear();
   for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
-  if (std::ranges::count(model.properties, kGoal, &sim::Property::name) > 0) {
-    model.make_classifier = nullptr;  // kGoal, the task of a `learn` level, has no severity.
+  if (std::ranges::count(model.properties, kLearnLevelGoal, &sim::Property::name) > 0) {
+    model.make_classifier =
+        nullptr;  // kLearnLevelGoal, the task of a `learn` level, has no severity.
   }
   sim::BoundedResult bounded = sim::search_bounded(model, request.options);
   CheckResult result;
@@ -151,7 +152,7 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target) {
   };
   sim::BoundedModel model{target.system, target.properties, target.roles->nodes,
                           encode_node_feature, make_classifier};
-  if (!target.reduces_bystanders) return model;
+  if (!target.simplifies_bystanders) return model;
   // Bystanders are uninvolved nodes. The search never delays their routine gossip.
   const auto involvement = scenario::find_involvement(*target.scenario);
   for (std::size_t i = 0; i < involvement.size(); ++i) {

@@ -15,6 +15,9 @@
 
 namespace slotlab {
 
+// The name of the invariant that tests the goals of a `learn` level. A violation has no severity.
+inline constexpr const char* kLearnLevelGoal = "goal";
+
 // Explores target.space breadth-first.
 struct ExhaustiveSearch {
   sim::ExploreOptions options;

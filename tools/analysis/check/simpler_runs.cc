@@ -31,7 +31,8 @@ void simplify_counterexample(OrderSearch& search, std::size_t property, std::uin
 
   // First try fewer faults, in every order. The levels below known.delays have no such run.
   const bool tries_fewer_faults = search.properties()[property].prefers_fewer_faults;
-  const auto max_delays = std::min(search.requested_delays().value_or(kMinDelays), kMinDelays);
+  const auto max_delays =
+      std::min(search.requested_delays().value_or(kRequiredDelays), kRequiredDelays);
   for (std::uint32_t faults = 0; tries_fewer_faults && faults < known_faults; ++faults) {
     for (std::uint32_t delays = known.delays; delays <= max_delays; ++delays) {
       for (std::size_t order = 0; order < search.orders().size(); ++order) {
@@ -42,7 +43,8 @@ void simplify_counterexample(OrderSearch& search, std::size_t property, std::uin
 
   // Then find the exact number of delays. The search of a new level first repeats the one below, so
   // it is hopeless if that alone takes half of the work.
-  const bool needs_new_level = known.delays > kMinDelays && known.delays == search.next_level();
+  const bool needs_new_level =
+      known.delays > kRequiredDelays && known.delays == search.next_level();
   const std::uint64_t min_work = 2 * search.last_level_work() / search.orders().size();
   const bool is_hopeless = needs_new_level && min_work > search.work_until(work_limit);
   if (known.has_exact_delays || is_hopeless) return;

@@ -32,7 +32,7 @@ CheckResult conclude(OrderSearch& search, const sim::SearchCoverage& earlier = {
   CheckResult result = search.make_result();
   result.stop = stop;
   result.coverage.add(earlier);
-  require_coverage(search.target().searched(), result);
+  require_coverage(search.target().without_pruned_nodes(), result);
   if (const std::string gap = describe_procedure_gap(search, stop); !gap.empty())
     mark_inconclusive(gap, result);
   return result;
@@ -59,7 +59,7 @@ class StageRunner {
     } else if (target_.search == SearchKind::full) {
       run_exhaustive_stage(max_states_);
       if (!is_exhausted() || !has_default_properties_) return conclude(search_);
-      search_.search_levels(kMinDelays, UINT64_MAX);  // Looks for a more severe violation.
+      search_.search_levels(kRequiredDelays, UINT64_MAX);  // Looks for a more severe violation.
     } else if (has_default_properties_ && !options_.needs_graph) {
       search_simplest_first();
     } else {
@@ -96,7 +96,7 @@ class StageRunner {
   }
 
   // These may take three times the budget, since there is no verdict without them.
-  void search_required_levels() { search_.search_levels(kMinDelays, 3 * budget_); }
+  void search_required_levels() { search_.search_levels(kRequiredDelays, 3 * budget_); }
 
   bool is_exhausted() const { return search_.exhaustive_totals().complete; }
 
@@ -138,7 +138,8 @@ class StageRunner {
   void search_further_level() {
     const std::uint64_t half = search_.work_until(budget_) / 2;
     const std::uint64_t typical_growth = has_deep_failover_ ? 100 : 25;
-    if (search_.next_level() > kMinDelays && typical_growth * search_.last_level_work() <= half)
+    if (search_.next_level() > kRequiredDelays &&
+        typical_growth * search_.last_level_work() <= half)
       search_.search_levels(kMaxDefaultDelays, search_.work() + half);
   }
 
@@ -159,7 +160,8 @@ class StageRunner {
 
   // A probe adds one client command to the scenario. The first that has a failure is the result.
   CheckResult conclude_with_probes() {
-    const auto delays = std::min(search_.requested_delays().value_or(kMinDelays), kMinDelays);
+    const auto delays =
+        std::min(search_.requested_delays().value_or(kRequiredDelays), kRequiredDelays);
     const std::vector<Probe> probes =
         plan_probes(*target_.scenario, delays, budget_, search_.work());
     for (const Probe& probe : probes) {

@@ -86,7 +86,6 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
   CheckTarget target;
   target.name = path;
   target.title = path;
-  target.must_reach = false;
   target.search = search.value_or(SearchKind::full);
   target.settings.emplace_back("search", search_kind_name(target.search));
   const std::string spec = path.substr(kTextbookPrefix.size());
@@ -151,16 +150,15 @@ const properties::PropertyInfo* find_approximate_property(std::string_view goal)
 
 }  // namespace
 
-sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
-                                   sim::Verdict found) {
-  if (!target.has_expectations) return sim::Verdict::holds;
+bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found) {
   const bool is_unlisted_release = !target.expected_dialect.empty();
-  if (is_unlisted_release && found != sim::Verdict::violated) return sim::Verdict::holds;
-  return target.expected.at(index);
+  const bool expects_violation = target.expected.at(index) == sim::Verdict::violated;
+  return is_unlisted_release && expects_violation && found != sim::Verdict::violated;
 }
 
-bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found) {
-  return target.expected.at(index) != find_expected_verdict(target, index, found);
+bool is_acceptable_verdict(const CheckTarget& target, std::size_t index, sim::Verdict found) {
+  const bool must_hold = !target.has_expectations || is_expectation_waived(target, index, found);
+  return found == (must_hold ? sim::Verdict::holds : target.expected.at(index));
 }
 
 std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& scenario,
@@ -173,15 +171,15 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 }
 
 bool has_default_checks(const CheckTarget& target) {
-  return target.scenario && !target.has_own_properties &&
+  return target.scenario && !target.has_replaced_properties &&
          scenario::has_default_checks(*target.scenario);
 }
 
 CheckTarget make_pruned_like(const CheckTarget& original, const scenario::Scenario& variant,
                              std::optional<SearchKind> search) {
   CheckTarget target = make_target(variant, original.dialect, search);
-  if (original.reduced) prune_bystanders(target);
-  target.reduces_bystanders = original.reduces_bystanders;
+  if (original.pruned) prune_bystanders(target);
+  target.simplifies_bystanders = original.simplifies_bystanders;
   return target;
 }
 
@@ -192,7 +190,7 @@ void reset_space(const CheckTarget& target) {
 
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target) {
   target.properties = std::move(properties);
-  target.has_own_properties = true;
+  target.has_replaced_properties = true;
   make_system_spaces(target);
 }
 
@@ -214,15 +212,15 @@ void set_reachability_goal(const std::string& goal, CheckTarget& target) {
 
 void prune_bystanders(CheckTarget& target) {
   if (!target.scenario || target.search == SearchKind::full) return;
-  target.reduces_bystanders = true;
+  target.simplifies_bystanders = true;
   auto reduction = scenario::reduce_bystanders(*target.scenario, target.dialect);
   if (!reduction) return;
-  target.reduced = std::make_unique<CheckTarget>(
+  target.pruned = std::make_unique<CheckTarget>(
       compile_target(reduction->scenario, target.dialect, target.search));
   target.pruned_nodes = std::move(reduction->pruned);
   target.pruned_description = std::move(reduction->summary);
-  target.reduced->scenario_text = target.scenario_text;
-  target.reduced->pruned_nodes = target.pruned_nodes;
+  target.pruned->scenario_text = target.scenario_text;
+  target.pruned->pruned_nodes = target.pruned_nodes;
 }
 
 void require_dialect(const std::string& name) {

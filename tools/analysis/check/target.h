@@ -1,5 +1,5 @@
 // The input of the model checker: a state space with properties and optional expected verdicts. It
-// is compiled from a scenario, or from one of the test models in models/textbook.
+// is compiled from a scenario, or from a textbook model, which tests the checker itself.
 #pragma once
 
 #include <functional>
@@ -20,46 +20,47 @@ namespace slotlab {
 struct CheckTarget {
   std::string name;  // The path or textbook:SPEC, as given.
   std::string title;
-  std::string dialect;                    // Empty for textbook models.
-  SearchKind search = SearchKind::exact;  // `exact` drops inert (no-op) messages; `full` none.
-  // The states to explore. It is mutable because it caches transitions, which reset_space() frees.
-  mutable std::unique_ptr<sim::Space> space;
-  // Creates the space of SearchKind::full, which has more states, but gives the same verdicts.
-  std::function<std::unique_ptr<sim::Space>()> full_space;
-  std::shared_ptr<const sim::System> system;  // Null for textbook models.
-  std::vector<sim::Property> properties;      // In the order of `space`; empty for textbook models.
-  properties::ActorRolesPtr roles;            // Null for textbook models.
-  bool has_expectations = false;
-  // Whether `sometimes` properties count towards the overall verdict. They do for scenarios;
-  // textbook models only report them.
-  bool must_reach = true;
-  std::vector<sim::Verdict> expected;  // Per property; valid if has_expectations.
-  std::vector<std::optional<sim::Severity>> expected_severity;  // Per property; unset accepts any.
-  // If the scenario does not list `dialect`: the listed dialect from which `expected` is taken.
-  std::string expected_dialect;
   // Model settings in display order, such as {"heartbeats", "merged"}.
   std::vector<std::pair<std::string, std::string>> settings;
-  std::vector<scenario::Assumption> assumptions;  // Empty for textbook models.
-  std::optional<scenario::Scenario> scenario;     // nullopt for textbook models.
-  std::string scenario_text;  // The YAML to embed in traces; empty for textbook models.
-  // The same target without the nodes removed by prune_bystanders(); null if none were removed.
-  std::unique_ptr<CheckTarget> reduced;
-  std::vector<std::string> pruned_nodes;  // Names of the removed nodes.
-  std::string pruned_description;         // For example "D to T (represented by C)".
-  bool reduces_bystanders = false;  // If set, routine gossip of uninvolved nodes is never delayed.
-  bool has_own_properties = false;  // Whether set_properties() has replaced the scenario's.
+  SearchKind search = SearchKind::exact;  // Unless it is `full`, `space` omits no-op messages.
+  // The states to explore. It is mutable because it caches transitions, which reset_space() frees.
+  mutable std::unique_ptr<sim::Space> space;
+  std::function<std::unique_ptr<sim::Space>()> full_space;  // Creates a space with all messages.
 
-  const CheckTarget& searched() const { return reduced ? *reduced : *this; }
+  // The scenario and its compiled form. A textbook model leaves all members from here on empty.
+  std::optional<scenario::Scenario> scenario;
+  std::string scenario_text;  // The YAML to embed in traces.
+  std::string dialect;
+  std::shared_ptr<const sim::System> system;
+  properties::ActorRolesPtr roles;  // Which actors of `system` are nodes, operators and clients.
+  std::vector<sim::Property> properties;
+  bool has_replaced_properties = false;  // Whether set_properties() has been called.
+  std::vector<scenario::Assumption> assumptions;
+
+  // The scenario's `expect` section. The vectors have one element per property.
+  bool has_expectations = false;
+  std::vector<sim::Verdict> expected;
+  std::vector<std::optional<sim::Severity>> expected_severity;  // nullopt accepts any severity.
+  // If the scenario does not list `dialect`: the listed dialect from which `expected` is taken.
+  std::string expected_dialect;
+
+  // A bystander is a node that neither the migration nor a fault involves. To shorten the search,
+  // prune_bystanders() removes as many as it can, and has the gossip of the others arrive on time.
+  bool simplifies_bystanders = false;     // Whether prune_bystanders() has been applied.
+  std::unique_ptr<CheckTarget> pruned;    // The smaller cluster; null if no node was removed.
+  std::vector<std::string> pruned_nodes;  // The names of the removed nodes.
+  std::string pruned_description;         // For example "D to T (represented by C)".
+
+  bool is_textbook() const { return system == nullptr; }
+  const CheckTarget& without_pruned_nodes() const { return pruned ? *pruned : *this; }
 };
 
-// Returns the expected verdict of the property at `index`, whose actual verdict is `found`. This is
-// `holds` if the target has no expectations. A release that the scenario does not list may have
-// fixed the expected violation, so there it is also `holds` unless `found` is a violation.
-sim::Verdict find_expected_verdict(const CheckTarget& target, std::size_t index,
-                                   sim::Verdict found);
-// Whether that rule applies: a listed release is expected to violate the property, but this one has
-// not done so.
+// A scenario expects a violation in Redis 7.0, but is checked with 8.0, which it does not list and
+// which may have the fix. Returns true if, in such a case, the verdict `found` for the property at
+// `index` is not a violation. REQUIRES: the target has expectations.
 bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found);
+// Whether `found` is the expected verdict. If there is none, or it is waived, it must be `holds`.
+bool is_acceptable_verdict(const CheckTarget& target, std::size_t index, sim::Verdict found);
 
 // Returns what the scenario expects of `check` in `dialect`, or nullopt if it has no expectations.
 // For an unlisted dialect, it uses the closest listed release, or else the first listed dialect.
@@ -71,8 +72,7 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 // Whether the target has the default properties, which fail only on a permanent violation.
 bool has_default_checks(const CheckTarget& target);
 
-// Bystanders are nodes that the scenario's migration and faults do not involve. Sets
-// `reduces_bystanders`, and `reduced` if some can go. Ignores a full search or textbook model.
+// Sets the last group of members above. Does nothing for SearchKind::full or a textbook model.
 void prune_bystanders(CheckTarget& target);
 
 // Compiles `variant` in the dialect of `original`, and treats its bystanders in the same way.
@@ -89,9 +89,6 @@ void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
 // `goal`. The grammar is in models/properties/goal.h.
 // ERRORS: throws InputError for an invalid goal or a textbook model.
 void set_reachability_goal(const std::string& goal, CheckTarget& target);
-
-// The name of the invariant that tests the goals of a `learn` level. A violation has no severity.
-inline constexpr const char* kGoal = "goal";
 
 // Loads a scenario file or textbook:SPEC. `search` defaults to exact for scenarios, and to full for
 // textbook models so that their state counts match the published ones.

@@ -1,5 +1,5 @@
-// Violation::property is the property that the user has asked for. Violation::row() is the one
-// that has detected the damage, which can differ. An `excuse` says why a loss is documented.
+// Violation::property is the property that the user has asked for. Violation::detected_by() is the
+// one that has detected the damage, which can differ. An `excuse` says why a loss is documented.
 #include "tools/analysis/check/violation.h"
 
 #include <algorithm>
@@ -84,7 +84,7 @@ std::optional<std::string> explain_state(const sim::Property& property, const si
   if (property.holds(state)) return std::nullopt;
   // If the property first fails for slot 3, but in the end for slot 7, describe slot 7.
   const auto first = properties::find_violation(property, state);
-  const bool is_same_property = first && first->row() == outcome.row();
+  const bool is_same_property = first && first->detected_by() == outcome.detected_by();
   const bool ends_in_other_slot =
       is_same_property && outcome.slots && first->slots != outcome.slots;
   return ends_in_other_slot ? format_violation(outcome) : property.explain(state);
@@ -142,7 +142,8 @@ properties::Violation select_outcome(Classifier& classifier, const sim::Property
   if (reports_first && has_violating_state) {
     outcome = find_violation_at(classifier, property, classified, classified.first_violation)
                   .value_or(outcome);
-    outcome.rate({classified.severity, classified.outcome.excuse});  // as at the end of the run
+    outcome.set_rating(
+        {classified.severity, classified.outcome.excuse});  // as at the end of the run
   }
   outcome.report_as(property.name);  // Another property may have found the damage.
   return outcome;
@@ -157,7 +158,7 @@ std::string format_headline(const properties::Violation& outcome) {
     const bool is_record = info != nullptr && info->scope == properties::Scope::history;
     return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
   }
-  if (outcome.row() == properties::kViewsAgree && outcome.excuse.empty()) {
+  if (outcome.detected_by() == properties::kViewsAgree && outcome.excuse.empty()) {
     return "the nodes never agree on " + text;
   }
   if (outcome.excuse.empty()) return text;
@@ -178,7 +179,7 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict == sim::Verdict::violated && property.run) {
       // The run replays only with the config epochs and node IDs with which it was found.
-      const CheckTarget& searched = find_run_target(target, result, i).searched();
+      const CheckTarget& searched = find_run_target(target, result, i).without_pruned_nodes();
       result.violations[i] = summarize_violation(searched, i, budget, property);
     } else {
       property.severity.reset();  // Left over if the counterexample was rejected.

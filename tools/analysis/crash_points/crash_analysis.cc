@@ -62,7 +62,7 @@ std::vector<std::string> list_ignored_faults(const scenario::Scenario& scenario)
 }
 
 CellLabel label_failure(const properties::Violation& violation) {
-  const std::string& name = violation.row();  // The property that has found the damage.
+  const std::string& name = violation.detected_by();  // The property that has found the damage.
   if (name == properties::kNoOpenSlots) return {"OPEN", "a slot stays open"};
   if (violation.severity != sim::Severity::permanent) {
     return {"FAIL", "a checked property is violated, but only for a while or in a documented way"};

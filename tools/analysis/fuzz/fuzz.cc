@@ -107,7 +107,8 @@ WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked
           {property.name, index, *property.severity, *property.run, options.seed});
     }
   }
-  if (!walked.unchecked().empty()) summary.unchecked = walked.unchecked();  // affects all verdicts
+  if (!walked.describe_unmodelled().empty())
+    summary.unchecked = walked.describe_unmodelled();  // affects all verdicts
   return summary;
 }
 
@@ -115,7 +116,7 @@ WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked
 // REQUIRES: at least one run completed.
 std::string describe_untested_part(const CheckTarget& target, const CheckResult& walked,
                                    const RunOptions& options) {
-  if (!walked.unchecked().empty()) return walked.unchecked();
+  if (!walked.describe_unmodelled().empty()) return walked.describe_unmodelled();
   const sim::SearchCoverage& coverage = walked.walks.coverage;
   const std::string step = describe_unreached_step(*target.scenario, [&](std::size_t i) {
     return coverage.max_phase[sim::index(target.roles->operators[i])];  // its furthest step
@@ -130,7 +131,7 @@ std::string describe_untested_part(const CheckTarget& target, const CheckResult&
     const sim::PropertyResult& goal = walked.search.properties[i];
     if (goal.modality != sim::Modality::sometimes) continue;
     const sim::Verdict found = goal.run ? sim::Verdict::holds : sim::Verdict::violated;
-    if (found == find_expected_verdict(target, i, found)) continue;
+    if (is_acceptable_verdict(target, i, found)) continue;
     return goal.run ? fmt::format("a run reaches '{}', which should be unreachable", goal.name)
                     : fmt::format("no run reaches the goal '{}'", goal.name);
   }

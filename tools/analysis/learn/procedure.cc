@@ -48,7 +48,7 @@ void add_setup_keys(const Level& level, const Session& base, scenario::Scenario&
 std::string explain_to_learner(const sim::Property& property, const sim::SystemView& view) {
   if (property.holds(view)) return "";
   // The level, not the learner, chose the keys and values, so the message omits them.
-  const properties::PropertyInfo& info = *properties::find_row(property);
+  const properties::PropertyInfo& info = *properties::find_property_info(property);
   if (info.input == properties::Input::values) return std::string(info.message);
   const std::string text = property.explain(view);
   if (property.name == properties::kNoKeyLoss) return "the key " + text;  // "alice is lost"
@@ -90,7 +90,7 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
     return std::string();
   };
   const auto holds = [explain](const sim::SystemView& view) { return explain(view).empty(); };
-  return {/*name=*/kGoal, sim::Modality::always, holds, nullptr, explain};
+  return {/*name=*/kLearnLevelGoal, sim::Modality::always, holds, nullptr, explain};
 }
 
 ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scenario,

@@ -88,7 +88,7 @@ std::string describe_absence_of_violation(const CheckResult& result, sim::Verdic
 // Returns the counterexample or witness that `check` prints, or else the last witness, or else a
 // run in virtual time. Only a counterexample has a verdict.
 SelectedRun choose_run(const CheckTarget& target, CheckResult result) {
-  std::optional<std::size_t> index = find_displayed_property(result);
+  std::optional<std::size_t> index = find_reported_property_or_witness(result);
   if (!index) index = find_last_witness(result.search);
   if (!index) return simulate_timed_run(target, /*seed=*/1, kDefaultTimedEvents);
   const sim::PropertyResult& property = result.search.properties[*index];

@@ -45,7 +45,7 @@ bool can_migration_correct(const Violation& read, const ClusterSnapshot& members
 // missed key is either lost, or orphaned on a node that does not serve it.
 Violation refine_read(Violation read, const ClusterSnapshot& members, bool is_program_excused) {
   if (read.excuse.empty() && can_migration_correct(read, members))
-    read.rate(rate_unfinished_task(is_program_excused));
+    read.set_rating(rate_unfinished_task(is_program_excused));
   if (read.kind == Violation::Kind::wrong_read) return read;
   const bool is_orphaned = cluster::has_copy(read.key, members).value_or(false);
   return {.property = is_orphaned ? properties::kNoOrphanedKeys : properties::kNoKeyLoss,
@@ -100,7 +100,7 @@ void RunChecks::add_final_violations(const cluster::FinalJudgement& judgement) {
   }
   if (std::ranges::count(options_.scenario.skipped_checks, properties::kMembersRunning) > 0) return;
   if (auto stopped = find_stopped_member(members)) {
-    stopped->rate(rate_unfinished_task(is_program_excused_));
+    stopped->set_rating(rate_unfinished_task(is_program_excused_));
     outcome.add({*stopped});
   }
 }

@@ -53,7 +53,7 @@ void InvariantMonitor::record(const std::string& property,
     static_cast<properties::Violation&>(known->second) = *violation;
   } else {  // the violation has ended
     TestViolation& ended = resolved_.emplace_back(std::move(active_.extract(known).mapped()));
-    ended.rate(properties::classify({.has_recovered = true}));  // severity `transient`
+    ended.set_rating(properties::classify({.has_recovered = true}));  // severity `transient`
     if (position.origin == TestViolation::Origin::command) ended.until = position.command;
   }
 }

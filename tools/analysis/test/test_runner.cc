@@ -25,7 +25,7 @@ bool is_conclusive(const Invocation& invocation) {
 TestViolation make_stall_violation(bool is_excused) {
   TestViolation stall{
       {.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_wait}};
-  stall.rate(rate_unfinished_task(is_excused));
+  stall.set_rating(rate_unfinished_task(is_excused));
   return stall;
 }
 
@@ -107,7 +107,7 @@ void TestRunner::check_reported_success(const std::optional<std::string>& skippe
   unmet->since = 0;
   unmet->follows_success = true;
   unmet->skipped_work = skipped.value_or("");
-  unmet->rate(rate_unfinished_task(/*is_excused=*/!skipped));
+  unmet->set_rating(rate_unfinished_task(/*is_excused=*/!skipped));
   run_.outcome.add(*unmet);
 }
 

@@ -123,7 +123,7 @@ void Traffic::on_reply(const cluster::Exchange& exchange) {
     auto violation = values_.check_read(args[1], *exchange.reply, /*is_final=*/false);
     // The program is not to blame for a wrong read before its first mutating command.
     if (violation && position_.command == 0)
-      violation->rate(properties::classify({.predates_task = true}));
+      violation->set_rating(properties::classify({.predates_task = true}));
     return report(violation);
   }
   if (exchange.succeeded()) ++acknowledged_writes_;

@@ -28,7 +28,7 @@ void add_distinct_text(std::vector<std::string>& list, const std::string& text) 
 
 // Whether the operator has ended without moving its slots.
 bool leaves_slots_unmoved(const properties::Violation& violation) {
-  return violation.row() == properties::kSlotsMoved;
+  return violation.detected_by() == properties::kSlotsMoved;
 }
 
 // A goal is a property that some run should reach. All others must hold in every run.
@@ -73,7 +73,7 @@ class BannerWriter {
   }
 
   std::string format_shown_run() const {
-    const std::optional<std::size_t> index = find_displayed_property(result_);
+    const std::optional<std::size_t> index = find_reported_property_or_witness(result_);
     if (!index) return {};
     return shows_violation(result_) ? format_violation(*index) : format_reached_goal(*index);
   }
@@ -106,7 +106,7 @@ class BannerWriter {
       if (!clause.empty()) add_distinct_text(reasons, make_sentence(clause));
     };
     add(parts_.server_problem);  // Why a server binary has not confirmed the run.
-    add(result_.unhonoured);     // The part of the scenario that the model ignores.
+    add(result_.ignored_input);  // The part of the scenario that the model ignores.
     if (result_.stop) add(format_procedure_stop(*result_.stop));
     const std::optional<sim::StopCause> cause = result_.search.stopped_by;
     // A search ends normally at its bound on delays, or once the answer is decided.
@@ -258,13 +258,13 @@ std::string format_banners(const CheckTarget& target, const CheckResult& result,
 }
 
 bool shows_violation(const CheckResult& result) {
-  const std::optional<std::size_t> index = find_displayed_property(result);
+  const std::optional<std::size_t> index = find_reported_property_or_witness(result);
   return index && result.search.properties[*index].verdict == sim::Verdict::violated;
 }
 
 bool shows_unexpected_violation(const CheckTarget& target, const CheckResult& result) {
   if (!shows_violation(result)) return false;
-  return !target.has_expectations || result.unexpected[*find_displayed_property(result)];
+  return !target.has_expectations || result.unexpected[*find_reported_property_or_witness(result)];
 }
 
 std::string list_unexpected_verdicts(const CheckTarget& target, const CheckResult& result) {

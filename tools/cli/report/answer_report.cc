@@ -81,7 +81,7 @@ std::string format_watch_line(const CheckTarget& target, const AnswerParts& part
 // Lists the results that no banner has. An outcome that several properties share is said once.
 std::string list_other_results(const CheckTarget& target, const CheckResult& result) {
   std::set<std::string> said;
-  const std::optional<std::size_t> shown = find_displayed_property(result);
+  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
   if (shown && result.violations[*shown]) said.insert(result.violations[*shown]->headline);
   std::vector<std::string> lines;
   const auto add = [&](const std::string& outcome, const std::string& detail) {
@@ -129,7 +129,7 @@ std::string format_checked_lines(const CheckTarget& target, const CheckResult& r
 
 std::string format_labelled_lines(const CheckTarget& target, const CheckResult& result,
                                   const AnswerParts& parts) {
-  const std::optional<std::size_t> shown = find_displayed_property(result);
+  const std::optional<std::size_t> shown = find_reported_property_or_witness(result);
   std::string text = shown ? format_run_origin(result, *shown) : "";
   text += format_answer_line("Fix:", join_answer_parts(parts.fixes));
   // The name of a default property is omitted, because the user did not choose that property.

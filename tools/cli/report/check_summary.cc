@@ -68,7 +68,7 @@ void add_property_finding(const CheckTarget& target, const CheckResult& result, 
   const sim::PropertyResult& property = result.search.properties[index];
   // An unreached `sometimes` property is a violation for a scenario, but not a textbook model.
   const bool is_violated = property.verdict == sim::Verdict::violated &&
-                           (target.must_reach || property.modality != sim::Modality::sometimes);
+                           (!target.is_textbook() || property.modality != sim::Modality::sometimes);
   if (!is_violated && !result.unexpected[index]) return;
   const std::optional<ViolationSummary>& violation = result.violations[index];
   report.findings.push_back(
@@ -88,7 +88,8 @@ void add_if_undecided(const CheckTarget& target, const CheckResult& result, std:
       result.status == Status::inconclusive && !meets_expectation(target, result, index);
   if (property.verdict != sim::Verdict::inconclusive && !is_unconfirmed) return;
   // summarize_check() has already listed a reason that applies to the whole search.
-  if (!result.unchecked().empty() && property.explanation == result.unchecked()) return;
+  if (!result.describe_unmodelled().empty() && property.explanation == result.describe_unmodelled())
+    return;
   report.unchecked.push_back(fmt::format("{} is {}: {}", property.name,
                                          verdict_name(property.verdict),
                                          describe_verdict(target, result, index)));
@@ -100,7 +101,8 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   const sim::ExploreResult& search = result.search;
   Report report = make_target_report(target, "slotlab-check/3", result.status);
   report.assumptions = result.assumptions;
-  const std::string& omission = result.unchecked();  // why even a complete search proves nothing
+  const std::string& omission =
+      result.describe_unmodelled();  // why even a complete search proves nothing
   if (!omission.empty()) report.unchecked.push_back(omission);
   Json& json = report.details;
   json["answer"] = answer_name(result.answer);

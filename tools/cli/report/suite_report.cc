@@ -42,8 +42,8 @@ std::string describe_unexpected_result(const CheckTarget& target, const CheckRes
     return fmt::format("'{}' is {}: {}", properties[i].name, verdict_name(properties[i].verdict),
                        properties[i].explanation);
   }
-  SIM_ASSERT(!result.unhonoured.empty(), "a case that did not pass meets all expectations");
-  return result.unhonoured;  // the part of the scenario that the model ignores
+  SIM_ASSERT(!result.ignored_input.empty(), "a case that did not pass meets all expectations");
+  return result.ignored_input;  // the part of the scenario that the model ignores
 }
 
 std::string indent_details(const std::string& text) {

@@ -67,8 +67,8 @@ std::string format_verdicts(const CheckTarget& target, const CheckResult& result
   std::string text = format_verdict_table(target, result);
   // Say what the model ignores, unless the table does so in the row of a property without a run.
   const auto has_run = [](const sim::PropertyResult& property) { return property.run.has_value(); };
-  if (!result.unhonoured.empty() && std::ranges::all_of(result.search.properties, has_run)) {
-    text += "\n" + wrap_text("INCONCLUSIVE: ", result.unhonoured);
+  if (!result.ignored_input.empty() && std::ranges::all_of(result.search.properties, has_run)) {
+    text += "\n" + wrap_text("INCONCLUSIVE: ", result.ignored_input);
   }
   if (result.assumptions.empty()) return text;
   return text + "\n" + format_severity_search(result) + format_assumptions(result.assumptions);

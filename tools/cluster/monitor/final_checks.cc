@@ -150,7 +150,7 @@ Judgement Monitor::check_property(const scenario::CheckSpec& check,
   if (verdict == sim::Verdict::inconclusive)
     return {.unchecked = {Unchecked{check.name(), reason}}};
   if (verdict != sim::Verdict::violated) return {};
-  violation.rate(verdicts_.find_rating(violation, members));
+  violation.set_rating(verdicts_.find_rating(violation, members));
   return {.violations = {violation}};
 }
 

@@ -119,10 +119,10 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
   TopologyComparison lost{comparison.node, comparison.command};
   lost.expect_slots(name, actual, expected);
   comparison.lost_shard = lost.violation;  // always set, since `actual` != `expected`
-  comparison.lost_shard->rate(properties::classify({.holder = members.front(),
-                                                    .holder_was_master = true,
-                                                    .holder_is_gone = true,
-                                                    .is_only_copy = true}));
+  comparison.lost_shard->set_rating(properties::classify({.holder = members.front(),
+                                                          .holder_was_master = true,
+                                                          .holder_is_gone = true,
+                                                          .is_only_copy = true}));
 }
 
 using NodesById = std::map<std::string, const properties::NodeSnapshot*>;
@@ -226,7 +226,7 @@ std::optional<Violation> check_own_address(Cluster& cluster, const properties::N
                       .kind = Violation::Kind::old_address,
                       .nodes = {node.name},
                       .values = {actual.ip, listed}};
-  violation.rate(properties::classify({.has_new_address = true}));  // documented behaviour
+  violation.set_rating(properties::classify({.has_new_address = true}));  // documented behaviour
   return violation;
 }
 

@@ -78,7 +78,7 @@ std::optional<Violation> Values::check_read(const std::string& key, const protoc
       .kind = is_nil ? Violation::Kind::nil_read : Violation::Kind::wrong_read,
       .key = key,
       .values = {quote_input(reply.text), valid.contains(kKeyExists) ? "a value" : expected}};
-  violation.rate(history_.rate_wrong_read(key, valid, is_final));
+  violation.set_rating(history_.rate_wrong_read(key, valid, is_final));
   return violation;
 }
 
@@ -105,7 +105,7 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
   if (is_gone) {
     Violation violation{
         .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
-    violation.rate(history_.rate_loss(key, /*content=*/kKeyExists, is_final));
+    violation.set_rating(history_.rate_loss(key, /*content=*/kKeyExists, is_final));
     // As in the model, a loss that a fault excuses is not reported while some node is not running,
     // because that node may still have the key.
     const auto is_up = [](const auto& node) { return node.status == sim::Status::up; };

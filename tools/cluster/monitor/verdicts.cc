@@ -126,7 +126,7 @@ SnapshotResult Verdicts::find_open_slot(const ClusterSnapshot& members) const {
   const SlotRanges finished = subtract_ranges(slots, participants_->list_interrupted_slots());
   const SnapshotResult unexcused = evaluate_node_property(kNoOpenSlots, members, finished);
   if (is_violated(unexcused)) return unexcused;
-  any.violation.rate(properties::classify({.is_unfinished = true, .was_interrupted = true}));
+  any.violation.set_rating(properties::classify({.is_unfinished = true, .was_interrupted = true}));
   return any;
 }
 
@@ -165,7 +165,7 @@ SnapshotResult Verdicts::find_lost_key(const ClusterSnapshot& members) const {
         Violation lost{.property = properties::kNoKeyLoss,
                        .kind = Violation::Kind::unlisted_key,
                        .key = key.value};
-        lost.rate(history_.rate_loss(key.value, /*content=*/kKeyExists, is_down_permanent()));
+        lost.set_rating(history_.rate_loss(key.value, /*content=*/kKeyExists, is_down_permanent()));
         if (lost.excuse.empty()) return {sim::Verdict::violated, lost};
         if (is_satisfied(worst)) worst = {sim::Verdict::violated, lost};
       }
@@ -176,7 +176,8 @@ SnapshotResult Verdicts::find_lost_key(const ClusterSnapshot& members) const {
 
 properties::Rating Verdicts::find_rating(const Violation& violation,
                                          const ClusterSnapshot& members) const {
-  const std::string& property = violation.row();  // Q itself, if the check is "P leads to Q"
+  const std::string& property =
+      violation.detected_by();  // Q itself, if the check is "P leads to Q"
   // find_lost_key() and find_open_slot() needed the rating to choose a violation, and have set it.
   const bool is_rated = property == properties::kNoKeyLoss || !violation.excuse.empty();
   if (is_rated) return {violation.severity, violation.excuse};

@@ -138,7 +138,7 @@ void RunParticipants::rate_wrong_reads() {
       // The clients remember only their first wrong reply, so it stands for later keys too.
       wrong_reads[key] =
           evaluate(*properties::find_property(properties::kLinearizable), {}).violation;
-      wrong_reads[key].rate(
+      wrong_reads[key].set_rating(
           monitor_.history().rate_wrong_read(key, valid_values_[key], /*is_final=*/false));
     }
   }
@@ -195,7 +195,7 @@ void RunParticipants::add_own_checks(const ClusterSnapshot& members, cluster::Ju
     for (Violation& anomaly : values.anomalies) {
       if (anomaly.kind == Violation::Kind::lost_element) {
         const std::string& element = anomaly.values[0];
-        anomaly.rate(monitor_.history().rate_loss(anomaly.key, element, /*is_final=*/true));
+        anomaly.set_rating(monitor_.history().rate_loss(anomaly.key, element, /*is_final=*/true));
       }
       result.violations.push_back(anomaly);
     }

@@ -1,5 +1,5 @@
-// `members` is a snapshot of the nodes that belong to the cluster. Violation::row() is the property
-// that has detected a violation: Q, for one that is reported as "P leads to Q".
+// `members` is a snapshot of the nodes that belong to the cluster. Violation::detected_by() is the
+// property that has detected a violation: Q, for one that is reported as "P leads to Q".
 #include "tools/analysis/fuzz/server/property_checks.h"
 
 #include <fmt/format.h>
@@ -58,7 +58,7 @@ void record_unchecked(RunContext& context, const cluster::FinalJudgement& result
 // The violation with the greatest rank is reported. At equal severity, a leftover state such as an
 // open slot ranks below the others, unless a tool has left the slot open and reported success.
 std::pair<sim::Severity, bool> rank_violation(const Violation& violation) {
-  const std::string& found_by = violation.row();
+  const std::string& found_by = violation.detected_by();
   const bool is_leftover_state = found_by == properties::kNoOpenSlots ||
                                  found_by == properties::kReplicasHaveMaster ||
                                  found_by == properties::kSlotsMoved;
@@ -135,7 +135,7 @@ std::vector<Violation> sample_invariants(RunContext& context) {
     const properties::SnapshotResult result = context.monitor.evaluate(property, members);
     if (result.verdict != Verdict::violated) return;
     violations.push_back(result.violation);
-    violations.back().rate(properties::classify({.has_recovered = true}));
+    violations.back().set_rating(properties::classify({.has_recovered = true}));
   };
   for (const scenario::CheckSpec& check : context.monitor.checks()) {
     if (check.modality == sim::Modality::always) sample(check.name());
@@ -171,7 +171,7 @@ void check_end_state(RunContext& context, const cluster::Participants& participa
   }
   cluster::FinalJudgement result = context.monitor.finish();
   std::erase_if(result.violations, [&](const Violation& each) {
-    return each.row() == properties::kNoLostWrites &&
+    return each.detected_by() == properties::kNoLostWrites &&
            context.direct_writes.may_have_expired(each.key);
   });
   if (context.monitor.is_checked(properties::kNoLostWrites))

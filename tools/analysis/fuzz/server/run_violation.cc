@@ -35,7 +35,7 @@ Cause find_server_cause(const cause::History& history, const properties::Violati
 
 // Sets the cause if a slot has no owner because the script has shut that node down.
 void blame_shut_down_owner(RunContext& context, RunViolation& violation) {
-  if (violation.row() != properties::kSlotHasOwner || !violation.slots) return;
+  if (violation.detected_by() != properties::kSlotHasOwner || !violation.slots) return;
   for (const Timeline::Node& node : context.timeline.nodes()) {
     const bool is_owner = cause::is_claimed(node.view, violation.slots->first);
     if (!is_owner || !context.monitor.history().is_shut_down(node.name)) continue;

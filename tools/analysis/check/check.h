@@ -1,16 +1,13 @@
 // Model-checks a target, combines the verdicts of its properties and compares them with the
 // scenario's expectations.
-//   delay               one deviation from the default schedule, such as a late message
-//   default properties  those of a scenario without a `check` key. Only permanent damage fails.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "sim/bounded/bounded_search.h"
-#include "sim/explorer.h"
 #include "tools/analysis/check/run_table.h"
+#include "tools/analysis/check/search_findings.h"
 #include "tools/analysis/check/target.h"
 #include "tools/analysis/check/timeline.h"
 #include "tools/analysis/context.h"
@@ -27,7 +24,7 @@ enum class Answer : std::uint8_t {
 };
 
 // The description of a counterexample. Its severity is in sim::PropertyResult.
-// check_target() sets only `outcome`; explain_violations() adds the rest.
+// check_target() sets only `outcome` and `violation`; explain_violations() adds the rest.
 struct ViolationSummary {
   // A variant of the scenario in which the same run no longer ends in this violation.
   struct Change {
@@ -36,9 +33,9 @@ struct ViolationSummary {
   };
   std::string outcome = {};   // How the run ends, which is the reason for the severity.
   std::string headline = {};  // The outcome as a clause for a user: "slot 7 is left without ..."
-  std::string cause = {};     // Sentences; empty unless removing a cause avoids the outcome.
+  std::string cause = {};     // Why it happens, in sentences; empty if no cause was found.
   std::uint32_t line = 0;     // The line of the scenario file that has the cause, or 0.
-  std::vector<std::string> delays = {};  // The delays that the outcome needs.
+  std::vector<std::string> delays = {};  // The late messages and timers that the outcome needs.
   std::vector<Change> changes = {};
   RunTable table = {};
   properties::Violation violation = {};  // The structured form of `outcome`.
@@ -46,69 +43,26 @@ struct ViolationSummary {
   std::optional<int> finding = {};  // The number of that mechanism in docs/findings.md.
 };
 
-// The initial config epochs and node IDs, and the delays, with which a search has found a run.
-struct RunOrigin {
-  std::shared_ptr<const CheckTarget> target = {};  // The scenario with those epochs and IDs.
-  std::string order = {};                          // "config epochs B 1, A 2; node IDs A1 < B"
-  std::uint32_t delays = 0;                        // How many delays the run needs.
-  bool has_exact_delays = false;                   // If false, `delays` is only a lower bound.
-};
-
-// A run in which an operator gets no further, because of an error or a condition that stays false.
-struct ProcedureStop {
-  std::string step, reply;  // The label of the step, and the error; either can be empty.
-  std::optional<properties::Violation> open_slot = {};  // The slot that it leaves open, if any.
-  bool needs_fault = false, needs_delay = false;
-  bool is_endless = false;       // The operator waits forever, in a run without faults.
-  bool is_in_every_run = false;  // No run was found in which the procedure finishes.
-};
-
-struct CheckResult {
-  // What the search has found. The vectors have one element per property.
-  sim::ExploreResult search;  // The verdicts, and the state counts of the search that finished.
-  std::vector<RunOrigin> origins;     // Empty unless SearchOptions::allow_bounded is set.
-  bool always_recovers = false;       // The exhaustive search has shown that every violation ends.
-  std::optional<ProcedureStop> stop;  // Searched only with the default properties.
-
-  // How far the search went.
-  std::optional<std::uint32_t> max_delays;     // The bound that the user has requested.
-  std::optional<sim::BoundedSummary> bounded;  // Set if a delay-bounded search has run.
-  sim::WalkStatistics walks;                   // The random walks of that search.
-  sim::SearchCoverage coverage;                // The faults and steps that some run has reached.
-  bool varies_epochs = false, varies_ids = false;  // Whether all their orders were searched.
-
-  // What the search has not covered, as text for the report, or "".
-  std::vector<std::string> gaps;  // Per property: why it cannot pass, though no run may violate it.
-  std::string ignored_input;      // What the model ignores in the scenario. Then nothing can pass.
-  std::string unreached_step;     // "no run completes step 2"; listed among the assumptions
-
-  // The conclusions. An expected violation has the answer `fail`, but the status `passed`.
+// Adds the conclusions, and the material for a report, to what the search has found.
+struct CheckResult : SearchFindings {
+  // An expected violation has the answer `fail`, but the status `passed`.
   sim::Verdict verdict = sim::Verdict::inconclusive;  // The worst verdict of any property.
-  Answer answer = Answer::inconclusive;               // The first word of the report.
-  Status status = Status::inconclusive;               // Determines the exit status.
-  std::vector<bool> unexpected;  // Per property: conclusive, but not the expected verdict.
+  Answer answer = Answer::inconclusive;
+  Status status = Status::inconclusive;  // Determines the exit status.
 
-  // The evidence for a report.
-  std::vector<std::optional<Timeline>> timelines;  // Per property: counterexample or witness.
-  std::vector<std::optional<ViolationSummary>> violations;  // Per property, if a run violates it.
-  // The violations of default properties that are not permanent. They count in no verdict.
+  // These have one element per property.
+  std::vector<bool> unexpected;  // The verdict is conclusive, but not the expected one.
+  std::vector<std::optional<Timeline>> timelines;  // Its counterexample or witness, for display.
+  std::vector<std::optional<ViolationSummary>> violations;
+
+  // A scenario without a `check` key fails only on permanent damage. It tolerates these.
   std::vector<properties::Violation> tolerated;
-  std::vector<scenario::Assumption> assumptions;  // Those of the target, then those of the search.
-  std::size_t initial_states = 1;
-  std::optional<std::size_t> selected_property;  // Set by the caller to choose the reported trace.
-
-  // Returns the greatest N for which all runs with up to N delays were searched, if there is one.
-  std::optional<std::uint32_t> completed_delays() const {
-    if (!bounded || bounded->level_states.empty()) return std::nullopt;
-    return static_cast<std::uint32_t>(bounded->level_states.size() - 1);
-  }
-  // Returns what the model lacks: a part of the scenario, or a server rule that a run has needed.
-  const std::string& describe_unmodelled() const {
-    return ignored_input.empty() ? search.omission : ignored_input;
-  }
+  std::vector<scenario::Assumption> assumptions;  // The limits within which the verdicts are valid.
+  std::optional<std::size_t> selected_property;   // Set by the caller to choose the reported trace.
 };
 
-// Returns the target on which the run of `property` replays. `result` may own it.
+// Returns `target` with the initial config epochs and node IDs with which the run of `property` was
+// found. The reference may point into `result`.
 const CheckTarget& find_run_target(const CheckTarget& target, const CheckResult& result,
                                    std::size_t property);
 
@@ -123,14 +77,15 @@ std::optional<std::size_t> find_reported_property_or_witness(const CheckResult& 
 
 // Explores the target and evaluates its properties. If `target.pruned` (the cluster without its
 // uninvolved nodes) is set, explores that instead and validates its traces on the full cluster. If
-// validation fails, discards the reduction and explores the full cluster. See stages.h for the
-// searches that `options.allow_bounded` adds.
-// With the default properties, only a permanent violation counts, and the first ends the search.
+// validation fails, resets `target.pruned` and explores the full cluster.
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                          const AnalysisContext& context = {});
 
+// The last step of check_target(): sets `verdict`, `answer`, `status` and `unexpected`.
+void draw_conclusions(const CheckTarget& target, CheckResult& result);
+
 // Returns true if the property at `index` has its expected verdict and severity, or holds in a
-// target without expectations. `bounded` counts as `holds`.
+// target without expectations. A bounded search without a violation counts as `holds`.
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index);
 
 // Returns "PASS", "NO FAILURE FOUND", "DOCUMENTED LOSS", "INCONCLUSIVE" or "FAIL".

@@ -20,18 +20,36 @@ namespace {
 using properties::Damage;
 using properties::Violation;
 
-// Sets the positions in `result`. truth[N] says whether the property holds after N actions.
-void locate_violations(const std::vector<bool>& truth, Classification& result) {
+enum class RunEnding : std::uint8_t { cycle, quiescent, too_long };
+
+// Passes each further action of a run without faults to `take`, which must execute it.
+RunEnding continue_until_quiescent(Continuation& continuation, bool is_fair_only,
+                                   const auto& take) {
+  for (std::size_t events = 0; events < kMaxContinuationEvents; ++events) {
+    const std::optional<sim::Action> action = continuation.choose_action(is_fair_only);
+    if (!action) return RunEnding::quiescent;
+    take(*action);
+  }
+  return RunEnding::too_long;
+}
+
+// Sets `is_violation` and the positions. truth[N] says whether the property holds after N actions.
+void locate_violations(const std::vector<bool>& truth, bool is_liveness, RunEnding ending,
+                       Classification& result) {
+  bool was_ever_false = false;
   for (std::size_t position = 0; position < truth.size(); ++position) {
     const bool held_before = position == 0 || truth[position - 1];
     if (held_before && !truth[position]) {
-      if (!result.is_violation) result.first_violation = position;
-      result.is_violation = true;
+      if (!was_ever_false) result.first_violation = position;
+      was_ever_false = true;
       result.onset = position;
       result.recovery.reset();
     }
-    if (!held_before && truth[position]) result.recovery = position;
+    // A run that ends in a cycle repeats its violation forever, so it never recovers.
+    if (!held_before && truth[position] && ending != RunEnding::cycle) result.recovery = position;
   }
+  // An invariant must hold in every state, but a liveness property only in the end.
+  result.is_violation = is_liveness ? was_ever_false && !result.recovery : was_ever_false;
 }
 
 // Returns the violation of `property` that remains in `end`, the last state of `run`, if any.
@@ -52,6 +70,18 @@ std::optional<Violation> find_lasting_violation(const sim::Property& property,
 
 bool is_data_property(const sim::Property& property) {
   return find_scope(property) == properties::Scope::data;
+}
+
+// Returns the severity and the excuse of a violation that remains in `end`.
+properties::Rating rate_lasting(const Violation& violation, const sim::Property& property,
+                                const properties::DamageMonitor& monitor,
+                                const sim::SystemView& end) {
+  // The monitor rates no violation about keys, and one with an excuse has been rated already.
+  if (is_data_property(property) || !violation.excuse.empty())
+    return {violation.severity, violation.excuse};
+  // The monitor has special rules for some built-in properties. Any other one needs no name.
+  const properties::PropertyInfo* const built_in = properties::find_property_info(property);
+  return monitor.rate_lasting_violation(built_in ? built_in->name : "", end);
 }
 
 // Whether `damage` is reported instead of a lasting violation of `property`. Nothing is worse than
@@ -76,6 +106,17 @@ std::size_t find_last_promotion(const Classification& result, const sim::SystemV
     if (milestone.kind == properties::Milestone::Kind::promotion) event = milestone.event;
   }
   return event;
+}
+
+// Returns how many events a counterexample needs so that the reader sees why the run ends badly.
+std::size_t find_shown_position(const Classification& run, bool is_lasting,
+                                const std::optional<Damage>& damage) {
+  // The property has recovered. Show that it was violated, and the damage that this has left.
+  if (!is_lasting) return std::max(run.first_violation, damage->event);
+  // Show the start of the violation that lasts. No single state reveals an undone failover, so in
+  // that case go on to the event that undoes it.
+  if (run.damage == Damage::Kind::undone_failover) return std::max(run.onset, damage->event);
+  return run.onset;
 }
 
 }  // namespace
@@ -145,7 +186,7 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
   return list.empty() ? std::nullopt : std::optional(list.front());
 }
 
-// Sets `outcome`, `damage` and `shown_at` of a violating run that has become quiescent in `end`.
+// Sets `outcome`, `damage` and `shown_at` of a violating run whose last state is `end`.
 void Classifier::set_outcome(const sim::Property& property,
                              const properties::DamageMonitor& monitor, const sim::SystemView& end,
                              Classification& result) const {
@@ -153,30 +194,19 @@ void Classifier::set_outcome(const sim::Property& property,
   const auto damage = select_damage(property, monitor.list_damage(end));
   if (!lasting && !damage) {
     result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
-    result.outcome.set_rating(properties::classify({.has_recovered = true}));  // sets the severity
+    result.outcome.set_rating(properties::classify({.has_recovered = true}));
     result.shown_at = result.first_violation;
     return;
   }
-  const bool reports_damage = damage && (!lasting || supersedes_violation(*damage, property));
-  if (reports_damage) {
+  if (damage && (!lasting || supersedes_violation(*damage, property))) {
     result.outcome = damage->violation;
     result.damage = damage->kind;
   } else {
     result.outcome = *lasting;
-    // Set its severity. A violation about keys, or one with an excuse, keeps the one that it has.
-    const properties::PropertyInfo* const built_in = properties::find_property_info(property);
-    if (!is_data_property(property) && lasting->excuse.empty())
-      result.outcome.set_rating(
-          monitor.rate_lasting_violation(built_in ? built_in->name : "", end));
+    result.outcome.set_rating(rate_lasting(*lasting, property, monitor, end));
   }
-
-  // The reader must see the violation begin. The damage must be shown too if nothing else lasts, or
-  // if it is an undone failover, which no single state reveals.
-  const std::size_t violation_at = lasting ? result.onset : result.first_violation;
-  const bool shows_damage =
-      reports_damage && (!lasting || damage->kind == Damage::Kind::undone_failover);
-  result.shown_at =
-      std::max({violation_at, shows_damage ? damage->event : 0, find_last_promotion(result, end)});
+  result.shown_at = std::max(find_shown_position(result, lasting.has_value(), damage),
+                             find_last_promotion(result, end));
 }
 
 Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
@@ -196,20 +226,14 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
 
   const sim::Property& checked = target_.properties[property];
   const bool is_liveness = checked.modality != sim::Modality::always;
-  const bool is_cycle = is_liveness && run.cycle_start != SIZE_MAX;  // A cycle is not continued.
-  bool is_quiescent = false;
-  while (!is_cycle && !is_quiescent && result.actions.size() < related + kMaxContinuationEvents) {
-    const std::optional<sim::Action> action =
-        continuation_->choose_action(/*is_fair_only=*/is_liveness);
-    if (action) take(*action);
-    is_quiescent = !action;
-  }
-
+  const bool has_cycle = is_liveness && run.cycle_start != SIZE_MAX;
+  // A liveness property must come true even without the steps that an operator may put off forever.
+  const RunEnding ending =
+      has_cycle ? RunEnding::cycle
+                : continue_until_quiescent(*continuation_, /*is_fair_only=*/is_liveness, take);
   result.milestones = monitor->milestones();
-  locate_violations(truth, result);
-  if (is_cycle) result.recovery.reset();  // The cycle repeats the violation.
-  if (is_liveness && result.recovery) result.is_violation = false;  // It need only hold in the end.
-  if (!is_cycle && !is_quiescent) {  // It has not settled, so the severity stays `permanent`.
+  locate_violations(truth, is_liveness, ending, result);
+  if (ending == RunEnding::too_long) {  // There is no end to inspect, so assume permanent damage.
     result.shown_at = result.first_violation;
     result.outcome = {.property = checked.name,
                       .kind = Violation::Kind::not_quiescent,

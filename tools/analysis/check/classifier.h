@@ -49,7 +49,7 @@ class Classifier {
   ~Classifier();
 
   // Classifies `run` and its continuation for target.properties[property]. If an invariant becomes
-  // true again for the rest of `run`, the next fault is unrelated, and `run` is cut before it.
+  // true again for the rest of `run`, later faults are unrelated, so `run` is cut before them.
   // REQUIRES: `run` is a path of the unreduced system. If it has a cycle, it violates the property.
   // The property is not a `sometimes` property.
   Classification evaluate(std::size_t property, const sim::Run& run);

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "tools/analysis/check/node_id_chooser.h"
 #include "tools/analysis/check/target.h"
 
 namespace slotlab {
@@ -26,22 +27,17 @@ class InitialOrders {
   std::size_t epoch_order_count() const { return epoch_order_count_; }  // the initial size()
   bool is_truncated() const { return is_truncated_; }  // Too many orders of epochs to list.
   bool varies_epochs() const { return varies_epochs_; }
-  bool varies_ids() const;
+  bool varies_ids() const { return id_chooser_.has_open_id(); }
 
   // Returns the target in that order, pruned like the original. Compiles it on first use.
   const std::shared_ptr<CheckTarget>& target(std::size_t index);
   // Call it after each search of target(index). Under MPI, all `ranks` must call it together.
   void add_id_orders(std::size_t index, sim::Communicator* ranks);
   // For example "config epochs B 1, A 2; node IDs A1 < B", or "" if the scenario states them all.
-  // Lists only the IDs compared in `run`, a path of target(index)->without_pruned_nodes(), or its
-  // continuation.
+  // Lists only the IDs that nodes compare during `run`, or while the cluster settles after it.
   std::string describe(std::size_t index, const sim::Run& run) const;
 
  private:
-  struct IdPair {  // Indices of nodes.
-    std::size_t smaller = 0, greater = 0;
-    auto operator<=>(const IdPair&) const = default;
-  };
   struct Order {
     std::vector<protocol::Epoch> epochs;  // by node; unused for a replica
     std::vector<std::string> ids;         // by node
@@ -49,15 +45,12 @@ class InitialOrders {
     std::shared_ptr<CheckTarget> target = {};
   };
 
-  void add_symmetric_pairs();
   std::shared_ptr<CheckTarget> compile(const Order& order) const;
   std::vector<IdPair> list_compared_ids(const Order& order, sim::Communicator* ranks) const;
-  std::optional<std::vector<std::string>> assign_ids(std::vector<IdPair> pairs) const;
 
   const CheckTarget& original_;
   const scenario::Scenario& scenario_;
-  std::vector<IdPair> symmetric_;    // Interchangeable replicas, which no order reverses.
-  std::vector<bool> has_stated_id_;  // by node
+  const NodeIdChooser id_chooser_;
   std::deque<Order> orders_;
   std::size_t epoch_order_count_ = 0;
   bool is_truncated_ = false;

@@ -1,8 +1,9 @@
-// An operator's phase() is the index of its next step.
 #include "tools/analysis/check/procedure_goals.h"
 
 #include <fmt/format.h>
 
+#include <array>
+#include <ranges>
 #include <set>
 
 #include "models/properties/names.h"
@@ -13,6 +14,37 @@
 
 namespace slotlab {
 namespace {
+
+// Something that a step is meant to do, but may silently fail to do.
+struct StepEffect {
+  enum class Kind : std::uint8_t {
+    succeeds,     // The procedure ignores an error of the step.
+    joins_nodes,  // CLUSTER MEET replies before its handshake.
+    moves_slot,   // An `if` may skip the step.
+  };
+  Kind kind;
+  std::size_t operator_index;
+  const oper::Step* step;
+};
+
+std::vector<StepEffect> list_step_effects(const scenario::Scenario& scenario) {
+  using enum StepEffect::Kind;
+  std::vector<StepEffect> effects;
+  for (std::size_t i = 0; i < scenario.operators.size(); ++i) {
+    const oper::Plan& plan = scenario.operators[i].steps;
+    for (const oper::Step& step : plan) {
+      const bool is_reply_used = std::ranges::any_of(plan, [&](const oper::Step& other) {
+        return other.only_if && other.only_if->step == step.label;  // An `if` may expect the error.
+      });
+      if (step.error_policy.on_error == oper::OnError::proceed && !is_reply_used)
+        effects.push_back({succeeds, i, &step});
+      if (step.send && scenario::find_command_action(*step.send) == "MEET")
+        effects.push_back({joins_nodes, i, &step});
+      if (!find_conditional_destination(step).empty()) effects.push_back({moves_slot, i, &step});
+    }
+  }
+  return effects;
+}
 
 // The predicate is true if a node of the initial shard of `name` has a matching configuration.
 sim::Predicate make_shard_predicate(const CheckTarget& target, const std::string& name,
@@ -37,25 +69,14 @@ std::optional<std::size_t> find_step_index(const oper::Operator& op, const std::
   return std::nullopt;
 }
 
-// Whether the step is the last that the operator has executed, and had no error. A goal needs only
-// one such state. The operator may have skipped further steps at once, but only those with an `if`.
+// The operator remembers only whether its last executed step has failed, so success shows only just
+// after `step`. Its next step, phase(), may then be further on, if it has skipped steps with an
+// `if`. If it has executed such a step instead, the result of that one is taken for that of `step`.
 bool has_just_succeeded(const oper::Operator& op, std::size_t step) {
   for (std::size_t later = step + 1; later < op.phase(); ++later) {
     if (!op.plan()[later].only_if) return false;
   }
   return !op.state().has_ignored_failure;
-}
-
-// The predicate is true after the step if `effect` holds or, without one, if the step succeeded.
-sim::Predicate make_step_predicate(sim::ActorId id, const std::string& label,
-                                   const sim::Predicate& effect) {
-  return [=](const sim::SystemView& view) {
-    const oper::Operator& op = properties::get_operator(view, id);
-    const std::optional<std::size_t> step = find_step_index(op, label);
-    if (!step) return true;
-    if (op.phase() <= *step) return false;
-    return effect ? effect(view) : has_just_succeeded(op, *step);
-  };
 }
 
 // Whether the node has completed a handshake with the address in `CLUSTER MEET host port`.
@@ -68,59 +89,58 @@ bool knows_met_node(const protocol::Directory& directory, const std::vector<std:
          });
 }
 
-// Three kinds of step can silently do nothing: one whose error is ignored, a MEET, which replies
-// before its handshake, and a move of a slot that an `if` may skip.
-void add_effect_goals(const CheckTarget& target, sim::ActorId id, const oper::Plan& plan,
-                      const oper::Step& step, std::vector<sim::Property>& goals) {
-  const auto add = [&](const char* failure, const sim::Predicate& effect) {
-    const std::string command = step.send ? printable(step.send->command_text.value) : "MIGRATE";
-    goals.push_back({fmt::format("step {} ({}) {}", step.label.value, command, failure),
-                     sim::Modality::sometimes, make_step_predicate(id, step.label.value, effect),
-                     nullptr});
-  };
-  const bool is_reply_used = std::ranges::any_of(plan, [&](const oper::Step& other) {
-    return other.only_if && other.only_if->step == step.label;  // An `if` may expect the error.
-  });
-  if (step.error_policy.on_error == oper::OnError::proceed && !is_reply_used)
-    add("fails in every run, and the procedure ignores the error", /*effect=*/nullptr);
-  if (!step.send) return;
-  if (scenario::find_command_action(*step.send) == "MEET") {
+// Returns whether the effect is present in a state. REQUIRES: the operator has passed the step.
+sim::Predicate make_effect_predicate(const StepEffect& effect, const CheckTarget& target) {
+  const oper::Step& step = *effect.step;
+  if (effect.kind == StepEffect::Kind::succeeds) {
+    const sim::ActorId id = target.roles->operators[effect.operator_index];
+    return [id, label = step.label.value](const sim::SystemView& view) {
+      const oper::Operator& op = properties::get_operator(view, id);
+      return has_just_succeeded(op, *find_step_index(op, label));
+    };
+  }
+  if (effect.kind == StepEffect::Kind::joins_nodes) {
     const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
     const auto meet = binding.resolve(step.send->args);  // with addresses in place of node names
     const auto knows = std::bind_front(knows_met_node, binding.nodes, meet);
-    add("joins the nodes in no run", make_shard_predicate(target, step.to.value, knows));
+    return make_shard_predicate(target, step.to.value, knows);
   }
-  if (const std::string peer = find_conditional_destination(step); !peer.empty()) {
-    const auto slot = target.roles->slots.find_class(step.send->slots.front().first);
-    add("moves the slot in no run", make_shard_predicate(target, peer, [slot](const auto& config) {
-          return slot && properties::claims(config, *slot);
-        }));
-  }
+  const auto slot = target.roles->slots.find_class(step.send->slots.front().first);
+  const auto owns = [slot](auto& config) { return slot && properties::claims(config, *slot); };
+  return make_shard_predicate(target, find_conditional_destination(step), owns);
 }
 
-std::vector<sim::Property> list_effect_goals(const scenario::Scenario& scenario,
-                                             const CheckTarget& target) {
-  std::vector<sim::Property> goals;
-  for (std::size_t i = 0; i < scenario.operators.size(); ++i) {
-    const oper::Plan& plan = scenario.operators[i].steps;
-    for (const oper::Step& step : plan)
-      add_effect_goals(target, target.roles->operators[i], plan, step, goals);
-  }
-  return goals;
+sim::Property make_effect_goal(const StepEffect& effect, const CheckTarget& target) {
+  constexpr std::array kFailureByKind = {"fails in every run, and the procedure ignores the error",
+                                         "joins the nodes in no run", "moves the slot in no run"};
+  const oper::Step& step = *effect.step;
+  const std::string label = step.label.value;
+  const sim::ActorId id = target.roles->operators[effect.operator_index];
+  const sim::Predicate has_effect = make_effect_predicate(effect, target);
+  const auto is_reached = [=](const sim::SystemView& view) {
+    const oper::Operator& op = properties::get_operator(view, id);
+    const std::optional<std::size_t> index = find_step_index(op, label);
+    if (!index) return true;  // A step on a removed node must not make the check inconclusive.
+    return op.phase() > *index && has_effect(view);
+  };
+  const std::string command = step.send ? printable(step.send->command_text.value) : "MIGRATE";
+  const char* const failure = kFailureByKind[static_cast<std::size_t>(effect.kind)];
+  return {fmt::format("step {} ({}) {}", label, command, failure), sim::Modality::sometimes,
+          is_reached, nullptr};
 }
 
-// Returns whether a run without faults and delays reaches each of list_effect_goals().
-std::vector<bool> find_goals_of_default_run(const CheckTarget& target) {
-  const CheckTarget& pruned = target.without_pruned_nodes();  // without uninvolved nodes
-  const std::vector<sim::Property> goals = list_effect_goals(*target.scenario, pruned);
-  std::vector<bool> is_reached(goals.size());
-  if (goals.empty()) return is_reached;
-  Continuation(pruned).finish([&](const sim::SystemView& view) {
-    for (std::size_t i = 0; i < goals.size(); ++i) {
-      if (goals[i].holds(view)) is_reached[i] = true;
-    }
+// Returns the effects that do not occur in a run without faults and delays.
+std::vector<StepEffect> list_doubtful_effects(const CheckTarget& target) {
+  const CheckTarget& pruned = target.without_pruned_nodes();
+  std::vector<std::pair<StepEffect, sim::Property>> unseen;
+  for (const StepEffect& effect : list_step_effects(*target.scenario))
+    unseen.emplace_back(effect, make_effect_goal(effect, pruned));
+  if (unseen.empty()) return {};
+  Continuation(pruned).finish([&](const sim::SystemView& view) {  // Visits each state of that run.
+    std::erase_if(unseen, [&](const auto& each) { return each.second.holds(view); });
   });
-  return is_reached;
+  const auto effects = std::views::keys(unseen);
+  return {effects.begin(), effects.end()};
 }
 
 }  // namespace
@@ -131,12 +151,8 @@ std::vector<sim::Property> make_procedure_goals(const CheckTarget& original,
   std::vector<sim::Property> goals;
   for (const char* name : {properties::kCommandRefused, properties::kProcedureDone})
     goals.push_back(properties::make_property(name, sim::Modality::sometimes, variant.roles));
-  // A search has room for few properties, so omit the goals that are known to be reachable.
-  const std::vector<bool> is_reached = find_goals_of_default_run(original);
-  const std::vector<sim::Property> effects = list_effect_goals(*original.scenario, variant);
-  for (std::size_t i = 0; i < effects.size(); ++i) {
-    if (!is_reached[i]) goals.push_back(effects[i]);
-  }
+  for (const StepEffect& effect : list_doubtful_effects(original))
+    goals.push_back(make_effect_goal(effect, variant));
   const std::size_t room = sim::kMaxProperties - original.properties.size();
   if (goals.size() > room) {
     SIM_ASSERT(room > kFirstEffectGoal);

@@ -1,5 +1,7 @@
-// The main search has the goals "a command is refused" and "the procedure is done"; `worst` is a
-// run that reaches the goal. An operator that only waits is found by a further liveness search.
+// Besides its properties, the main search looks for runs that reach three kinds of goal: a command
+// is refused, the procedure is done, and a certain step takes effect. An operator that only waits
+// reaches no goal, so finding it takes a further search, for a liveness property. Searches go level
+// by level, where level N has the runs with up to N delays, such as late messages.
 #include "tools/analysis/check/procedure_stop.h"
 
 #include <algorithm>
@@ -19,9 +21,11 @@ constexpr std::uint64_t kMaxLivenessWork = 200'000;  // about that many transiti
 
 // Describes how the run in `evidence` ends. REQUIRES: an operator is then not done.
 std::optional<ProcedureStop> describe_stop(OrderSearch& search, const PropertyEvidence& evidence) {
-  if (!evidence.worst) return std::nullopt;
-  const CheckTarget& target = search.orders().target(evidence.worst->order)->without_pruned_nodes();
-  const sim::Run& run = *evidence.worst->result.run;
+  if (!evidence.has_run()) return std::nullopt;
+  const FoundRun& found = *evidence.kept_run;
+  const sim::Run& run = *found.result.run;
+  // Replay the run with the order of initial config epochs and node IDs in which it was found.
+  const CheckTarget& target = search.orders().target(found.order)->without_pruned_nodes();
   sim::World world(target.system);
   for (const sim::Action action : run.actions) world.take(action, sim::TraceLevel::none);
   // Of the unfinished operators, prefer one with an error, and then one that runs the user's steps
@@ -39,7 +43,7 @@ std::optional<ProcedureStop> describe_stop(OrderSearch& search, const PropertyEv
                        .reply = printable(op.format_error()),
                        .open_slot = properties::find_violation(no_open_slots, world),
                        .needs_fault = count_faults(run) > 0,
-                       .needs_delay = evidence.worst->delays > 0};
+                       .needs_delay = found.min_delays > 0};
 }
 
 // Returns the scenario without properties, and with operators that neither idle nor abort.
@@ -61,8 +65,8 @@ std::optional<ProcedureStop> find_unfinished_run(OrderSearch& main) {
   scenario::add_check(recovering, sim::Modality::eventually_always, properties::kProcedureDone);
   CheckTarget target = make_target(recovering, main.target().dialect);
   prune_bystanders(target);
-  OrderSearch search = main.make_variant(target, {});
-  search.search_levels(main.requested_delays().value_or(kMaxDefaultDelays), kMaxLivenessWork);
+  OrderSearch search = main.make_variant(target, {.ends_at_first_failure = false});
+  search.search_levels_up_to(main.requested_delays().value_or(kMaxDefaultDelays), kMaxLivenessWork);
   simplify_counterexamples(search, kMaxLivenessWork);
   main.adopt_cancellation(search);
   return describe_stop(search, search.properties().front());
@@ -85,15 +89,15 @@ std::optional<ProcedureStop> find_endless_wait(OrderSearch& main) {
   scenario::add_check(healthy, sim::Modality::sometimes, properties::kProcedureDone);
   CheckTarget target = make_target(healthy, main.target().dialect);
   prune_bystanders(target);
-  OrderSearch search = main.make_variant(target, {});
-  // The levels that a verdict needs have no limit on work.
-  search.search_levels(main.requested_delays().value_or(kRequiredDelays), UINT64_MAX);
-  search.search_levels(main.requested_delays().value_or(kMaxDefaultDelays), kMaxLivenessWork);
+  OrderSearch search = main.make_variant(target, {.ends_at_first_failure = false});
+  // Complete the levels that a verdict needs at any cost, and then go on within a limit on work.
+  search.search_levels_up_to(main.requested_delays().value_or(kRequiredDelays), UINT64_MAX);
+  search.search_levels_up_to(main.requested_delays().value_or(kMaxDefaultDelays), kMaxLivenessWork);
   main.adopt_cancellation(search);
   const PropertyEvidence& always_terminates = search.properties()[0];
   const PropertyEvidence& sometimes_done = search.properties()[1];
   // An operator that finishes in no run without a fault is meant to wait for one.
-  if (!sometimes_done.worst) return std::nullopt;
+  if (!sometimes_done.has_run()) return std::nullopt;
   std::optional<ProcedureStop> stop = describe_stop(search, always_terminates);
   if (!stop || !stop->reply.empty()) return std::nullopt;  // An error is reported as a refusal.
   stop->is_endless = true;
@@ -102,7 +106,8 @@ std::optional<ProcedureStop> find_endless_wait(OrderSearch& main) {
 
 // Returns a refused command, unless there is an unfinished run that is likelier to happen.
 std::optional<ProcedureStop> find_likeliest_stop(OrderSearch& search) {
-  const std::optional<ProcedureStop> refusal = describe_stop(search, search.goals()[kRefusedGoal]);
+  const std::optional<ProcedureStop> refusal =
+      describe_stop(search, search.procedure_goals()[kRefusedGoal]);
   if (refusal && !refusal->needs_fault && !refusal->needs_delay) return refusal;
   if (search.has_failure() || search.is_cancelled()) return refusal;  // Search no further.
   const std::optional<ProcedureStop> unfinished = find_unfinished_run(search);
@@ -113,30 +118,32 @@ std::optional<ProcedureStop> find_likeliest_stop(OrderSearch& search) {
 }  // namespace
 
 std::optional<ProcedureStop> find_procedure_stop(OrderSearch& search) {
-  if (search.goals().empty()) return std::nullopt;
+  if (search.procedure_goals().empty()) return std::nullopt;
   // An endless wait comes first, because it turns a pass into an inconclusive check.
   const bool is_finished =
-      search.exhaustive_totals().complete || search.describe_unfinished().empty();
+      search.progress().has_explored_all_states || search.has_finished_required_levels();
   if (is_finished && !search.has_failure() && can_wait_forever(*search.target().scenario)) {
     if (const auto endless = find_endless_wait(search)) return endless;
   }
   std::optional<ProcedureStop> stop = find_likeliest_stop(search);
-  const bool has_complete_level = search.next_level() > 0;
-  if (stop) stop->is_in_every_run = has_complete_level && !search.goals()[kDoneGoal].worst;
+  const bool has_complete_level = search.progress().has_completed_level(0);
+  if (stop)
+    stop->is_in_every_run = has_complete_level && !search.procedure_goals()[kDoneGoal].has_run();
   return stop;
 }
 
 std::string describe_procedure_gap(const OrderSearch& search,
                                    const std::optional<ProcedureStop>& stop) {
-  if (search.goals().empty() || search.has_failure()) return {};
+  if (search.procedure_goals().empty() || search.has_failure()) return {};
   if (search.is_cancelled()) return search.describe_unfinished();
   if (stop && stop->is_endless)
     return "a run that never ends cannot be judged; limit the step's 'retries'";
-  const bool can_finish = search.goals()[kDoneGoal].worst.has_value();
-  for (const PropertyEvidence& effect : search.goals().subspan(kFirstEffectGoal)) {
+  const bool can_finish = search.procedure_goals()[kDoneGoal].has_run();
+  for (const PropertyEvidence& effect : search.procedure_goals().subspan(kFirstEffectGoal)) {
     // The name of such a goal is the report: "step 2 (CLUSTER MEET D) joins the nodes in no run".
-    if (can_finish && !effect.worst) return effect.name;
+    if (can_finish && !effect.has_run()) return effect.name;
   }
+  // The default properties do not track a key that an operator's step writes, and miss its loss.
   return describe_untracked_write(*search.target().scenario);
 }
 

@@ -6,7 +6,7 @@
 
 namespace slotlab {
 
-// Returns the stop to report, if `search` has goals. It may run short searches of its own.
+// Returns the stop to report, for a check of the default properties. It may run further searches.
 std::optional<ProcedureStop> find_procedure_stop(OrderSearch& search);
 
 // Returns why the absence of a failure does not show that the procedure works, or "".

@@ -1,7 +1,6 @@
-// Each search() runs one engine of sim/, and then applies the rules at the top of search.h.
-// A property's `explanation` is the text for its verdict. Its entry in `gaps` says why runs may
-// have been missed, which matters even with a counterexample, since a missed run may be more
-// severe.
+// Each search() runs one engine of sim/, and then withdraws the verdicts that cannot be trusted.
+// A "gap" is a sentence that says why a violation may have been missed. It is recorded even for a
+// property that has a counterexample, since the missed one may be more severe.
 #include "tools/analysis/check/search.h"
 
 #include <fmt/format.h>
@@ -59,9 +58,14 @@ sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
   return coverage;
 }
 
+void withdraw_verdict(sim::PropertyResult& property, const std::string& reason) {
+  property.verdict = sim::Verdict::inconclusive;
+  property.explanation = reason;
+}
+
 // TCP does not drop messages, so a counterexample that overflows a link may be spurious.
 void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
-  if (!target.system) return;  // A textbook model, not a scenario.
+  if (target.is_textbook()) return;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (!property.run || property.verdict != sim::Verdict::violated) continue;
@@ -72,9 +76,8 @@ void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
       world.take(action, sim::TraceLevel::none);
     }
     if (!world.capacity_hit()) continue;
-    property.verdict = sim::Verdict::inconclusive;
-    property.explanation = "the counterexample overflows a link; raise 'max-messages-in-flight'";
-    result.gaps[i] = property.explanation;
+    result.gaps[i] = "the counterexample overflows a link; raise 'max-messages-in-flight'";
+    withdraw_verdict(property, result.gaps[i]);
     property.run.reset();
     property.depth.reset();
   }
@@ -94,19 +97,18 @@ std::string find_coverage_gap(const CheckTarget& target, const CheckResult& resu
   };
   if (std::ranges::any_of(result.search.properties, reports_progress)) return {};
   if (!unreached_step.empty()) return unreached_step;
-  // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish.
+  // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish. The
+  // caller of require_coverage() has then stored a run in which it gets stuck in `result.stop`.
   return result.stop && result.stop->is_in_every_run ? "no run completes the procedure" : "";
 }
 
 CheckResult reject_unsound_verdicts(const CheckTarget& target, const auto& request,
                                     CheckResult result) {
   result.ignored_input = describe_unhonoured(target);
-  // The first two rules. No longer search would help, so this replaces any other explanation.
+  // If the model ignores some input, or lacks a server rule, finding no run proves nothing.
   const std::string& unmodelled = result.describe_unmodelled();
   for (sim::PropertyResult& property : result.search.properties) {
-    if (unmodelled.empty() || property.run) continue;
-    property.verdict = sim::Verdict::inconclusive;
-    property.explanation = unmodelled;
+    if (!unmodelled.empty() && !property.run) withdraw_verdict(property, unmodelled);
   }
   if (request.requires_coverage) require_coverage(target, result);
   reject_overflowing_runs(target, result);
@@ -118,9 +120,10 @@ CheckResult reject_unsound_verdicts(const CheckTarget& target, const auto& reque
 CheckResult search(const CheckTarget& target, const ExhaustiveSearch& request) {
   CheckResult result;
   result.search = sim::explore(*target.space, request.options);
-  sim::concretize(*target.space, *target.full_space(), result.search);  // Undoes the reduction.
+  // Puts the omitted messages back into the runs.
+  sim::concretize(*target.space, *target.full_space(), result.search);
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-    result.gaps.push_back(target.space->describe_approximation(i));  // why a pass is no proof
+    result.gaps.push_back(target.space->describe_approximation(i));  // "" if evaluated exactly
   }
   const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
   if (space != nullptr && result.search.complete) result.coverage = compute_coverage(*space);
@@ -132,8 +135,7 @@ CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
   if (!request.properties.empty()) model.properties.clear();
   for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
   if (std::ranges::count(model.properties, kLearnLevelGoal, &sim::Property::name) > 0) {
-    model.make_classifier =
-        nullptr;  // kLearnLevelGoal, the task of a `learn` level, has no severity.
+    model.make_classifier = nullptr;  // A classifier computes severities, and this goal has none.
   }
   sim::BoundedResult bounded = sim::search_bounded(model, request.options);
   CheckResult result;
@@ -164,8 +166,9 @@ sim::BoundedModel make_bounded_model(const CheckTarget& target) {
 }
 
 void require_coverage(const CheckTarget& target, CheckResult& result) {
-  const bool is_cut_short = !result.search.complete && !result.completed_delays().has_value();
-  if (!target.system || is_cut_short) return;  // A longer search might reach the rest.
+  // `result.coverage` is known only for a complete exhaustive search or a complete level.
+  const bool has_coverage = result.search.complete || result.completed_delays().has_value();
+  if (target.is_textbook() || !has_coverage) return;
   const std::string scope =
       result.search.complete ? "" : " " + sim::format_delay_bound(*result.bounded);
   const std::string step = describe_unreached_step(*target.scenario, [&](std::size_t i) {
@@ -176,13 +179,14 @@ void require_coverage(const CheckTarget& target, CheckResult& result) {
   if (!gap.empty()) mark_inconclusive(gap + scope, result);
 }
 
-sim::PropertyResult make_inconclusive(std::string name, sim::Modality modality,
-                                      std::string reason) {
+sim::PropertyResult make_property_result(std::string name, sim::Modality modality,
+                                         sim::Verdict verdict, std::string explanation) {
   return {.name = std::move(name),
           .modality = modality,
+          .verdict = verdict,
           .depth = {},
           .run = {},
-          .explanation = std::move(reason)};
+          .explanation = std::move(explanation)};
 }
 
 void mark_inconclusive(const std::string& gap, CheckResult& result) {
@@ -190,8 +194,7 @@ void mark_inconclusive(const std::string& gap, CheckResult& result) {
     sim::PropertyResult& property = result.search.properties[i];
     result.gaps[i] = gap;
     if (property.run || property.verdict == sim::Verdict::inconclusive) continue;
-    property.verdict = sim::Verdict::inconclusive;
-    property.explanation = gap;
+    withdraw_verdict(property, gap);
   }
 }
 

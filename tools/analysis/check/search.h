@@ -32,16 +32,24 @@ struct BoundedSearch {
   bool requires_coverage = true;
 };
 
-// Sets what was found and how far the search went, but no conclusions. Each returned run is a
-// path of the unreduced system, even if the search has used a reduction.
+// Sets only the SearchFindings of the result. Each returned run has all its messages, even if the
+// search has omitted those without an effect.
 CheckResult search(const CheckTarget& target, const ExhaustiveSearch& request);
 CheckResult search(const CheckTarget& target, const BoundedSearch& request);
 
-// Applies the third rule above to the merged results of searches without `requires_coverage`.
+// Whether a bounded search has finished its last level, and was not stopped by another limit.
+inline bool has_completed_levels(const sim::ExploreResult& result) {
+  return result.stopped_by == sim::StopCause::delays;
+}
+
+// Makes the verdicts inconclusive if a fault or step was never reached. A caller that merges
+// several searches turns off their `requires_coverage`, and calls this once at the end.
 void require_coverage(const CheckTarget& target, CheckResult& result);
-// Makes each verdict without a counterexample or witness inconclusive. `gap` is the reason.
+// Makes each verdict without a counterexample or witness inconclusive. `gap` is the reason. It
+// replaces all earlier entries of result.gaps, since a report gives only one reason.
 void mark_inconclusive(const std::string& gap, CheckResult& result);
-sim::PropertyResult make_inconclusive(std::string name, sim::Modality modality, std::string reason);
+sim::PropertyResult make_property_result(std::string name, sim::Modality modality,
+                                         sim::Verdict verdict, std::string explanation);
 
 // Describes a scenario to sim::search_bounded().
 // REQUIRES: `target` is a scenario and outlives the model.

@@ -9,49 +9,67 @@
 namespace slotlab {
 namespace {
 
-void simplify_counterexample(OrderSearch& search, std::size_t property, std::uint64_t work_limit) {
-  const FoundRun known = *search.properties()[property].worst;
-  const std::uint32_t known_faults = count_faults(*known.result.run);
-  BoundedSearch request = search.make_request();
-  // If only one failure is reported, that of a still undecided property will do as well.
-  if (!search.settings().ends_at_first_failure) request.properties.clear();
-  request.properties.push_back(property);
-  request.options.stop_at = known.result.severity;
+class RunSimplifier {
+ public:
+  RunSimplifier(OrderSearch& search, std::size_t property, std::uint64_t work_limit)
+      : search_(search),
+        known_(*search.properties()[property].kept_run),
+        work_limit_(work_limit),
+        request_(search.make_request()) {
+    // The request lists the properties that may yet fail. If only one failure is reported, one of
+    // theirs will do as well. Otherwise only `property` is of interest.
+    if (!search.settings().ends_at_first_failure) request_.properties.clear();
+    request_.properties.push_back(property);
+    request_.options.stop_at = known_.result.severity;
+  }
 
-  // Returns true if there is nothing more to do: it has found as severe a run, or run out of work.
-  const auto try_level = [&](std::size_t order, std::uint32_t faults, std::uint32_t delays) {
-    request.options.max_faults = faults;
-    request.options.max_delays = delays;
-    request.options.max_level_work = search.work_until(work_limit);
-    const sim::ExploreResult found = search.search_order(order, request);
-    const bool is_complete = found.stopped_by == sim::StopCause::delays;
-    const auto is_as_severe = [&](auto& each) { return each.severity >= known.result.severity; };
-    return !is_complete || std::ranges::any_of(found.properties, is_as_severe);
-  };
-
-  // First try fewer faults, in every order. The levels below known.delays have no such run.
-  const bool tries_fewer_faults = search.properties()[property].prefers_fewer_faults;
-  const auto max_delays =
-      std::min(search.requested_delays().value_or(kRequiredDelays), kRequiredDelays);
-  for (std::uint32_t faults = 0; tries_fewer_faults && faults < known_faults; ++faults) {
-    for (std::uint32_t delays = known.delays; delays <= max_delays; ++delays) {
-      for (std::size_t order = 0; order < search.orders().size(); ++order) {
-        if (try_level(order, faults, delays)) return;
+  // Keeps to the cheap levels that every check searches, which are those up to kRequiredDelays.
+  void try_fewer_faults() {
+    const auto last_level =
+        std::min(search_.requested_delays().value_or(UINT32_MAX), kRequiredDelays);
+    for (std::uint32_t faults = 0; faults < count_faults(*known_.result.run); ++faults) {
+      for (std::uint32_t level = known_.min_delays; level <= last_level; ++level) {
+        for (std::size_t order = 0; order < search_.orders().size(); ++order)
+          try_level(level, order, faults);
       }
     }
   }
 
-  // Then find the exact number of delays. The search of a new level first repeats the one below, so
-  // it is hopeless if that alone takes half of the work.
-  const bool needs_new_level =
-      known.delays > kRequiredDelays && known.delays == search.next_level();
-  const std::uint64_t min_work = 2 * search.last_level_work() / search.orders().size();
-  const bool is_hopeless = needs_new_level && min_work > search.work_until(work_limit);
-  if (known.has_exact_delays || is_hopeless) return;
-  for (std::uint32_t delays = known.delays; delays <= kMaxDefaultDelays; ++delays) {
-    if (try_level(known.order, known_faults, delays)) return;
+  // The lowest level that has such a run gives the exact number of delays.
+  void find_exact_delays() {
+    if (known_.has_exact_delays || !is_affordable(known_.min_delays)) return;
+    for (std::uint32_t level = known_.min_delays; level <= kMaxDefaultDelays; ++level)
+      try_level(level, known_.order, count_faults(*known_.result.run));
   }
-}
+
+ private:
+  // The cheap levels are always tried. A new, higher level first repeats the last complete one, so
+  // it is hopeless if that alone would take over half of the remaining work.
+  bool is_affordable(std::uint32_t level) const {
+    const SearchProgress& progress = search_.progress();
+    if (level <= kRequiredDelays || level != progress.next_level()) return true;
+    const std::uint64_t needed_for_one_order =
+        2 * progress.last_level_work / search_.orders().size();
+    return needed_for_one_order <= progress.remaining_work(work_limit_);
+  }
+
+  void try_level(std::uint32_t level, std::size_t order, std::uint32_t max_faults) {
+    if (is_done_) return;
+    BoundedSearch request = request_;
+    request.options.max_faults = max_faults;
+    request.options.max_delays = level;
+    request.options.max_level_work = search_.progress().remaining_work(work_limit_);
+    const sim::ExploreResult found = search_.search_order(order, request);
+    const auto is_as_severe = [&](auto& each) { return each.severity >= known_.result.severity; };
+    is_done_ = std::ranges::any_of(found.properties, is_as_severe) || !has_completed_levels(found);
+  }
+
+  OrderSearch& search_;
+  const FoundRun known_;  // The counterexample to improve on.
+  const std::uint64_t work_limit_;
+  BoundedSearch request_;
+  bool is_done_ = false;  // An equally severe run has been found, or the work is used up.
+};
 
 }  // namespace
 
@@ -60,9 +78,12 @@ void simplify_counterexamples(OrderSearch& search, std::uint64_t budget) {
   for (const PropertyEvidence& each : search.properties()) worst = std::max(worst, each.severity());
   // A search for the first failure shows no run for a milder violation.
   if (!worst || (search.settings().ends_at_first_failure && !search.has_failure())) return;
-  const std::uint64_t work_limit = search.work() + std::max(budget / 6, kMinUsefulWork);
+  const std::uint64_t work_limit = search.progress().work() + std::max(budget / 6, kMinUsefulWork);
   for (std::size_t p = 0; p < search.properties().size() && !search.is_cancelled(); ++p) {
-    if (search.properties()[p].severity() == worst) simplify_counterexample(search, p, work_limit);
+    if (search.properties()[p].severity() != worst) continue;
+    RunSimplifier simplifier(search, p, work_limit);
+    if (search.properties()[p].prefers_fewer_faults) simplifier.try_fewer_faults();
+    simplifier.find_exact_delays();
   }
 }
 

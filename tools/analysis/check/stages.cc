@@ -25,6 +25,20 @@ bool has_deep_failover(const scenario::Scenario& scenario) {
   return scenario::has_failure_detection(scenario) && scenario.nodes.size() >= kMinNodes;
 }
 
+// With the default properties, the first failure ends the search, so simple runs come first. But
+// only the exhaustive search can prove a named property, or give --explain its state graph.
+bool starts_with_levels(const CheckTarget& target, const SearchOptions& options) {
+  return has_default_checks(target) && !options.needs_graph;
+}
+
+// Returns the state limit for the first attempt at an exhaustive search.
+std::uint64_t choose_first_state_limit(const CheckTarget& target, const SearchOptions& options) {
+  if (target.search == SearchKind::full) return UINT64_MAX;  // The user has asked for all states.
+  if (has_deep_failover(*target.scenario)) return kTrialStates;  // It is unlikely to finish.
+  if (starts_with_levels(target, options)) return options.max_states.value_or(kTrialStates);
+  return kBudgetStates;  // It is the main search.
+}
+
 // Returns the verdicts. A pass becomes inconclusive if a step or fault has had no effect.
 // `earlier` has the steps and faults that other searches have reached.
 CheckResult conclude(OrderSearch& search, const sim::SearchCoverage& earlier = {}) {
@@ -55,12 +69,13 @@ class StageRunner {
 
   CheckResult run() {
     if (const auto delays = search_.requested_delays()) {
-      search_.search_levels(*delays, UINT64_MAX);
+      search_.search_levels_up_to(*delays, UINT64_MAX);
     } else if (target_.search == SearchKind::full) {
-      run_exhaustive_stage(max_states_);
-      if (!is_exhausted() || !has_default_properties_) return conclude(search_);
-      search_.search_levels(kRequiredDelays, UINT64_MAX);  // Looks for a more severe violation.
-    } else if (has_default_properties_ && !options_.needs_graph) {
+      run_exhaustive_stage();
+      if (!progress().has_explored_all_states || !has_default_properties_) return conclude(search_);
+      // The default properties tolerate a mild violation, so the levels must look for a failure.
+      search_.search_levels_up_to(kRequiredDelays, UINT64_MAX);
+    } else if (starts_with_levels(target_, options_)) {
       search_simplest_first();
     } else {
       search_exhaustively_first();
@@ -71,83 +86,86 @@ class StageRunner {
   }
 
  private:
-  // With the default properties, the first failure ends the search, so simple runs come first.
   void search_simplest_first() {
     search_required_levels();
     if (!search_.should_continue()) return;
-    const std::uint64_t work_per_order = search_.work() / search_.orders().size();
+    const std::uint64_t work_per_order = progress().work() / search_.orders().size();
     const bool is_small = work_per_order <= (has_deep_failover_ ? 5'000 : 100'000);
-    if (options_.max_states) {  // The user has asked for a larger or smaller search.
-      run_exhaustive_stage(has_deep_failover_ ? kTrialStates : max_states_);
-    } else if (is_small) {
-      run_exhaustive_stage(kTrialStates);
-    }
-    search_further_level();
+    // An exhaustive search is worth trying if the levels were small, or the user has set its size.
+    if (is_small || options_.max_states) run_exhaustive_stage();
+    search_optional_levels();
     walk();
   }
 
-  // Only the exhaustive search can prove a named property, or give --explain its state graph.
   void search_exhaustively_first() {
-    run_exhaustive_stage(has_deep_failover_ ? kTrialStates : kBudgetStates);
+    run_exhaustive_stage();
     search_required_levels();
-    search_further_level();
+    search_optional_levels();
     walk();
+    // The cheaper searches have left a verdict open, so try for a proof with the highest limit.
     if (search_.should_continue() && !has_deep_failover_) search_.search_exhaustively(max_states_);
   }
 
   // These may take three times the budget, since there is no verdict without them.
-  void search_required_levels() { search_.search_levels(kRequiredDelays, 3 * budget_); }
+  void search_required_levels() { search_.search_levels_up_to(kRequiredDelays, 3 * budget_); }
 
-  bool is_exhausted() const { return search_.exhaustive_totals().complete; }
+  const SearchProgress& progress() const { return search_.progress(); }
 
-  // Searches with `trial_states`, and once more with a higher limit if that has nearly sufficed.
-  void run_exhaustive_stage(std::uint64_t trial_states) {
-    const bool is_nearly_done = search_.search_exhaustively(std::min(trial_states, max_states_));
+  // Makes one attempt, and a second one with a higher limit if the first has nearly sufficed.
+  void try_exhaustive_search() {
+    const std::uint64_t limit = std::min(choose_first_state_limit(target_, options_), max_states_);
+    if (search_.search_exhaustively(limit) != OrderSearch::Completion::nearly_complete) return;
     const bool needs_graph = options_.needs_graph && !search_.is_cancelled();
-    if (is_nearly_done && (search_.should_continue() || needs_graph)) {
-      const bool has_default_budget = has_default_properties_ && !options_.max_states;
-      search_.search_exhaustively(has_default_budget ? kBudgetStates : max_states_);
-    }
-    if (!is_exhausted()) return;
-    // All verdicts are known. The later stages only look for more severe runs, so they get little.
-    const std::uint64_t half = search_.exhaustive_totals().transitions / 2;
-    budget_ = search_.work() + std::clamp<std::uint64_t>(half, kMinUsefulWork, 2'000'000);
+    if (!search_.should_continue() && !needs_graph) return;
+    // A check without named properties or --max-states should be quick, so it keeps to the budget.
+    const bool is_quick_check = has_default_properties_ && !options_.max_states;
+    search_.search_exhaustively(is_quick_check ? kBudgetStates : max_states_);
+  }
+
+  // A complete exhaustive search shows which properties are violated, but gives only one run for
+  // each. All that then remains is to look for more severe runs, so this stage cuts the budget of
+  // the later ones, and tries to prove that there are no such runs.
+  void run_exhaustive_stage() {
+    try_exhaustive_search();
+    if (!progress().has_explored_all_states) return;
+    const std::uint64_t half = progress().exhaustive_counts.transitions / 2;
+    budget_ = progress().work() + std::clamp<std::uint64_t>(half, kMinUsefulWork, 2'000'000);
     if (has_default_properties_ && search_.should_continue()) always_recovers_ = prove_recovery();
   }
 
-  // The exhaustive search returns one run for each violated invariant, and another run may be
-  // worse. Returns true if none is, because each of these invariants is eventually true forever.
+  // Whether each violated invariant is, in every run, eventually true forever.
   bool prove_recovery() {
-    if (target_.scenario->has_replicas()) return false;  // An undone failover would still be worse.
+    // With replicas, a failover can be undone. That is a failure even if all invariants recover.
+    if (target_.scenario->has_replicas()) return false;
     scenario::Scenario relaxed = *target_.scenario;
     relaxed.checks.clear();
     for (const PropertyEvidence& each : search_.properties()) {
-      if (each.is_decided()) continue;
+      if (each.is_final()) continue;  // It holds. A mild violation is never final.
       if (each.severity() != sim::Severity::transient) return false;
       scenario::add_check(relaxed, sim::Modality::eventually_always, each.name);
     }
     const CheckTarget target = make_pruned_like(target_, relaxed);
-    OrderSearch proof = search_.make_variant(target, {});
-    proof.search_exhaustively(search_.exhaustive_limit());
+    OrderSearch proof = search_.make_variant(target, {.ends_at_first_failure = false});
+    proof.search_exhaustively(progress().exhaustive_state_limit);
     search_.adopt_cancellation(proof);
-    const auto holds = [](const auto& each) { return !each.worst && each.is_decided(); };
+    const auto holds = [](const auto& each) { return !each.has_run() && each.is_final(); };
     return std::ranges::all_of(proof.properties(), holds);
   }
 
-  // Searches the next level if it is likely to take at most half of the remaining budget.
-  void search_further_level() {
-    const std::uint64_t half = search_.work_until(budget_) / 2;
+  // Goes beyond the required levels if that is likely to take at most half of the remaining budget.
+  void search_optional_levels() {
+    if (!progress().has_completed_level(kRequiredDelays)) return;
+    const std::uint64_t half = progress().remaining_work(budget_) / 2;
     const std::uint64_t typical_growth = has_deep_failover_ ? 100 : 25;
-    if (search_.next_level() > kRequiredDelays &&
-        typical_growth * search_.last_level_work() <= half)
-      search_.search_levels(kMaxDefaultDelays, search_.work() + half);
+    if (typical_growth * progress().last_level_work <= half)
+      search_.search_levels_up_to(kMaxDefaultDelays, progress().work() + half);
   }
 
   // Only walks find the runs with many delays, so they get half of the budget even if the levels
   // have used it up. The limit by the work so far lets a small scenario end soon.
   void walk() {
-    const std::uint64_t available = std::max(search_.work_until(budget_), budget_ / 2);
-    const std::uint64_t work = std::min(available, 100 * search_.work());
+    const std::uint64_t available = std::max(progress().remaining_work(budget_), budget_ / 2);
+    const std::uint64_t work = std::min(available, 100 * progress().work());
     // Walks build on earlier ones, so a failover needs much work in one order. If there is too
     // little, they keep to the orders of epochs, which precede those of the node IDs.
     constexpr std::uint64_t kFailoverWorkPerOrder = 2'000'000;
@@ -155,7 +173,7 @@ class StageRunner {
     const auto orders = static_cast<std::size_t>(std::clamp<std::uint64_t>(
         affordable, search_.orders().epoch_order_count(), search_.orders().size()));
     const std::uint64_t seed = budget_;  // A greater budget does not repeat the same walks.
-    search_.walk(orders, seed, search_.work() + work);
+    search_.walk(orders, seed, progress().work() + work);
   }
 
   // A probe adds one client command to the scenario. The first that has a failure is the result.
@@ -163,15 +181,15 @@ class StageRunner {
     const auto delays =
         std::min(search_.requested_delays().value_or(kRequiredDelays), kRequiredDelays);
     const std::vector<Probe> probes =
-        plan_probes(*target_.scenario, delays, budget_, search_.work());
+        plan_probes(*target_.scenario, delays, budget_, progress().work());
     for (const Probe& probe : probes) {
       if (search_.is_cancelled()) break;
       const CheckTarget target = make_pruned_like(target_, add_probe(*target_.scenario, probe));
       OrderSearch probed = search_.make_variant(
           target, {.ends_at_first_failure = true, .max_faults = probe.max_faults});
-      probed.search_levels(probe.max_delays, probe.max_work);
+      probed.search_levels_up_to(probe.max_delays, probe.max_work);
       search_.adopt_cancellation(probed);
-      if (probed.has_failure()) return conclude(probed, search_.coverage());
+      if (probed.has_failure()) return conclude(probed, progress().coverage);
     }
     CheckResult result = conclude_main_search();
     const char* const sample = "no clients, except for single commands in a sample of the runs";

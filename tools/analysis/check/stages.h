@@ -11,9 +11,9 @@ namespace slotlab {
 // Without a requested bound, a check is inconclusive unless it completes this level.
 inline constexpr std::uint32_t kRequiredDelays = 1;
 
-// Returns what search() would, for all orders together. With a requested delay bound, runs only the
-// levels, and with SearchKind::full only the exhaustive search. The run of property p is a path of
-// result.origins[p].target->without_pruned_nodes(). REQUIRES: `target` is a scenario.
+// Returns the verdicts for all orders together. With a requested delay bound, runs only the levels.
+// The run of property p replays on result.origins[p].target, without its pruned nodes.
+// REQUIRES: `target` is a scenario.
 CheckResult search_in_stages(const CheckTarget& target, const SearchOptions& options,
                              const AnalysisContext& context);
 

@@ -1,5 +1,5 @@
-// Violation::property is the property that the user has asked for. Violation::detected_by() is the
-// one that has detected the damage, which can differ. An `excuse` says why a loss is documented.
+// A Violation is reported under the `property` that the user has asked for, but may have been
+// detected_by() another. If Redis documents the loss as a risk, its `excuse` gives the reason.
 #include "tools/analysis/check/violation.h"
 
 #include <algorithm>
@@ -14,10 +14,15 @@
 namespace slotlab {
 namespace {
 
-// Whether the run stays within the scenario's budgets and link capacities.
+// Counts the events before the run's cycle, or all of them if it has none.
+std::size_t count_events_before_cycle(const sim::Run& run) {
+  return std::min(run.cycle_start, run.actions.size());
+}
+
+// Whether the run stays within the scenario's limits on faults, elections and queued messages.
 bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
   sim::World world(target.system);
-  for (const sim::Action action : make_prefix(run.actions, run.cycle_start).actions) {
+  for (const sim::Action action : std::span(run.actions).first(count_events_before_cycle(run))) {
     if (!world.is_enabled(action)) return false;
     world.take(action, sim::TraceLevel::none);
   }
@@ -48,32 +53,40 @@ sim::Run postpone_fault(const CheckTarget& target, sim::Run run,
   }
 }
 
-// Returns a short run with the outcome of result.run.
+// Whether the run is long enough for a reader to see its outcome.
+bool shows_outcome(const sim::Run& run, const Classification& classified) {
+  return run.actions.size() >= classified.shown_at;
+}
+
+// A run ends as soon as slot 7 has two owners, but its outcome, a lost key, comes five events
+// later. `classified.actions` is the run with those further events, and the first `shown_at` of
+// them show the outcome. Returns that longer run, if it is needed and the scenario allows it.
+sim::Run extend_to_outcome(const CheckTarget& target, const sim::Run& run,
+                           const Classification& classified) {
+  if (shows_outcome(run, classified)) return run;
+  const sim::Run extended = make_prefix(classified.actions, classified.shown_at);
+  return fits_scenario(target, extended) ? extended : run;
+}
+
+// Returns a short run with the same outcome as the counterexample in `found`.
 sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std::size_t property,
-                          const sim::PropertyResult& result, const sim::Budget& budget) {
-  sim::Run run = *result.run;
-  const Classification original = classifier.evaluate(property, run);
-  // An invariant can fail before the outcome is visible, which takes `shown_at` events. If so,
-  // append the classifier's events, unless they exceed the scenario's elections or timeouts.
-  const bool is_invariant = result.modality == sim::Modality::always;
-  if (is_invariant && run.actions.size() < original.shown_at) {
-    const sim::Run extended = make_prefix(original.actions, original.shown_at);
-    if (fits_scenario(target, extended)) run = extended;
-  }
-  const bool shows_outcome = is_invariant && run.actions.size() >= original.shown_at;
-  // A run of the breadth-first search is already the shortest, unless it was extended above.
-  if (result.found_by == sim::SearchStage::exhaustive && run == *result.run) return run;
+                          const sim::PropertyResult& found, const sim::Budget& budget) {
+  const Classification original = classifier.evaluate(property, *found.run);
+  const bool is_invariant = found.modality == sim::Modality::always;
+  sim::Run run = is_invariant ? extend_to_outcome(target, *found.run, original) : *found.run;
+  // A run of the breadth-first search is already the shortest, unless it was extended.
+  if (found.found_by == sim::SearchStage::exhaustive && run == *found.run) return run;
+  const bool must_show_outcome = is_invariant && shows_outcome(run, original);
   const auto keeps_outcome = [&](const sim::Run& candidate) {
-    const Classification found = classifier.evaluate(property, candidate);
-    return found.has_same_outcome(original) &&
-           (!shows_outcome || found.shown_at <= candidate.actions.size()) &&
-           fits_scenario(target, candidate);
+    const Classification classified = classifier.evaluate(property, candidate);
+    if (must_show_outcome && !shows_outcome(candidate, classified)) return false;
+    return classified.has_same_outcome(original) && fits_scenario(target, candidate);
   };
   const sim::SystemSpace space(target.system, {target.properties[property]});
   run = sim::shrink(space, run,
                     {.system = target.system.get(), .budget = budget, .accept = keeps_outcome});
   // Reordering is safe only in a finite run that contains its outcome.
-  return shows_outcome ? postpone_fault(target, run, keeps_outcome) : run;
+  return must_show_outcome ? postpone_fault(target, run, keeps_outcome) : run;
 }
 
 // Returns why `property` is false in `state`, the first violating one of a run with `outcome`.
@@ -97,8 +110,9 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
   result.run = shrink_violation(target, classifier, property, result, budget);
   const sim::Run& run = *result.run;
   const Classification classification = classifier.evaluate(property, run);
-  std::size_t depth = std::min(run.cycle_start, run.actions.size());
-  if (result.modality == sim::Modality::always) depth = classification.first_violation;
+  const bool is_invariant = result.modality == sim::Modality::always;
+  const std::size_t depth =
+      is_invariant ? classification.first_violation : count_events_before_cycle(run);
   result.depth = static_cast<std::uint32_t>(depth);
   sim::World world(target.system);
   for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
@@ -127,7 +141,8 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
   continuation.visit(
       [&](const auto& view) { violation = properties::find_violation(property, view); });
   if (!violation || !has_message(*violation)) return std::nullopt;
-  // The property itself says "k is lost", but a headline must read "the key k is lost".
+  // The kind selects the wording. Next to the name of the property, its own "k is lost" is enough.
+  // This violation goes into a headline, which must read "the key k is lost".
   if (violation->property == properties::kNoKeyLoss)
     violation->kind = properties::Violation::Kind::lost_key;
   return violation;
@@ -142,8 +157,8 @@ properties::Violation select_outcome(Classifier& classifier, const sim::Property
   if (reports_first && has_violating_state) {
     outcome = find_violation_at(classifier, property, classified, classified.first_violation)
                   .value_or(outcome);
-    outcome.set_rating(
-        {classified.severity, classified.outcome.excuse});  // as at the end of the run
+    // Only the end of the run shows how severe that first violation is.
+    outcome.set_rating({classified.severity, classified.outcome.excuse});
   }
   outcome.report_as(property.name);  // Another property may have found the damage.
   return outcome;
@@ -159,7 +174,7 @@ std::string format_headline(const properties::Violation& outcome) {
     return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
   }
   if (outcome.detected_by() == properties::kViewsAgree && outcome.excuse.empty()) {
-    return "the nodes never agree on " + text;
+    return "the nodes never agree on " + text;  // The text names only what they disagree on.
   }
   if (outcome.excuse.empty()) return text;
   const bool is_about_key = !outcome.excuse.key.empty();

@@ -75,7 +75,7 @@ struct Candidate : Change {
   bool is_model_run() const { return history->is_complete(); }  // not a run of binaries
   bool violates(const char* property) const {
     return violation->detected_by() == property;
-  }  // by name
+  }
   bool violation_names_key() const { return !damage.key.empty(); }
 
   // Whether this change deletes the key, or leaves it to be served by a node that lacks it. If the

@@ -12,8 +12,7 @@ namespace slotlab {
 namespace {
 
 std::string find_inconclusive_reason(const CheckResult& result) {
-  if (!result.describe_unmodelled().empty())
-    return result.describe_unmodelled();  // what the model has ignored
+  if (!result.describe_unmodelled().empty()) return result.describe_unmodelled();
   const std::optional<sim::StopCause> cause = result.search.stopped_by;
   if (cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided) {
     return format_stop_cause(*cause);  // a limit or an interrupt; the other two are normal ends

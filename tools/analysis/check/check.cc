@@ -181,7 +181,7 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
         make_property_timeline(find_run_target(target, result, i), result.search.properties[i]));
   }
   if (target.pruned) target.settings = target.pruned->settings;  // Report what was searched.
-  result.assumptions = list_assumptions(target, result);
+  result.assumptions = list_assumptions(target, result);  // before further bounds are appended
   add_option_bounds(options, choose_max_states(target, options), result.search);
   result.initial_states = target.space->initial().size();
   draw_conclusions(target, result);

@@ -115,8 +115,7 @@ std::vector<Probe> plan_probes(const scenario::Scenario& scenario, std::uint32_t
   const ProbeCommands commands = list_probe_commands(scenario);
   const bool has_clients = !scenario.clients.sessions.empty();
   // A MIGRATE that times out leaves a copy, which undoes a DEL. Under the `handover` dialect, a
-  // late replica has the same effect. So if the scenario excludes such timeouts, DEL gets no
-  // delays.
+  // late replica has the same effect. So without such timeouts, DEL gets no delays in any dialect.
   const bool delays_del = scenario.servers.max_migrate_timeouts > 0;
   std::vector<Probe> probes;
   // Each command is searched without faults. Delays and other clients multiply the runs, so only a

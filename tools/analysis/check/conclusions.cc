@@ -21,11 +21,6 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
   return verdict;
 }
 
-Status status_without_expectation(const CheckResult& result) {
-  if (result.verdict == sim::Verdict::violated) return Status::failed;
-  return result.verdict == sim::Verdict::inconclusive ? Status::inconclusive : Status::passed;
-}
-
 // A loss that was found is the answer even if the search is unfinished; the status shows that.
 Answer choose_answer(const CheckResult& result) {
   if (result.verdict == sim::Verdict::violated) return Answer::fail;
@@ -63,7 +58,8 @@ void compare_with_expected(const CheckTarget& target, CheckResult& result) {
 void draw_conclusions(const CheckTarget& target, CheckResult& result) {
   result.verdict = combine_verdicts(target, result.search.properties);
   result.answer = choose_answer(result);
-  result.status = status_without_expectation(result);
+  result.status = result.verdict == sim::Verdict::violated ? Status::failed : Status::passed;
+  if (result.verdict == sim::Verdict::inconclusive) result.status = Status::inconclusive;
   result.unexpected.assign(result.search.properties.size(), false);
   if (target.has_expectations) compare_with_expected(target, result);
   // Even an expected counterexample may depend on what the model has ignored.

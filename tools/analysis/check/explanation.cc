@@ -109,7 +109,7 @@ ExplanationReport explain_result(const CheckTarget& target, const CheckResult& r
   const sim::PropertyResult& property = search.properties[*report.property];
   if (property.verdict != sim::Verdict::violated || !property.run) return report;
   // Both kinds are exhaustive: `exact` drops the messages without effect, and `full` keeps them.
-  if (target.system && target.search == SearchKind::full) {  // Textbook models have no `system`.
+  if (!target.is_textbook() && target.search == SearchKind::full) {
     report.inconclusive_reason = "explanations require the exact search";
   } else if (search.states > options.max_states) {
     report.inconclusive_reason =
@@ -117,9 +117,8 @@ ExplanationReport explain_result(const CheckTarget& target, const CheckResult& r
                     format_count(search.states, "state"), format_number(options.max_states));
   } else {
     context.on_progress("analysing the state graph");
-    // Use the cluster in which the run was found: with its epochs and IDs, without pruned nodes.
-    explain_graph(find_run_target(target, result, *report.property).without_pruned_nodes(), options,
-                  report);
+    const CheckTarget& found_in = find_run_target(target, result, *report.property);
+    explain_graph(found_in.without_pruned_nodes(), options, report);
   }
   return report;
 }

@@ -55,8 +55,7 @@ OrderSearch::OrderSearch(const CheckTarget& target, const SearchOptions& options
 
 OrderSearch::Completion OrderSearch::search_exhaustively(std::uint64_t max_states) {
   if (progress_.has_explored_all_states) return Completion::complete;
-  if (max_states <= progress_.exhaustive_state_limit)
-    return Completion::incomplete;  // tried before
+  if (max_states <= progress_.exhaustive_state_limit) return Completion::incomplete;
   progress_.exhaustive_state_limit = max_states;
   progress_.exhaustive_counts = {};
   VerdictList verdicts(evidence_.size());
@@ -81,6 +80,7 @@ OrderSearch::Completion OrderSearch::search_exhaustively(std::uint64_t max_state
 
 sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t max_states) {
   const CheckTarget& searched = orders_.target(order)->without_pruned_nodes();
+  // A step need not be reached in every order, so the caller checks the merged coverage instead.
   ExhaustiveSearch request{.options = exhaustive_options_, .requires_coverage = false};
   request.options.max_states = max_states;
   CheckResult found = search(searched, request);
@@ -88,7 +88,7 @@ sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t m
     sim::PropertyResult& property = found.search.properties[p];
     if (property.run && property.verdict == sim::Verdict::violated)
       property.severity = Classifier(searched).evaluate(p, *property.run).severity;
-    evidence_[p].add_gap(found.gaps[p]);
+    if (evidence_[p].gap.empty()) evidence_[p].gap = found.gaps[p];
     record_run(p, property, order, /*searched_level=*/0);
   }
   record_search(order, found);
@@ -176,9 +176,9 @@ sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch re
   progress_.summary.work += found.bounded->work;
   progress_.summary.walks += found.bounded->walks;
   for (std::size_t i = 0; i < request.properties.size(); ++i) {
-    evidence_[request.properties[i]].add_gap(found.gaps[i]);
-    record_run(request.properties[i], found.search.properties[i], order,
-               request.options.max_delays);
+    const std::size_t p = request.properties[i];
+    if (evidence_[p].gap.empty()) evidence_[p].gap = found.gaps[i];
+    record_run(p, found.search.properties[i], order, request.options.max_delays);
   }
   record_search(order, found);
   return std::move(found.search);
@@ -189,11 +189,8 @@ void OrderSearch::record_run(std::size_t property, const sim::PropertyResult& fo
   if (!found.run) return;
   // Only a level counts delays. Any other new run needs more than the complete levels allow.
   const bool is_from_level = found.found_by == sim::SearchStage::level;
-  evidence_[property].add_run(
-      {.result = found,
-       .order = order,
-       .min_delays = is_from_level ? searched_level : progress_.next_level(),
-       .has_exact_delays = is_from_level});
+  const std::uint32_t min_delays = is_from_level ? searched_level : progress_.next_level();
+  evidence_[property].add_run({found, order, min_delays, /*has_exact_delays=*/is_from_level});
 }
 
 void OrderSearch::record_search(std::size_t order, const CheckResult& found) {
@@ -207,11 +204,9 @@ void OrderSearch::record_search(std::size_t order, const CheckResult& found) {
     // Once all states are explored, it is settled which bounds are hit.
     if (found.search.bounds[i].hit && !progress_.has_explored_all_states) bounds_.at(i).hit = true;
   }
+  using enum sim::StopCause;
   const std::optional<sim::StopCause> cause = found.search.stopped_by;
-  if (cause == sim::StopCause::interrupt || cause == sim::StopCause::time ||
-      cause == sim::StopCause::memory) {
-    progress_.cancelled_by = cause;
-  }
+  if (cause == interrupt || cause == time || cause == memory) progress_.cancelled_by = cause;
 }
 
 // Tells the user of new violations if the search goes on, and its length is not yet known.
@@ -268,11 +263,10 @@ std::optional<sim::StopCause> OrderSearch::find_stop_cause() const {
 
 // Prefers a finished search to an unfinished one, and then the exhaustive search to a level.
 const sim::ExploreResult& OrderSearch::select_reported_counts() const {
-  if (progress_.has_explored_all_states || !progress_.level_counts)
-    return progress_.exhaustive_counts;
+  if (progress_.has_explored_all_states) return progress_.exhaustive_counts;
   if (progress_.has_completed_level(0)) return *progress_.level_counts;
-  const bool has_tried_exhaustive = progress_.exhaustive_state_limit > 0;
-  return has_tried_exhaustive ? progress_.exhaustive_counts : *progress_.level_counts;
+  const bool has_tried_only_level = progress_.level_counts && progress_.exhaustive_state_limit == 0;
+  return has_tried_only_level ? *progress_.level_counts : progress_.exhaustive_counts;
 }
 
 RunOrigin OrderSearch::describe_origin(const PropertyEvidence& evidence) {

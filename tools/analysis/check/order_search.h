@@ -12,7 +12,7 @@
 #include "tools/analysis/check/initial_orders.h"
 #include "tools/analysis/check/property_evidence.h"
 #include "tools/analysis/check/search.h"
-#include "tools/analysis/check/search_progress.h"
+#include "tools/analysis/check/stage_progress.h"
 
 namespace slotlab {
 
@@ -53,7 +53,7 @@ class OrderSearch {
   bool has_failure() const;
   CheckResult make_result();
 
-  const SearchProgress& progress() const { return progress_; }
+  const StageProgress& progress() const { return progress_; }
   bool is_cancelled() const { return progress_.cancelled_by.has_value(); }
   bool should_continue() const { return !is_cancelled() && !is_final(); }
   // Whether the levels that a verdict needs are complete, and nothing was cancelled.
@@ -88,7 +88,7 @@ class OrderSearch {
   const sim::ExploreOptions exhaustive_options_;
   const os::Stopwatch stopwatch_;
   InitialOrders orders_;
-  SearchProgress progress_;
+  StageProgress progress_;
   std::vector<PropertyEvidence> evidence_;               // properties(), then procedure_goals()
   std::vector<std::optional<sim::Severity>> announced_;  // by property
   std::vector<sim::Bound> bounds_;  // Limits such as "1 crash of B", and whether they were hit.

@@ -25,10 +25,6 @@ void PropertyEvidence::add_run(const FoundRun& found) {
   }
 }
 
-void PropertyEvidence::add_gap(const std::string& found) {
-  if (gap.empty()) gap = found;
-}
-
 std::optional<sim::Severity> PropertyEvidence::severity() const {
   return kept_run ? kept_run->result.severity : std::nullopt;
 }

@@ -29,7 +29,6 @@ struct PropertyEvidence {
 
   // Keeps `found` if it is the first run, or more severe.
   void add_run(const FoundRun& found);
-  void add_gap(const std::string& found);  // Keeps the first one that is not empty.
   bool has_run() const { return kept_run.has_value(); }
   // Returns nullopt if no counterexample is known.
   std::optional<sim::Severity> severity() const;

@@ -181,12 +181,8 @@ void require_coverage(const CheckTarget& target, CheckResult& result) {
 
 sim::PropertyResult make_property_result(std::string name, sim::Modality modality,
                                          sim::Verdict verdict, std::string explanation) {
-  return {.name = std::move(name),
-          .modality = modality,
-          .verdict = verdict,
-          .depth = {},
-          .run = {},
-          .explanation = std::move(explanation)};
+  return {std::move(name),       modality, verdict, /*states=*/0, /*depth=*/{}, /*run=*/{},
+          std::move(explanation)};
 }
 
 void mark_inconclusive(const std::string& gap, CheckResult& result) {

@@ -1,6 +1,6 @@
 // The first counterexample found may have two crashes where one suffices, and a random walk does
-// not show how many delays are needed. These functions search the low levels again, with a limit on
-// faults. They return no run, because OrderSearch keeps the best one that any search finds.
+// not show how many delays are needed. RunSimplifier searches the low levels again, with a limit on
+// faults. It returns no run, because OrderSearch keeps the best one that any search finds.
 #include <algorithm>
 
 #include "tools/analysis/check/order_search.h"
@@ -25,10 +25,9 @@ class RunSimplifier {
 
   // Keeps to the cheap levels that every check searches, which are those up to kRequiredDelays.
   void try_fewer_faults() {
-    const auto last_level =
-        std::min(search_.requested_delays().value_or(UINT32_MAX), kRequiredDelays);
+    const auto last = std::min(search_.requested_delays().value_or(UINT32_MAX), kRequiredDelays);
     for (std::uint32_t faults = 0; faults < count_faults(*known_.result.run); ++faults) {
-      for (std::uint32_t level = known_.min_delays; level <= last_level; ++level) {
+      for (std::uint32_t level = known_.min_delays; level <= last; ++level) {
         for (std::size_t order = 0; order < search_.orders().size(); ++order)
           try_level(level, order, faults);
       }
@@ -44,22 +43,20 @@ class RunSimplifier {
 
  private:
   // The cheap levels are always tried. A new, higher level first repeats the last complete one, so
-  // it is hopeless if that alone would take over half of the remaining work.
+  // it is hopeless if that, in one order, takes over half of the remaining work.
   bool is_affordable(std::uint32_t level) const {
-    const SearchProgress& progress = search_.progress();
+    const StageProgress& progress = search_.progress();
     if (level <= kRequiredDelays || level != progress.next_level()) return true;
-    const std::uint64_t needed_for_one_order =
-        2 * progress.last_level_work / search_.orders().size();
-    return needed_for_one_order <= progress.remaining_work(work_limit_);
+    const std::uint64_t work_needed = 2 * progress.last_level_work / search_.orders().size();
+    return work_needed <= progress.remaining_work(work_limit_);
   }
 
   void try_level(std::uint32_t level, std::size_t order, std::uint32_t max_faults) {
     if (is_done_) return;
-    BoundedSearch request = request_;
-    request.options.max_faults = max_faults;
-    request.options.max_delays = level;
-    request.options.max_level_work = search_.progress().remaining_work(work_limit_);
-    const sim::ExploreResult found = search_.search_order(order, request);
+    request_.options.max_faults = max_faults;
+    request_.options.max_delays = level;
+    request_.options.max_level_work = search_.progress().remaining_work(work_limit_);
+    const sim::ExploreResult found = search_.search_order(order, request_);
     const auto is_as_severe = [&](auto& each) { return each.severity >= known_.result.severity; };
     is_done_ = std::ranges::any_of(found.properties, is_as_severe) || !has_completed_levels(found);
   }

@@ -39,19 +39,6 @@ std::uint64_t choose_first_state_limit(const CheckTarget& target, const SearchOp
   return kBudgetStates;  // It is the main search.
 }
 
-// Returns the verdicts. A pass becomes inconclusive if a step or fault has had no effect.
-// `earlier` has the steps and faults that other searches have reached.
-CheckResult conclude(OrderSearch& search, const sim::SearchCoverage& earlier = {}) {
-  const std::optional<ProcedureStop> stop = find_procedure_stop(search);
-  CheckResult result = search.make_result();
-  result.stop = stop;
-  result.coverage.add(earlier);
-  require_coverage(search.target().without_pruned_nodes(), result);
-  if (const std::string gap = describe_procedure_gap(search, stop); !gap.empty())
-    mark_inconclusive(gap, result);
-  return result;
-}
-
 class StageRunner {
  public:
   StageRunner(const CheckTarget& target, const SearchOptions& options,
@@ -81,7 +68,7 @@ class StageRunner {
       search_exhaustively_first();
     }
     simplify_counterexamples(search_, budget_);
-    if (!has_default_properties_ || search_.has_failure()) return conclude_main_search();
+    if (!has_default_properties_ || search_.has_failure()) return conclude(search_);
     return conclude_with_probes();
   }
 
@@ -109,7 +96,7 @@ class StageRunner {
   // These may take three times the budget, since there is no verdict without them.
   void search_required_levels() { search_.search_levels_up_to(kRequiredDelays, 3 * budget_); }
 
-  const SearchProgress& progress() const { return search_.progress(); }
+  const StageProgress& progress() const { return search_.progress(); }
 
   // Makes one attempt, and a second one with a higher limit if the first has nearly sufficed.
   void try_exhaustive_search() {
@@ -178,8 +165,7 @@ class StageRunner {
 
   // A probe adds one client command to the scenario. The first that has a failure is the result.
   CheckResult conclude_with_probes() {
-    const auto delays =
-        std::min(search_.requested_delays().value_or(kRequiredDelays), kRequiredDelays);
+    const auto delays = std::min(search_.requested_delays().value_or(UINT32_MAX), kRequiredDelays);
     const std::vector<Probe> probes =
         plan_probes(*target_.scenario, delays, budget_, progress().work());
     for (const Probe& probe : probes) {
@@ -189,18 +175,27 @@ class StageRunner {
           target, {.ends_at_first_failure = true, .max_faults = probe.max_faults});
       probed.search_levels_up_to(probe.max_delays, probe.max_work);
       search_.adopt_cancellation(probed);
-      if (probed.has_failure()) return conclude(probed, progress().coverage);
+      if (probed.has_failure()) return conclude(probed);
     }
-    CheckResult result = conclude_main_search();
+    CheckResult result = conclude(search_);
     const char* const sample = "no clients, except for single commands in a sample of the runs";
     if (target_.scenario->clients.sessions.empty())
       result.assumptions.push_back({"no-clients", probes.empty() ? "no clients exist" : sample});
     return result;
   }
 
-  CheckResult conclude_main_search() {
-    CheckResult result = conclude(search_);
-    result.always_recovers = always_recovers_;
+  // Returns the verdicts of the main search or of a probe. A pass becomes inconclusive if a step or
+  // fault has had no effect in either.
+  CheckResult conclude(OrderSearch& search) {
+    const std::optional<ProcedureStop> stop = find_procedure_stop(search);
+    CheckResult result = search.make_result();
+    const bool is_probe = &search != &search_;
+    result.stop = stop;
+    result.always_recovers = always_recovers_ && !is_probe;  // The proof lacks the probe's command.
+    if (is_probe) result.coverage.add(progress().coverage);
+    require_coverage(search.target().without_pruned_nodes(), result);
+    const std::string gap = describe_procedure_gap(search, stop);
+    if (!gap.empty()) mark_inconclusive(gap, result);
     return result;
   }
 

@@ -96,7 +96,7 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
 
 sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
                                const std::string& path) {
-  sim::Run run;
+  sim::Run run{.actions = {}, .cycle_start = trace.cycle_start.value_or(SIZE_MAX)};
   std::vector<std::uint32_t> state = space.initial().front();
   for (const sim::TraceEvent& event : trace.events) {
     const auto action = find_action_by_id(space, state, event.id);
@@ -109,7 +109,6 @@ sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
     run.actions.push_back(*action);
     state = successor(space, state, *action);
   }
-  if (trace.cycle_start) run.cycle_start = *trace.cycle_start;
   return run;
 }
 

@@ -14,9 +14,8 @@
 namespace slotlab {
 namespace {
 
-// Counts the events before the run's cycle, or all of them if it has none.
 std::size_t count_events_before_cycle(const sim::Run& run) {
-  return std::min(run.cycle_start, run.actions.size());
+  return std::min(run.cycle_start, run.actions.size());  // SIZE_MAX means there is no cycle.
 }
 
 // Whether the run stays within the scenario's limits on faults, elections and queued messages.

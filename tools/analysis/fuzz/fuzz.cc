@@ -107,8 +107,7 @@ WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked
           {property.name, index, *property.severity, *property.run, options.seed});
     }
   }
-  if (!walked.describe_unmodelled().empty())
-    summary.unchecked = walked.describe_unmodelled();  // affects all verdicts
+  if (!walked.describe_unmodelled().empty()) summary.unchecked = walked.describe_unmodelled();
   return summary;
 }
 

@@ -101,8 +101,7 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   const sim::ExploreResult& search = result.search;
   Report report = make_target_report(target, "slotlab-check/3", result.status);
   report.assumptions = result.assumptions;
-  const std::string& omission =
-      result.describe_unmodelled();  // why even a complete search proves nothing
+  const std::string& omission = result.describe_unmodelled();
   if (!omission.empty()) report.unchecked.push_back(omission);
   Json& json = report.details;
   json["answer"] = answer_name(result.answer);

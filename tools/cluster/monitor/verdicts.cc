@@ -176,8 +176,7 @@ SnapshotResult Verdicts::find_lost_key(const ClusterSnapshot& members) const {
 
 properties::Rating Verdicts::find_rating(const Violation& violation,
                                          const ClusterSnapshot& members) const {
-  const std::string& property =
-      violation.detected_by();  // Q itself, if the check is "P leads to Q"
+  const std::string& property = violation.detected_by();
   // find_lost_key() and find_open_slot() needed the rating to choose a violation, and have set it.
   const bool is_rated = property == properties::kNoKeyLoss || !violation.excuse.empty();
   if (is_rated) return {violation.severity, violation.excuse};

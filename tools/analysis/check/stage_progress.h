@@ -10,7 +10,7 @@ namespace slotlab {
 inline constexpr std::uint32_t kMaxDefaultDelays = 2;  // The last level, unless the user sets one.
 inline constexpr std::uint64_t kMinUsefulWork = 20'000;  // A shorter search finds too little.
 
-struct SearchProgress {
+struct StageProgress {
   bool has_explored_all_states = false;      // Whether an exhaustive search has finished.
   std::uint64_t exhaustive_state_limit = 0;  // Of the latest exhaustive search; 0 before the first.
   sim::ExploreResult exhaustive_counts;      // The states and transitions of that search.

@@ -165,6 +165,13 @@ def test_fault_options(slotlab, options, fault):
     slotlab.expect(0, fault, "check", *options, "--between", "5,6", "--delays", 0)
 
 
+def test_between_keeps_a_repeated_fault(slotlab, tmp_path):
+    path = tmp_path / "mine.yaml"
+    faults = ("--pause", "C1", "--pause", "C1")
+    slotlab.json("check", *faults, "--between", "5,6", "--delays", 0, "--out", path, status=0)
+    assert path.read_text().count("pause: [C1]") == 2
+
+
 def test_saved_scenario_gives_the_same_result(slotlab, tmp_path):
     path = tmp_path / "mine.yaml"
     first = slotlab.json("check", *BETWEEN, "--out", path, status=1)

@@ -206,12 +206,13 @@ void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
   scenario::WindowSpec window{.operator_name = op.name.value, .after = {}, .before = {}};
   if (first > 0) window.after = Sourced<std::string>{labels[first], {}};
   if (last + 1 < labels.size()) window.before = Sourced<std::string>{labels[last], {}};
-  for (scenario::FaultSpec& fault : scenario.faults) {
+  auto& faults = scenario.faults;
+  const bool had_window = std::ranges::any_of(faults, [](auto& f) { return f.window.has_value(); });
+  for (scenario::FaultSpec& fault : faults) {
     fault.window = window.after || window.before ? std::optional(window) : std::nullopt;
   }
-  // A file that moves several slots repeats a fault for each, and those copies are now equal.
-  scenario.faults.erase(std::unique(scenario.faults.begin(), scenario.faults.end()),
-                        scenario.faults.end());
+  // A fault with a window was repeated for each slot that moves, and those copies are now equal.
+  if (had_window) faults.erase(std::unique(faults.begin(), faults.end()), faults.end());
   scenario::repeat_fault_windows(scenario);  // Makes the copies again, with the new window.
 }
 

@@ -95,8 +95,8 @@ bool is_needless_assumption(const scenario::Assumption& assumption, const CheckR
 }
 
 // Returns the scenario's assumptions that still matter, followed by those that the search has made.
-std::vector<scenario::Assumption> list_assumptions(const CheckTarget& target,
-                                                   const CheckResult& result) {
+std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
+                                                     const CheckResult& result) {
   if (target.is_textbook()) return {};
   std::vector<scenario::Assumption> list = target.without_pruned_nodes().assumptions;
   list.insert(list.end(), result.assumptions.begin(), result.assumptions.end());
@@ -181,7 +181,7 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
         make_property_timeline(find_run_target(target, result, i), result.search.properties[i]));
   }
   if (target.pruned) target.settings = target.pruned->settings;  // Report what was searched.
-  result.assumptions = list_assumptions(target, result);  // before further bounds are appended
+  result.assumptions = select_assumptions(target, result);  // before further bounds are appended
   add_option_bounds(options, choose_max_states(target, options), result.search);
   result.initial_states = target.space->initial().size();
   draw_conclusions(target, result);

@@ -84,8 +84,12 @@ void fuzz_pasted(std::string_view text) {
 void fuzz_transcript(std::string_view text) {
   const auto read = try_parse(text, [&] { return compare::parse_transcript(text, kFile); });
   if (!read) return;
-  const auto reparsed = compare::parse_transcript(compare::format_json_line(read->json), kFile);
-  SIM_ASSERT(reparsed.json == read->json && reparsed.cluster == read->cluster);
+  const auto to_json = [](std::string_view source) {
+    return compare::tree_to_json(scenario::parse_tree(source, kFile, scenario::Escapes::any));
+  };
+  const std::string written = compare::format_json_line(to_json(text));
+  SIM_ASSERT(to_json(written) == to_json(text));
+  SIM_ASSERT(compare::parse_transcript(written, kFile).cluster == read->cluster);
 }
 
 // RESP requests must parse to the same commands however the input is split into chunks.

@@ -329,7 +329,9 @@ void Operator::record_result(const StepResult& result) {
 void Operator::finish_step(const StepResult& result) {
   record_result(result);
   const bool may_ignore = !probe_plan_ && current_step().error_policy.on_error == OnError::proceed;
-  state_.has_ignored_failure = may_ignore && result.status != StepResult::Status::ok;
+  state_.succeeded_step.reset();
+  if (may_ignore && result.status == StepResult::Status::ok)
+    state_.succeeded_step = state_.finished;
   state_.enabled_conditionals.erase(state_.finished);
   ++state_.finished;
   while (state_.finished < plan_->steps.size() && current_step().only_if &&

@@ -45,11 +45,12 @@ struct OperatorState {
   std::vector<NodeSnapshot> snapshots;  // tools only: probe results, which determine the plan
   bool planned = false;         // tools only: probing is complete and the computed plan is running
   bool dependency_met = false;  // the dependency of the current step is satisfied
-  bool has_ignored_failure = false;  // the last executed step has OnError::proceed, and has failed
+  // The last executed step, if it has OnError::proceed and has succeeded.
+  std::optional<std::uint16_t> succeeded_step;
 
   auto members() const {
     return std::tie(finished, progress, waiting, failed_attempts, connection, enabled_conditionals,
-                    cursor, epochs, error, snapshots, planned, dependency_met, has_ignored_failure);
+                    cursor, epochs, error, snapshots, planned, dependency_met, succeeded_step);
   }
   bool operator==(const OperatorState&) const = default;
 };

@@ -106,6 +106,7 @@ def test_error_of_the_procedure_is_in_the_first_lines(slotlab, write_file):
         ("indirect-recovery", 1, "is still open on B"),
         ("operator-writes", 3, "key that step 1 writes could be lost unnoticed"),
         ("ignored-error", 3, "(CLUSTER REPLICATE A) fails in every run"),
+        ("error-before-conditional", 3, "(CLUSTER REPLICATE A) fails in every run"),
         ("tested-error", 0, "NO FAILURE FOUND"),
         ("conditional-move", 3, "moves the slot in no run"),
         ("meet-misses", 3, "joins the nodes in no run"),

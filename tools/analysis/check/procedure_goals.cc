@@ -69,16 +69,6 @@ std::optional<std::size_t> find_step_index(const oper::Operator& op, const std::
   return std::nullopt;
 }
 
-// The operator remembers only whether its last executed step has failed, so success shows only just
-// after `step`. Its next step, phase(), may then be further on, if it has skipped steps with an
-// `if`. If it has executed such a step instead, the result of that one is taken for that of `step`.
-bool has_just_succeeded(const oper::Operator& op, std::size_t step) {
-  for (std::size_t later = step + 1; later < op.phase(); ++later) {
-    if (!op.plan()[later].only_if) return false;
-  }
-  return !op.state().has_ignored_failure;
-}
-
 // Whether the node has completed a handshake with the address in `CLUSTER MEET host port`.
 bool knows_met_node(const protocol::Directory& directory, const std::vector<std::string>& meet,
                     const node::DurableState& config) {
@@ -96,7 +86,7 @@ sim::Predicate make_effect_predicate(const StepEffect& effect, const CheckTarget
     const sim::ActorId id = target.roles->operators[effect.operator_index];
     return [id, label = step.label.value](const sim::SystemView& view) {
       const oper::Operator& op = properties::get_operator(view, id);
-      return has_just_succeeded(op, *find_step_index(op, label));
+      return op.state().succeeded_step == find_step_index(op, label);  // true just after it
     };
   }
   if (effect.kind == StepEffect::Kind::joins_nodes) {

@@ -62,9 +62,9 @@ void append_safe_line(std::string_view line, bool keeps_colours, std::string& ou
     std::string_view piece = is_utf8 ? first_utf8_character(line) : line.substr(0, 1);
     const bool is_visible = piece[0] > ' ' && piece[0] <= '~';
     const bool is_safe_space = piece == " " || piece == "\t" || line == "\r";  // only a final CR
-    if (const std::size_t colour_length = measure_colour(line); colour_length > 0) {
-      piece = line.substr(0, colour_length);
-      if (keeps_colours) out += piece;
+    if (keeps_colours && measure_colour(line) > 0) {
+      piece = line.substr(0, measure_colour(line));
+      out += piece;
     } else if (starts_workflow_command(line, is_line_blank)) {
       out += fmt::format("\\u{:04x}", static_cast<int>(piece[0]));
     } else if (is_visible || is_safe_space) {
@@ -81,7 +81,8 @@ void append_safe_line(std::string_view line, bool keeps_colours, std::string& ou
 std::string make_safe(std::string_view text, bool keeps_colours) {
   std::string out;
   for (const std::string_view line : split(text, '\n')) {
-    append_safe_line(line, keeps_colours, out);
+    // Colours are removed first, because that can join the parts of a workflow command.
+    append_safe_line(keeps_colours ? std::string(line) : strip_colours(line), keeps_colours, out);
     out += '\n';
   }
   out.pop_back();  // No newline follows the last part.

@@ -412,6 +412,7 @@ def test_write_after_the_copy_is_lost(run, commands, status):
         ["PEXPIRE b 90000", "PERSIST b"],
         ["MULTI", "SET b x", "APPEND b y", "EXEC"],
         ["SET f x", "DEL f"],
+        ["SET f QUEUED", "GETDEL f"],
         ["MULTI", "SET f x", "PEXPIRE f 10", "EXEC"],
         ["SET f x EX 900", "EXPIRE f 90", "SET f y"],
         ["SET f x", "SADD {f}2 m", "SUNIONSTORE f {f}2"],

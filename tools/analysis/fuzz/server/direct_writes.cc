@@ -178,7 +178,7 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     judgement_.unchecked.emplace(kNoLostWrites, "the keys outside database 0");
   Session& session = sessions_[{node, connection}];
   if (is_call_of(args, "SELECT")) session.has_selected = true;
-  if (reply && reply->text == "QUEUED") {
+  if (reply == protocol::Reply::status("QUEUED")) {
     session.queued.push_back(args);
     for (const auto& [key, digest] : before.digests) keys_.try_emplace(key);  // EXEC may write it
     return {};

@@ -427,6 +427,16 @@ def send(node, *commands):
     return [f"{{to: {node}, send: '{each}'}}" for each in commands]
 
 
+# Before Redis 7.4, pcall ignores the unknown command.
+EXPIRE_FIELD = "EVAL redis.pcall([[hpexpire]],KEYS[1],100,[[FIELDS]],1,[[a]]) 1 f"
+
+
+@pytest.mark.parametrize("commands", [[EXPIRE_FIELD], ["MULTI", EXPIRE_FIELD, "EXEC"]])
+def test_hash_whose_fields_expire_is_not_lost(run, commands):
+    steps = send("A", "HSET f a 1", *commands)
+    assert run(*steps, "{sleep: 1s}")["tolerated"] == []
+
+
 @pytest.mark.parametrize("other", ["GET b", "MULTI"])
 def test_other_command_in_a_transaction_does_not_hide_a_lost_write(run, other):
     steps = send("A", "MIGRATE B b 0 1000 COPY", "MULTI", "SET b x")

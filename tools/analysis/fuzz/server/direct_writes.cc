@@ -9,6 +9,7 @@
 #include "models/scenario/script.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
+#include "tools/analysis/fuzz/server/excerpt.h"
 #include "tools/analysis/fuzz/server/timeline.h"
 #include "tools/cluster/workload/workload.h"
 
@@ -21,8 +22,6 @@ using SetValues = std::map<std::string, std::string>;  // by key
 constexpr std::int64_t kNoTtl = -1, kNoSuchKey = -2;             // replies to PTTL
 constexpr std::int64_t kMaxTtlMs = std::int64_t{1} << 50;        // fits in a sim::Instant
 constexpr sim::Duration kTtlTolerance = sim::milliseconds(100);  // servers round and cache the time
-const std::set<std::string> kFieldExpiryCommands = {"HEXPIRE",    "HEXPIREAT", "HPEXPIRE",
-                                                    "HPEXPIREAT", "HGETEX",    "HSETEX"};
 
 std::optional<sim::Instant> parse_expiry(const protocol::Reply& ttl, sim::Instant now) {
   if (ttl.number == kNoTtl) return std::nullopt;
@@ -33,6 +32,14 @@ std::optional<sim::Instant> parse_expiry(const protocol::Reply& ttl, sim::Instan
 // A TTL must not appear, vanish or shrink. It may grow, since MIGRATE sends it as a duration.
 bool is_valid_expiry(std::optional<sim::Instant> found, std::optional<sim::Instant> expected) {
   return found && expected ? *found + kTtlTolerance >= *expected : found == expected;
+}
+
+// Whether the command, or the Lua script that it contains, may give a TTL to fields of `key`.
+bool may_expire_fields(const protocol::Args& args, const std::string& key) {
+  if (std::find(args.begin() + 1, args.end(), key) == args.end()) return false;
+  const std::string code = to_upper(is_call_of(args, "EVAL") ? args[1] : args[0]);
+  const bool only_reads_ttl = code == "HEXPIRETIME" || code == "HPEXPIRETIME";
+  return !only_reads_ttl && contains_any(code, {"HEXPIRE", "HPEXPIRE", "HGETEX", "HSETEX"});
 }
 
 bool may_write_any_key(const protocol::Args& args) {
@@ -281,7 +288,9 @@ void DirectWrites::update_expiry(const cluster::Exchange& exchange, const Sessio
   KeyState& state = keys_.at(key);
   // A known value stems from a plain SET and has no TTL, unless the same transaction has added one.
   if (state.modified_by.empty() && session.queued.empty()) return;
-  if (kFieldExpiryCommands.contains(to_upper(exchange.args[0]))) state.has_field_ttls = true;
+  const auto expires_fields = [&](const auto& args) { return may_expire_fields(args, key); };
+  if (expires_fields(exchange.args) || std::ranges::any_of(session.queued, expires_fields))
+    state.has_field_ttls = true;
   std::vector<cluster::Exchange> copies = read_as_client(cluster_, {"PTTL", key});
   const bool is_slot_served = !copies.empty();
   std::erase_if(copies, [](const auto& read) { return read.reply->number == kNoSuchKey; });

@@ -1,6 +1,9 @@
 // After each event, update() reads the new log lines and the nodes.conf (the view) of each server
 // that has run. The view shows what has changed, and the log shows why. So a line such as "Failover
 // election won" is kept in Server::evidence until the view changes.
+//
+// Two clusters merge when a node of one learns of a node of the other. To tell an accident from a
+// deliberate merge, `merges_` is told of each request to meet: a CLUSTER MEET, or a run of a tool.
 #include "tools/analysis/fuzz/server/timeline.h"
 
 #include <algorithm>
@@ -37,7 +40,7 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const std::string& name = spec.name.value;
     Node& node = nodes_.emplace_back(Node{.name = name, .shard = make_group_id()});
-    if (!spec.joined) merges_.separate(node);
+    merges_.place_node(name, spec.joined);
     servers_.push_back({.host = cluster.host(name),
                         .log_offset = cluster.log(name).size(),
                         .address = cluster.endpoint(name).address()});
@@ -138,7 +141,7 @@ void Timeline::record_other_databases(const std::string& key) {
 
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
   History::record_request(name, args);
-  if (!is_call_of(args, "CLUSTER MEET", 2)) return;
+  if (!is_call_of(args, "CLUSTER MEET", /*min_operands=*/2)) return;
   if (const Node* const peer = find_node(cluster_.find_name(args[2] + ":" + args[3]))) {
     merges_.begin_request(name + " " + join_with_spaces(args), {name, peer->name});
   }
@@ -200,18 +203,18 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
     add(node, {.kind = has("partial") ? Change::Kind::partial_sync : Change::Kind::full_sync});
     observe_keys(node, protocol::kEverySlot);  // a sync may change any key
   } else if (has("failover") && has(" request accepted")) {
-    server.failover = has("Forced") ? forced : manual;
+    server.attempt.kind = has("Forced") ? forced : manual;
   } else if (has("Manual failover timed out")) {
-    server.failover = election;
+    server.attempt.kind = election;
     add_line(Change::Kind::logged_error);
   } else if (has("Currently unable to failover: Disconnected")) {
     add(node, {.kind = Change::Kind::stale_data});
   } else if (has("Starting a failover election")) {
-    server.has_open_election = true;
+    server.attempt.has_open_election = true;
     add_line(Change::Kind::candidacy);
   } else if (has("Failover election won")) {
     // A replica can win without starting an election, with the votes left from an earlier one.
-    server.evidence.failover = server.has_open_election ? server.failover : old_votes;
+    server.evidence.failover = server.attempt.has_open_election ? server.attempt.kind : old_votes;
   } else if (has("Taking over the ")) {
     server.evidence.failover = takeover;
   } else if (has("configEpoch collision")) {
@@ -242,9 +245,8 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
 
 void Timeline::record_restart(Node& node) {
   Server& server = get_server(node);
-  server.failover = Change::Reason::election;
-  server.has_open_election = false;
-  // An old MEET that had no effect must not excuse a merge that a new address causes.
+  server.attempt = {};
+  // A new address can cause a merge. An old MEET that had no effect must not make that deliberate.
   const std::string address = cluster_.endpoint(node.name).address();
   if (std::exchange(server.address, address) != address) merges_.expire_requests(now());
   record_start(node);
@@ -272,28 +274,44 @@ void Timeline::record_view_changes(Node& node, bool is_edit) {
   if (!before) return;  // this is the node's first view
   for (const auto& line : before->nodes)
     known_until_[{node.name, format_line_address(line)}] = now();
-  Server& server = get_server(node);
-  const protocol::NodeLine &old = before->myself(), &myself = view->myself();
-  if (old.id != myself.id) {
-    merges_.record_new_id(node);
+  if (before->myself().id != view->myself().id) {
+    merges_.record_reset(node);
     return record_new_id(node, before, cluster::name_old_identity(node.name));
   }
-  const bool is_promoted = old.replica && myself.master;
-  const bool is_elected = is_promoted && server.evidence.failover != Change::Reason::takeover;
-  const bool is_demoted = old.master && !myself.master_id.empty();
-  if (is_promoted) server.failover = Change::Reason::election;  // any manual failover is over
-  if (is_elected || is_demoted) server.has_open_election = false;
-  for (const protocol::NodeLine& line : view->nodes) {
+  record_merges(node, before, is_edit);
+  end_failover_attempt(node, before->myself());
+  record_differences(node, before, take_evidence(node, before->myself()));
+}
+
+// Tests each peer that is new in the node's view for a merge of two clusters.
+void Timeline::record_merges(const Node& node, const cause::SharedView& before, bool is_edit) {
+  for (const protocol::NodeLine& line : node.view->nodes) {
     if (before->find_node(line.id) != nullptr) continue;
     const Node* const peer = find_node(find_name(line.id));
     if (peer == nullptr || peer == &node || !peer->view) continue;
     if (auto merge = merges_.record_new_peer(node, *before, *peer, is_edit))
       add(node, *merge, before);
   }
-  const cause::Evidence evidence = std::exchange(server.evidence, {});
-  const bool shows_failover = myself.master && (old.replica || old.epoch != myself.epoch);
-  if (!shows_failover) server.evidence.failover = evidence.failover;  // for a later view
-  record_differences(node, before, evidence);
+}
+
+// A promotion ends any manual failover. An election ends when the node wins it, or becomes a
+// replica anew. A takeover needs no votes, so it does not decide an election that is open.
+void Timeline::end_failover_attempt(const Node& node, const protocol::NodeLine& old_self) {
+  Server& server = get_server(node);
+  const bool is_promoted = old_self.replica && node.view->myself().master;
+  const bool is_elected = is_promoted && server.evidence.failover != Change::Reason::takeover;
+  const bool is_demoted = old_self.master && !node.view->myself().master_id.empty();
+  if (is_promoted) server.attempt.kind = Change::Reason::election;
+  if (is_elected || is_demoted) server.attempt.has_open_election = false;
+}
+
+// Returns the evidence for the node's new view, and clears it. Only the evidence of a failover is
+// kept until a view shows its result, which is a master with a new role or a new config epoch.
+cause::Evidence Timeline::take_evidence(const Node& node, const protocol::NodeLine& old_self) {
+  const protocol::NodeLine& self = node.view->myself();
+  const bool shows_failover = self.master && (old_self.replica || old_self.epoch != self.epoch);
+  cause::Evidence& evidence = get_server(node).evidence;
+  return std::exchange(evidence, {.failover = shows_failover ? std::nullopt : evidence.failover});
 }
 
 std::optional<std::set<std::string>> Timeline::read_keys(const Node& node,

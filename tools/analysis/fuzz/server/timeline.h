@@ -55,6 +55,10 @@ class Timeline : public cause::History {
   bool has_address(const Node& node, const protocol::NodeLine& line) const override;
 
  private:
+  struct FailoverAttempt {  // what the log of a replica has shown before its promotion
+    Change::Reason kind = Change::Reason::election;  // automatic, or else `manual` or `forced`
+    bool has_open_election = false;
+  };
   // What has been read from the process, log and files of one node.
   struct Server {
     sim::process::HostId host = 0;
@@ -63,9 +67,7 @@ class Timeline : public cause::History {
     std::size_t log_offset = 0;
     std::string config = {}, address = {};  // its nodes.conf and address when last read
     cause::Evidence evidence = {};          // from its log, for the next change of its view
-    // What its log has shown of the failover in progress:
-    Change::Reason failover = Change::Reason::election;  // automatic, or else `manual` or `forced`
-    bool has_open_election = false;
+    FailoverAttempt attempt = {};
   };
 
   sim::Instant now() const override { return cluster_.now(); }
@@ -80,6 +82,9 @@ class Timeline : public cause::History {
   void read_log_line(Node& node, std::string_view line);
   cause::SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
   void record_view_changes(Node& node, bool is_edit = false);  // from its nodes.conf
+  void record_merges(const Node& node, const cause::SharedView& before, bool is_edit);
+  void end_failover_attempt(const Node& node, const protocol::NodeLine& old_self);
+  cause::Evidence take_evidence(const Node& node, const protocol::NodeLine& old_self);
   void record_restart(Node& node);
   void record_moved_keys(Node& source, const protocol::Args& migrate);
 
@@ -87,7 +92,7 @@ class Timeline : public cause::History {
   const std::vector<std::string>& keys_;
   std::vector<Server> servers_;  // in the order of nodes()
   unsigned running_fixes_ = 0;   // of redis-cli --cluster fix
-  MergeDetector merges_;
+  MergeDetector merges_;  // finds nodes of two clusters that meet although nobody asked them to
   // For has_met(): until when a node knew a peer at an address, by node and address.
   std::map<std::pair<std::string, std::string>, sim::Instant> known_until_;
 };

@@ -1,47 +1,53 @@
-// Detects that two clusters merge by accident, as when a foreign node takes over a member's old
-// address. Nodes that have been asked to meet, or have met, get the same Node::cluster. A merge is
-// accidental if a node learns of a peer with a different one.
+// Detects harmful merges of two clusters. Suppose that X, a node of another cluster, restarts at
+// the old address of B, and A accepts X as a peer. Nobody has asked them to meet, so this merge is
+// accidental. A merge that was asked for is harmful too, if both clusters own the same slot.
 #pragma once
 
 #include "tools/analysis/cause/history.h"
 
 namespace slotlab::fuzz::server {
 
+// The number of the cluster of each node, by name. The initial cluster has the number 0.
+using ClusterNumbers = std::map<std::string, unsigned>;
+
 class MergeDetector {
  public:
   using Node = cause::History::Node;
 
-  // Maintains Node::cluster in `nodes`. All are in one cluster until separate() is called.
+  // The detector keeps Node::cluster in `nodes` up to date, for the explanation of failures.
   MergeDetector(std::vector<Node>& nodes, sim::Duration handshake_timeout)
       : nodes_(nodes), handshake_timeout_(handshake_timeout) {}
 
-  void separate(Node& node);  // makes it a cluster of its own
-  void record_new_id(Node& node);
-  // A request to join `nodes` is a CLUSTER MEET or a tool that may send one. `id` identifies it.
-  void begin_request(const std::string& id, const std::vector<std::string>& nodes);
-  void end_request(const std::string& id, bool is_refused, sim::Instant now);
+  // Puts a node into the initial cluster, or else into a new cluster of its own.
+  void place_node(const std::string& node, bool is_in_initial_cluster);
+  // A node has a new ID. If it has also forgotten all peers, it is now a cluster of its own.
+  void record_reset(const Node& node);
+
+  // A request asks `nodes` to meet. It is a CLUSTER MEET, or a tool that may send one. `name` is
+  // the text of the command or the name of the tool, so several open requests can share it.
+  void begin_request(const std::string& name, const std::vector<std::string>& nodes);
+  void end_request(const std::string& name, bool is_refused, sim::Instant now);
   // Once all handshakes have timed out, separates the nodes that were asked to meet but have not.
   void expire_requests(sim::Instant now);
 
-  // Joins the clusters of `node` and of `peer`, which its view `before` did not list. Returns a
-  // merge if that is accidental, or if both clusters have owners for a slot. `is_edit` means that
-  // the script has deliberately written the peer into the node's nodes.conf.
+  // Call when `node` has learned of `peer`. `before` is the previous view of `node`, and `is_edit`
+  // means that the script has written the peer into nodes.conf. Returns the merge if it is harmful.
   std::optional<cause::Change> record_new_peer(const Node& node,
                                                const properties::LocalView& before,
                                                const Node& peer, bool is_edit);
 
  private:
-  unsigned get_cluster(const std::string& node) const;
   bool were_asked_to_meet(const Node& a, const Node& b) const;
-  void join_clusters(unsigned from, unsigned to);
+  void copy_intended_clusters_to_nodes();
 
   std::vector<Node>& nodes_;
   sim::Duration handshake_timeout_;
-  std::map<std::string, unsigned> met_groups_;  // by node; equal only if they have really met
-  std::set<std::string> nodes_with_new_id_;
-  std::multimap<std::string, std::vector<std::string>> open_requests_;  // their nodes, by `id`
+  ClusterNumbers actual_;    // Nodes share a number if they have met.
+  ClusterNumbers intended_;  // Nodes share a number if they have met, or were asked to meet.
+  unsigned last_number_ = 0;
+  std::set<std::string> reset_nodes_;
+  std::multimap<std::string, std::vector<std::string>> open_requests_;  // their nodes, by name
   sim::Instant last_accepted_request_ = {};
-  unsigned last_cluster_ = 0;
 };
 
 }  // namespace slotlab::fuzz::server

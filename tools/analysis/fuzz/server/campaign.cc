@@ -2,8 +2,9 @@
 //   1. search() sorts the failures by signature: the violation, and its cause or else the kinds of
 //      operation in the run.
 //   2. shrink_unexplained_failures() removes operations from a run for as long as it still fails.
-//      The result "explains" each failure with the same violation and at least its operations: a
-//      key loss with {migration} explains one with {migration, crash}.
+//      The result "explains" each failure with the same violation and cause, and at least its
+//      operations: a key loss with {migration} explains one with {migration, crash}. Shrinking
+//      keeps the violation and cause, so a shrunk run always explains the run that it came from.
 //   3. collect_findings() repeats and records each shrunk run that no simpler one explains.
 #include "tools/analysis/fuzz/server/campaign.h"
 
@@ -24,7 +25,7 @@ constexpr std::uint64_t kMaxGroupsPerWorker = 4;  // per batch
 // If a crash or hang remains larger than this, other runs with the same signature are shrunk too.
 constexpr std::size_t kTargetOperations = 6;
 constexpr std::size_t kMaxShrinkAttempts = 3;
-constexpr std::size_t kMaxUncheckedReasons = 20;
+constexpr std::size_t kMaxDistinctTexts = 20;
 
 // The result of a task on a worker, which is a thread or an MPI rank. Errors are values, so that
 // all ranks stop together. members() lists the fields that are sent between ranks.
@@ -53,7 +54,7 @@ struct RunSummary {  // the parts of a RunOutcome that the campaign needs, in a 
 // Returns the counter of `text`, or that of `overflow` if there are too many distinct texts.
 Occurrences& find_counter(std::map<std::string, Occurrences>& counters, const std::string& text,
                           const std::string& overflow) {
-  const bool fits = counters.size() < kMaxUncheckedReasons || counters.contains(text);
+  const bool fits = counters.size() < kMaxDistinctTexts || counters.contains(text);
   return counters[fits ? text : overflow];
 }
 
@@ -91,6 +92,50 @@ RunSummary run_seed(const CampaignOptions& options, Runner& runner, std::uint64_
   throw InputError(fmt::format("run with seed {}: {}", seed, error.what()));
 }
 
+// A failure is reported if it is severe enough, and the old binaries, if any, do not have it.
+bool is_reportable(const CampaignOptions& options, const FailingRun& failure) {
+  return failure.signature.severity >= options.fail_on && failure.origin == Origin::new_binary;
+}
+
+using OldFailures = std::set<std::pair<Signature, std::vector<std::string>>>;  // with damaged keys
+
+// Tests whether the old binaries have the failure too, which takes many runs. A file gives every
+// seed the same scenario, so a failure that has proved to be old need not be tested again.
+Origin find_cached_origin(const CampaignOptions& options, const FailingRun& failure,
+                          OldFailures& cache) {
+  if (!options.is_from_file()) return find_origin(options, failure);
+  const std::pair entry(failure.signature, failure.violation.damaged_keys);
+  if (cache.contains(entry)) return Origin::both_binaries;
+  const Origin origin = find_origin(options, failure);
+  if (origin == Origin::both_binaries) cache.insert(entry);
+  return origin;
+}
+
+// REQUIRES: options.runs > 0. The seeds do not wrap around.
+std::uint64_t get_last_seed(const CampaignOptions& options) {
+  return options.seed + std::min(options.runs - 1, UINT64_MAX - options.seed);
+}
+
+// A group is kSeedsPerGroup consecutive seeds, for which a Runner starts the servers only once.
+void run_group(const CampaignOptions& options, std::uint64_t group, std::vector<RunSummary>& runs) {
+  options.budget.check();
+  std::uint64_t seed = std::max(options.seed, group * kSeedsPerGroup);
+  Runner runner(options.make_scenario(seed), options.binaries, group, options.budget.interrupt);
+  OldFailures old_failures;
+  for (; seed / kSeedsPerGroup == group && seed <= get_last_seed(options); ++seed) {
+    options.budget.check();
+    RunSummary run = run_seed(options, runner, seed);
+    bool has_reportable_failure = false;
+    for (FailingRun& failure : run.failures) {
+      if (!options.old_binaries.empty() && failure.signature.severity >= options.fail_on)
+        failure.origin = find_cached_origin(options, failure, old_failures);
+      if (is_reportable(options, failure)) has_reportable_failure = true;
+    }
+    runs.push_back(std::move(run));
+    if (options.is_from_file() && has_reportable_failure) return;
+  }
+}
+
 class Campaign {
  public:
   Campaign(const CampaignOptions& options, const AnalysisContext& context)
@@ -100,7 +145,7 @@ class Campaign {
     describe_setup();
     if (options_.breakpoint) run_to_breakpoint(options_);
     if (options_.runs > 0) search();
-    while (shrink_unexplained_failures()) merge_shrunk_runs();
+    while (shrink_unexplained_failures()) sort_and_prune_shrunk_runs();
     collect_findings();
     if (!result_.findings.empty()) {
       result_.status = Status::failed;
@@ -119,15 +164,7 @@ class Campaign {
     std::uint64_t runs = 0;
   };
 
-  // REQUIRES: options_.runs > 0. The seeds do not wrap around.
-  std::uint64_t last_seed() const {
-    return options_.seed + std::min(options_.runs - 1, UINT64_MAX - options_.seed);
-  }
   bool is_interrupted() const { return result_.stopped_by == sim::StopCause::interrupt; }
-  // Without old binaries (--against), the origin of every failure is the new binary.
-  bool is_reportable(const FailingRun& failure) const {
-    return failure.signature.severity >= options_.fail_on && failure.origin == Origin::new_binary;
-  }
 
   // Lists the script steps whose errors are ignored and that failed in every run.
   void report_failing_steps() {
@@ -174,31 +211,6 @@ class Campaign {
     if (task.stopped_by && !is_interrupted()) result_.stopped_by = task.stopped_by;
   }
 
-  // A group is kSeedsPerGroup consecutive seeds, for which a Runner starts the servers only once.
-  void run_group(std::uint64_t group, std::vector<RunSummary>& runs) const {
-    options_.budget.check();
-    std::uint64_t seed = std::max(options_.seed, group * kSeedsPerGroup);
-    Runner runner(options_.make_scenario(seed), options_.binaries, group,
-                  options_.budget.interrupt);
-    // A file gives every seed the same scenario, so an old failure need not be tested again.
-    std::set<std::pair<Signature, std::vector<std::string>>> old_failures;
-    for (; seed / kSeedsPerGroup == group && seed <= last_seed(); ++seed) {
-      options_.budget.check();
-      RunSummary run = run_seed(options_, runner, seed);
-      for (FailingRun& failure : run.failures) {
-        if (options_.old_binaries.empty() || failure.signature.severity < options_.fail_on)
-          continue;
-        const std::pair damage(failure.signature, failure.violation.damaged_keys);
-        const bool is_old = options_.is_from_file() && old_failures.contains(damage);
-        failure.origin = is_old ? Origin::both_binaries : find_origin(options_, failure);
-        if (failure.origin == Origin::both_binaries) old_failures.insert(damage);
-      }
-      runs.push_back(std::move(run));
-      const auto is_new = std::bind_front(&Campaign::is_reportable, this);
-      if (options_.is_from_file() && std::ranges::any_of(runs.back().failures, is_new)) return;
-    }
-  }
-
   void add_run(const RunSummary& run) {
     ++result_.runs;
     if (!run.has_verdict) ++result_.runs_without_verdict;
@@ -217,11 +229,13 @@ class Campaign {
 
   void add_failure(const FailingRun& failure) {
     const auto& [seed, violation, signature, origin] = failure;
-    if (is_reportable(failure)) {
+    if (is_reportable(options_, failure)) {
       RunsWithSignature& alike = failures_[signature];
       if (++alike.runs <= kMaxShrinkAttempts) alike.examples.push_back(failure);
     } else if (origin == Origin::both_binaries) {
-      result_.known[{signature.check, signature.severity, signature.detail, {}}].add(seed);
+      Signature without_operations = signature;  // The run is not shrunk, so most are irrelevant.
+      without_operations.operations.clear();
+      result_.known[without_operations].add(seed);
     } else if (origin == Origin::unknown) {
       has_unknown_origin_ = true;
       result_.unchecked["whether the old binary also violates " + signature.check].add(seed);
@@ -234,18 +248,20 @@ class Campaign {
     }
   }
 
-  void search() {  // a worker's task is one group
+  void search() {  // Runs all seeds in batches. Each task of a batch is one group of seeds.
     const std::uint64_t first_group = options_.seed / kSeedsPerGroup;
-    const std::uint64_t groups = last_seed() / kSeedsPerGroup - first_group + 1;
+    const std::uint64_t groups = get_last_seed(options_) / kSeedsPerGroup - first_group + 1;
     const std::uint64_t workers = workers_.count();
     for (std::uint64_t done = 0; done < groups && !result_.stopped_by;) {
       context_.on_progress(fmt::format("{}, {} before shrinking", format_count(result_.runs, "run"),
                                        format_count(failures_.size(), "distinct failure")));
-      // The first batches are small, because a scenario's search ends at its first failure.
-      const std::uint64_t size =
-          std::min(std::clamp(done, workers, workers * kMaxGroupsPerWorker), groups - done);
-      const auto batch = run_tasks<std::vector<RunSummary>>(
-          size, [&](std::size_t i, auto& runs) { run_group(first_group + done + i, runs); });
+      // A scenario from a file runs only until its first failure, so a large batch may be wasted.
+      // Each batch is therefore as large as all earlier ones together, within limits.
+      const std::uint64_t wanted = std::clamp(done, workers, workers * kMaxGroupsPerWorker);
+      const std::uint64_t size = std::min(wanted, groups - done);
+      const auto batch = run_tasks<std::vector<RunSummary>>(size, [&](std::size_t i, auto& runs) {
+        run_group(options_, first_group + done + i, runs);
+      });
       for (const auto& task : batch) {
         for (const RunSummary& run : task.value) add_run(run);
         propagate_error_or_stop(task);
@@ -258,8 +274,9 @@ class Campaign {
   // Sets `best` to the smallest shrunk run with the signature of `first`. It is an output parameter
   // so that an interrupt keeps the result so far.
   void shrink(const FailingRun& first, ShrunkRun& best) const {
-    best = {first, make_identity_reduction(options_.make_scenario(first.seed), first.seed),
-            first.signature};
+    best = {.original = first,  // At first, nothing is removed.
+            .reduction = make_identity_reduction(options_.make_scenario(first.seed), first.seed),
+            .signature = first.signature};
     if (is_interrupted()) return;
     for (const FailingRun& example : failures_.at(first.signature).examples) {
       ShrunkRun shrunk = shrink_run(options_, example);
@@ -303,7 +320,7 @@ class Campaign {
   }
 
   // Sorts the shrunk runs, and removes those that a simpler one explains.
-  void merge_shrunk_runs() {
+  void sort_and_prune_shrunk_runs() {
     std::ranges::stable_sort(shrunk_runs_, {}, [](const ShrunkRun& each) {
       const RunViolation& violation = each.original.violation;
       // Crashes and hangs first, then undocumented causes; within a check, the simplest first.
@@ -320,12 +337,12 @@ class Campaign {
     result_.findings = sim::run_local_batch(workers_, shrunk_runs_.size(), [&](std::size_t i) {
       return record_finding(options_, shrunk_runs_[i], result_.server);
     });
-    for (const auto& [signature, failure] : failures_) {
+    for (const auto& [signature, alike] : failures_) {
       std::optional<std::size_t> position = find_explaining_run(signature);
       for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
         if (shrunk_runs_[i].original.signature == signature) position = i;
       }
-      result_.findings[position.value()].occurrences.runs += failure.runs;
+      result_.findings[position.value()].occurrences.runs += alike.runs;
     }
   }
 

@@ -48,7 +48,7 @@ struct Occurrences {
 
 struct Finding {
   Signature signature;  // identifies the failure across runs and builds
-  // Here `seed` names the run that was shrunk. `runs` is 0 for a replayed model counterexample.
+  // Its seed is that of the run that was shrunk. It has no runs for a counterexample of the model.
   Occurrences occurrences;
   // The size of the scenario before and after shrinking.
   std::size_t operations_before = 0, operations_after = 0;  // script steps and fault rules

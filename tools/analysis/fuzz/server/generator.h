@@ -13,7 +13,7 @@
 namespace slotlab::fuzz::server {
 
 // Each 32 consecutive seeds differ only in the script. Every step runs in the background and
-// includes its own recovery, so any subset of the steps is a valid test.
+// includes its own recovery, if it has one, so any subset of the steps is a valid test.
 scenario::Scenario generate_scenario(std::uint64_t seed, const cluster::ServerBinaries& binaries);
 
 }  // namespace slotlab::fuzz::server

@@ -3,7 +3,7 @@
 // election won" is kept in Server::evidence until the view changes.
 //
 // Two clusters merge when a node of one learns of a node of the other. To tell an accident from a
-// deliberate merge, `merges_` is told of each request to meet: a CLUSTER MEET, or a run of a tool.
+// deliberate merge, `merges_` records each request to meet: a CLUSTER MEET, or a run of a tool.
 #include "tools/analysis/fuzz/server/timeline.h"
 
 #include <algorithm>
@@ -295,7 +295,7 @@ void Timeline::record_merges(const Node& node, const cause::SharedView& before, 
 }
 
 // A promotion ends any manual failover. An election ends when the node wins it, or becomes a
-// replica anew. A takeover needs no votes, so it does not decide an election that is open.
+// replica again. A takeover needs no votes, so it does not decide an election that is open.
 void Timeline::end_failover_attempt(const Node& node, const protocol::NodeLine& old_self) {
   Server& server = get_server(node);
   const bool is_promoted = old_self.replica && node.view->myself().master;

@@ -1,5 +1,5 @@
 // Detects harmful merges of two clusters. Suppose that X, a node of another cluster, restarts at
-// the old address of B, and A accepts X as a peer. Nobody has asked them to meet, so this merge is
+// the old address of B, and A accepts X as a peer. They were not asked to meet, so this merge is
 // accidental. A merge that was asked for is harmful too, if both clusters own the same slot.
 #pragma once
 

@@ -47,6 +47,48 @@ const client::Clients& get_clients(const properties::ActorRoles& roles, const Ac
   return dynamic_cast<const client::Clients&>(actors.actor(roles.clients));
 }
 
+// A register whose operations are not linearizable accepts no value at all. It is replaced by one
+// in which each possible final value is a write without a reply, so that it accepts any of them.
+client::Register make_final_register(const client::Clients& clients, const std::string& key) {
+  if (const auto& original = clients.state().registers.at(key); !original.is_violated())
+    return original;
+  const std::set<client::RegisterValue> values = properties::list_final_values(clients, key);
+  client::Register result(*values.begin());
+  for (const auto& value : values) cluster::record_write(result, value, /*reply=*/std::nullopt);
+  return result;
+}
+
+// Each write of a workload adds an element to a key. A crash or failover may excuse its loss.
+void check_workload(cluster::Workload& workload, cluster::Monitor& monitor,
+                    cluster::Judgement& result) {
+  cluster::ValueCheck values = workload.check_values();
+  if (values.unreadable_keys > 0)
+    result.unchecked.emplace(properties::kWorkloadValues, "no node serves a key");
+  for (Violation& anomaly : values.anomalies) {
+    if (anomaly.kind == Violation::Kind::lost_element) {
+      const std::string& element = anomaly.values[0];
+      anomaly.rate(monitor.history().rate_loss(anomaly.key, element, /*is_final=*/true));
+    }
+    result.violations.push_back(anomaly);
+  }
+}
+
+// `slots` were open when a tool reported success. Returns a violation for the first that still is.
+std::optional<Violation> find_slot_left_open(const std::vector<LeftOpenSlot>& slots,
+                                             const ClusterSnapshot& members) {
+  for (const LeftOpenSlot& open : slots) {
+    const auto node = std::ranges::find(members.nodes, open.node, &NodeSnapshot::name);
+    if (node == members.nodes.end()) continue;
+    properties::SnapshotResult found = properties::evaluate_property(
+        properties::kNoOpenSlots, ClusterSnapshot{{*node}}, {{open.slot, open.slot}});
+    if (found.verdict != Verdict::violated) continue;
+    found.violation.kind = Violation::Kind::left_open_by_tool;
+    found.violation.values = {open.tool, open.last_output};
+    return found.violation;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 RunParticipants::RunParticipants(RunContext& context, const ActorGroup& actors)
@@ -56,7 +98,7 @@ RunParticipants::RunParticipants(RunContext& context, const ActorGroup& actors)
       roles_(*context.compiled.roles) {
   monitor_.set_participants(*this);
   for (const std::string& key : scenario::list_client_keys(context.scenario)) {
-    monitor_.values().registers.try_emplace(key);
+    monitor_.values().registers.try_emplace(key);  // The monitor watches each key with a register.
   }
   rate_wrong_reads();  // there are none yet, but this initializes valid_values_
 }
@@ -93,17 +135,23 @@ cluster::SlotRanges RunParticipants::list_slots(const ClusterSnapshot& members) 
   return slots;
 }
 
-// Tells whether the operators' work was interrupted, which may excuse a violation of `property`.
+// Evaluates a property of the operators and clients, such as "an operator has aborted".
+std::optional<Violation> RunParticipants::find_actor_violation(std::string_view property) const {
+  return properties::find_property(property)->find_violation(roles_, ActorView(context_, actors_));
+}
+
+// The monitor excuses a violation if the operators' task `was_interrupted`, and finishing that task
+// would have repaired the violation (`is_unfinished`). It sets the latter itself for open slots.
 properties::LossFacts RunParticipants::describe_task(const std::string& property) const {
-  const auto holds = [&](const char* name) {
-    return evaluate(*properties::find_property(name), /*members=*/{}).verdict == Verdict::holds;
-  };
+  const auto holds = [&](const char* name) { return !find_actor_violation(name); };
   const bool has_aborted = holds(properties::kOperatorAborted);
-  if (property != properties::kSlotsMoved)
-    return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
-  // A slot that has not moved is no damage, so even a refused command or any fault excuses it.
-  const bool has_stopped = has_aborted || holds(properties::kCommandRefused);
-  return {.is_unfinished = true, .was_interrupted = has_stopped || context_.last_fault()};
+  if (property == properties::kSlotsMoved) {
+    // A slot that has not moved is no damage, so even a refused command or any fault excuses it.
+    const bool has_stopped = has_aborted || holds(properties::kCommandRefused);
+    return {.is_unfinished = true, .was_interrupted = has_stopped || context_.last_fault()};
+  }
+  // After an abort, the operator's recovery steps may still have finished the procedure.
+  return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
 }
 
 // Any lasting fault but a crash can hold up gossip, so the monitor cannot judge failure flags.
@@ -112,33 +160,35 @@ bool RunParticipants::delays_messages() const {
   return !std::ranges::all_of(context_.active_faults(), is_crash);
 }
 
+// The monitor delegates two kinds of property: those of the operators and clients, and the
+// reachability goals, which ask whether the nodes ever get into some state.
 properties::SnapshotResult RunParticipants::evaluate(const properties::PropertyInfo& property,
                                                      const ClusterSnapshot& members) const {
-  if (property.input != properties::Input::actors) {  // a `sometimes` property of the nodes
+  if (property.input != properties::Input::actors)
     return properties::evaluate_reachability(property.name, members, roles_);
-  }
-  if (const auto violation = property.find_violation(roles_, ActorView(context_, actors_))) {
+  if (const auto violation = find_actor_violation(property.name))
     return {Verdict::violated, *violation};
-  }
+  // The check of linearizability can miss a violation if, say, several clients write equal values.
   if (property.describe_approximation != nullptr && roles_.clients != sim::kNoActor) {
-    const std::string approximation =
-        property.describe_approximation(actors_.actor(roles_.clients));
-    if (!approximation.empty()) return {.unknown = approximation};  // the check was inexact
+    const std::string why_inexact = property.describe_approximation(actors_.actor(roles_.clients));
+    if (!why_inexact.empty()) return {.unknown = why_inexact};
   }
   return {Verdict::holds};
 }
 
+// A client writes 2 to a key, and later reads the old value 1. The monitor knows whether a crash or
+// failover excuses that, but needs to know which values the read should have returned.
 void RunParticipants::rate_wrong_reads() {
   if (roles_.clients == sim::kNoActor) return;
   std::map<std::string, Violation>& wrong_reads = monitor_.values().wrong_reads;
-  for (const auto& [key, history] : get_clients(roles_, actors_).state().registers) {
-    if (!history.has_invalid_read()) {
-      valid_values_[key] = history.possible_values();  // to rate a later wrong read against
+  for (const auto& [key, key_register] : get_clients(roles_, actors_).state().registers) {
+    if (!key_register.has_invalid_read()) {
+      valid_values_[key] = key_register.possible_values();
     } else if (!wrong_reads.contains(key)) {
-      // The clients remember only their first wrong reply, so it stands for later keys too.
-      wrong_reads[key] =
-          evaluate(*properties::find_property(properties::kLinearizable), {}).violation;
-      wrong_reads[key].set_rating(
+      // The clients can describe only the first wrong reply of the run. If several keys have wrong
+      // reads, they therefore share that description, but each gets its own severity.
+      wrong_reads[key] = find_actor_violation(properties::kLinearizable).value_or(Violation{});
+      wrong_reads[key].rate(
           monitor_.history().rate_wrong_read(key, valid_values_[key], /*is_final=*/false));
     }
   }
@@ -156,7 +206,8 @@ bool RunParticipants::has_redirection_loop() const {
   return false;
 }
 
-// Rates the two properties of clients. For any other, returns nullopt, and the monitor rates it.
+// A redirection loop that has ended is transient, and a violation of linearizability is as severe
+// as the worst wrong read. In all other cases, this returns nullopt, and the monitor decides.
 std::optional<properties::Rating> RunParticipants::rate(const std::string& property) {
   if (property == properties::kBoundedRedirects && !has_redirection_loop()) {
     return properties::classify({.has_recovered = true});
@@ -165,52 +216,23 @@ std::optional<properties::Rating> RunParticipants::rate(const std::string& prope
   const std::map<std::string, Violation>& reads = monitor_.values().wrong_reads;
   const auto worst =
       std::ranges::max_element(reads, {}, [](const auto& entry) { return entry.second.severity; });
-  if (worst == reads.end()) return properties::Rating{};  // permanent
+  if (worst == reads.end()) return properties::Rating{sim::Severity::permanent};
   return properties::Rating{worst->second.severity, worst->second.excuse};
 }
 
-// Gives the clients' registers to the monitor, and returns the client for its final reads.
+// At the end of the run, the monitor reads each key and compares the value with its register. This
+// gives it the registers of the clients' keys, and returns the client with which it reads.
 cluster::RoutingClient& RunParticipants::prepare_reads() {
   if (reader_) return *reader_;
   for (const std::string& key : scenario::list_client_keys(context_.scenario)) {
-    const client::Clients& clients = get_clients(roles_, actors_);
-    client::Register& history = monitor_.values().registers[key];
-    history = clients.state().registers.at(key);
-    if (!history.is_violated()) continue;
-    // A history that is not linearizable permits no value at all. Start a new one, in which each
-    // possible final value is a write without a reply, so that the read may return any of them.
-    const std::set<client::RegisterValue> values = properties::list_final_values(clients, key);
-    history = client::Register(*values.begin());
-    for (const auto& value : values) cluster::record_write(history, value, /*reply=*/std::nullopt);
+    monitor_.values().registers[key] = make_final_register(get_clients(roles_, actors_), key);
   }
   return reader_.emplace(context_.loop, [this](const auto& each) { context_.observe_reply(each); });
 }
 
-// Adds the workloads' wrong values, and the first slot that a tool left open and that still is.
 void RunParticipants::add_own_checks(const ClusterSnapshot& members, cluster::Judgement& result) {
-  for (cluster::Workload& workload : context_.workloads) {
-    cluster::ValueCheck values = workload.check_values();
-    if (values.unreadable_keys > 0)
-      result.unchecked.emplace(properties::kWorkloadValues, "no node serves a key");
-    for (Violation& anomaly : values.anomalies) {
-      if (anomaly.kind == Violation::Kind::lost_element) {
-        const std::string& element = anomaly.values[0];
-        anomaly.set_rating(monitor_.history().rate_loss(anomaly.key, element, /*is_final=*/true));
-      }
-      result.violations.push_back(anomaly);
-    }
-  }
-  for (const LeftOpenSlot& open : context_.open_slots.left_by_tools) {
-    const auto node = std::ranges::find(members.nodes, open.node, &NodeSnapshot::name);
-    if (node == members.nodes.end()) continue;
-    properties::SnapshotResult found = properties::evaluate_property(
-        properties::kNoOpenSlots, ClusterSnapshot{{*node}}, {{open.slot, open.slot}});
-    if (found.verdict != Verdict::violated) continue;
-    found.violation.kind = Violation::Kind::left_open_by_tool;
-    found.violation.values = {open.tool, open.last_output};
-    result.violations.push_back(found.violation);
-    return;
-  }
+  for (cluster::Workload& workload : context_.workloads) check_workload(workload, monitor_, result);
+  result.add(find_slot_left_open(context_.open_slots.left_by_tools, members));
 }
 
 }  // namespace slotlab::fuzz::server

@@ -35,6 +35,7 @@ class RunParticipants final : public cluster::Participants {
 
  private:
   cluster::SlotRanges list_assigned_slots(const properties::ClusterSnapshot& members) const;
+  std::optional<properties::Violation> find_actor_violation(std::string_view property) const;
   bool has_redirection_loop() const;
 
   RunContext& context_;

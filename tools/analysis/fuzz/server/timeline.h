@@ -92,7 +92,7 @@ class Timeline : public cause::History {
   const std::vector<std::string>& keys_;
   std::vector<Server> servers_;  // in the order of nodes()
   unsigned running_fixes_ = 0;   // of redis-cli --cluster fix
-  MergeDetector merges_;  // finds nodes of two clusters that meet without a request
+  MergeDetector merges_;         // finds nodes of two clusters that meet without a request
   // For has_met(): until when a node knew a peer at an address, by node and address.
   std::map<std::pair<std::string, std::string>, sim::Instant> known_until_;
 };

@@ -20,9 +20,13 @@ constexpr std::size_t kMaxContinuedEvents = 300;  // the events replayed after a
 
 struct CounterexampleTest {
   Status status = Status::passed;  // failed: a binary has the violation
-  std::string text = {};           // what was replayed, for the report; may be empty
+  std::string text = {};           // The report prints this after "Replayed:", unless it is empty.
   Finding finding = {};            // set only if `status` is failed
 };
+
+sim::Severity get_severity(const sim::PropertyResult& violated) {
+  return violated.severity.value_or(sim::Severity::permanent);
+}
 
 bool can_replay(const scenario::Scenario& scenario) {
   if (scenario.script) return false;
@@ -85,71 +89,89 @@ CounterexampleTest replay_counterexample(const CheckTarget& target, const sim::R
 Finding make_model_finding(const scenario::Scenario& scenario, const CheckTarget& target,
                            const CheckResult& checked, std::size_t index) {
   const sim::PropertyResult& property = checked.search.properties[index];
-  const sim::Severity severity = property.severity.value_or(sim::Severity::permanent);
+  constexpr const char* kCause = "counterexample of the model";
   Finding finding{};
-  finding.signature = {property.name, severity, "counterexample of the model", {}};
+  finding.signature = {
+      .check = property.name, .severity = get_severity(property), .detail = kCause};
   finding.scenario = scenario;
   if (const std::optional<ViolationSummary>& summary = checked.violations[index]) {
     finding.violation = summary->violation;
     finding.cause = {.text = summary->cause,
-                     .signature = finding.signature.detail,
-                     .entry = "the scenario expects a violation"};
+                     .signature = kCause,
+                     .entry = "the scenario expects a violation"};  // why it is known
   }
-  const char* driver = property.found_by == sim::SearchStage::exhaustive ? "exhaustive" : "bounded";
+  const char* search = property.found_by == sim::SearchStage::exhaustive ? "exhaustive" : "bounded";
   finding.trace =
-      make_trace(find_run_target(target, checked, index), driver, *checked.timelines[index]);
+      make_trace(find_run_target(target, checked, index), search, *checked.timelines[index]);
   finding.trace.property = property.name;
   return finding;
 }
 
-// Checks the scenario on the model with the binary's rules, and replays each counterexample until
-// the binary follows one. An inconclusive result outweighs a later pass.
+// Replays the counterexample of each property, and fails at the first that the binary follows.
+// Otherwise, the test passes only if no search and no replay was inconclusive.
+CounterexampleTest replay_counterexamples(const CampaignOptions& options,
+                                          const cluster::ServerBinaries& binaries,
+                                          CheckTarget& target, CheckResult checked) {
+  std::optional<CounterexampleTest> last_inconclusive, last_passed;
+  for (std::size_t i = 0; i < checked.search.properties.size(); ++i) {
+    const sim::PropertyResult& property = checked.search.properties[i];
+    if (property.modality == sim::Modality::sometimes) continue;  // A goal has no counterexample.
+    if (property.verdict == sim::Verdict::inconclusive)
+      last_inconclusive = {Status::inconclusive, "the model does not decide " + property.name};
+    if (property.verdict != sim::Verdict::violated || get_severity(property) < options.fail_on)
+      continue;
+    // The search varies the initial epochs and node IDs. The replay needs those of this run.
+    CounterexampleTest test = replay_counterexample(
+        find_run_target(target, checked, i), *property.run, binaries, options.budget.interrupt);
+    if (test.status == Status::failed) {
+      explain_violations(target, options.budget, checked);
+      test.finding = make_model_finding(*options.scenario, target, checked, i);
+      return test;
+    }
+    if (test.status == Status::inconclusive) last_inconclusive = test;
+    if (test.status == Status::passed) last_passed = test;
+  }
+  if (last_inconclusive) return *last_inconclusive;
+  if (last_passed) return *last_passed;
+  return {Status::passed,
+          fmt::format("with the binary's rules ({}), the model has no {} counterexample",
+                      target.dialect, sim::severity_name(options.fail_on))};
+}
+
+CheckResult search_quietly(CheckTarget& target, const CampaignOptions& options,
+                           AnalysisContext context) {
+  SearchOptions search;
+  search.threads = options.threads;
+  search.budget = options.budget;
+  search.allow_bounded = true;
+  context.on_violation = [](const sim::PropertyResult&) {};
+  return check_target(target, search, context);
+}
+
+// A scenario states its expectations by dialect, which is the set of rules of a server version. If
+// it expects a violation in any dialect, this measures the binary's rules, searches the model with
+// them, and replays the counterexamples.
 CounterexampleTest test_counterexamples(const CampaignOptions& options,
                                         const cluster::ServerBinaries& binaries,
                                         const AnalysisContext& context) {
   const scenario::Scenario& scenario = *options.scenario;
   const cluster::ServerBinary& binary = binaries.at("");  // the default binary
   constexpr auto kViolated = scenario::Expectation::violated;
-  if (!std::ranges::count(scenario.expects, kViolated, &scenario::ExpectSpec::expectation))
-    return {};
-  if (!can_replay(scenario)) {  // that matters only if this binary is expected to fail
-    for (const scenario::CheckSpec& check : scenario.checks) {
-      if (find_expectation(scenario, check, binary.dialect) != kViolated) continue;
-      return {Status::inconclusive, "nothing, because the model cannot run this scenario"};
-    }
-    return {};
+  if (std::ranges::count(scenario.expects, kViolated, &scenario::ExpectSpec::expectation) == 0)
+    return {Status::passed};
+  if (!can_replay(scenario)) {
+    const bool should_binary_fail = std::ranges::any_of(scenario.checks, [&](const auto& check) {
+      return find_expectation(scenario, check, binary.dialect) == kViolated;
+    });
+    if (!should_binary_fail) return {Status::passed};
+    return {Status::inconclusive, "nothing, because the model cannot run this scenario"};
   }
   const std::atomic<bool>* interrupt = options.budget.interrupt;
   context.on_progress("measuring the rules of " + binary.description());
   CheckTarget target = make_target(scenario, replay::measure_dialect(binary, interrupt).name);
   prune_bystanders(target);  // lets the search omit uninvolved nodes
-  SearchOptions search;
-  search.threads = options.threads;
-  search.budget = options.budget;
-  search.allow_bounded = true;
-  AnalysisContext quiet = context;
-  quiet.on_violation = [](const sim::PropertyResult&) {};
-  CheckResult checked = check_target(target, search, quiet);
-  CounterexampleTest test{
-      .text = fmt::format("with the binary's rules ({}), the model has no {} counterexample",
-                          target.dialect, sim::severity_name(options.fail_on))};
-  for (std::size_t i = 0; i < checked.search.properties.size(); ++i) {
-    const sim::PropertyResult& property = checked.search.properties[i];
-    if (property.modality == sim::Modality::sometimes) continue;  // a goal has no counterexample
-    if (property.verdict == sim::Verdict::inconclusive) {
-      test = {Status::inconclusive, "the model does not decide " + property.name};
-    }
-    const sim::Severity severity = property.severity.value_or(sim::Severity::permanent);
-    if (property.verdict != sim::Verdict::violated || severity < options.fail_on) continue;
-    const CheckTarget& origin = find_run_target(target, checked, i);  // with the run's epochs, IDs
-    CounterexampleTest replayed = replay_counterexample(origin, *property.run, binaries, interrupt);
-    if (replayed.status == Status::passed && test.status == Status::inconclusive) continue;
-    test = std::move(replayed);
-    if (test.status != Status::failed) continue;
-    explain_violations(target, options.budget, checked);
-    test.finding = make_model_finding(scenario, target, checked, i);
-    break;
-  }
+  CounterexampleTest test =
+      replay_counterexamples(options, binaries, target, search_quietly(target, options, context));
   if (interrupt != nullptr && *interrupt) throw os::Interrupted();
   return test;
 }
@@ -164,16 +186,8 @@ CounterexampleTest test_new_binary(const CampaignOptions& options, const Analysi
   return {Status::passed, "both binaries follow the model's counterexample"};
 }
 
-}  // namespace
-
-CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_replay_first,
-                                        const AnalysisContext& context) {
-  CounterexampleTest test;
-  if (is_replay_first) test = test_new_binary(options, context);
-  CampaignOptions remaining = options;
-  if (test.status == Status::failed) remaining.runs = 0;  // skip the random runs
-  CampaignResult result = fuzz_servers(remaining, context);
-  if (!is_replay_first && result.status == Status::passed) test = test_new_binary(options, context);
+// Adds the result of the replay to that of the random runs.
+CampaignResult add_replay_result(CampaignResult result, CounterexampleTest test) {
   // An inconclusive replay is not reported if the random runs have found a violation.
   if (test.status == Status::inconclusive && !result.findings.empty()) return result;
   result.counterexample = test.text;
@@ -185,6 +199,22 @@ CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_
     result.coverage_gap = "the violation that the scenario expects was not ruled out";
   }
   return result;
+}
+
+}  // namespace
+
+CampaignResult fuzz_with_counterexample(const CampaignOptions& options, bool is_replay_first,
+                                        const AnalysisContext& context) {
+  if (is_replay_first) {
+    const CounterexampleTest test = test_new_binary(options, context);
+    // A failure makes random runs needless. A campaign without runs still describes the setup.
+    CampaignOptions campaign = options;
+    if (test.status == Status::failed) campaign.runs = 0;
+    return add_replay_result(fuzz_servers(campaign, context), test);
+  }
+  CampaignResult result = fuzz_servers(options, context);
+  if (result.status != Status::passed) return result;
+  return add_replay_result(std::move(result), test_new_binary(options, context));
 }
 
 }  // namespace slotlab::fuzz::server

@@ -42,8 +42,8 @@ struct RunViolation : properties::Violation {
 struct Signature {
   std::string check;
   sim::Severity severity = sim::Severity::permanent;
-  std::string detail;                   // such as the cause, or a failed assertion
-  std::vector<std::string> operations;  // sorted
+  std::string detail;                        // such as the cause, or a failed assertion
+  std::vector<std::string> operations = {};  // sorted
 
   // Returns true if `other` is the same violation, with at least these kinds of operation.
   bool explains(const Signature& other) const {

@@ -15,6 +15,7 @@
 #include "sim/base/quantities.h"
 #include "sim/os/clock.h"
 #include "sim/parallel/batch.h"
+#include "tools/analysis/fuzz/server/coverage.h"
 #include "tools/analysis/fuzz/server/failure.h"
 #include "tools/analysis/fuzz/server/scope.h"
 

@@ -1,14 +1,10 @@
-// `members` is a snapshot of the nodes that belong to the cluster. Violation::detected_by() is the
-// property that has detected a violation: Q, for one that is reported as "P leads to Q".
+// The members are the nodes that belong to the checked cluster.
 #include "tools/analysis/fuzz/server/property_checks.h"
 
 #include <fmt/format.h>
 
-#include "models/operator/operator.h"
 #include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
-#include "tools/analysis/check/procedure_goals.h"
-#include "tools/analysis/fuzz/server/scope.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -16,12 +12,18 @@ namespace {
 using properties::Violation;
 using sim::Verdict;
 
+// A violation of the check "P leads to Q" counts as one of the property Q.
+bool is_violation_of(const Violation& violation, const char* property) {
+  return violation.row() == property;
+}
+
 // Records the checks that have reached a verdict. A pass requires that of each check in some run.
 void record_evaluated_checks(RunContext& context, const cluster::FinalJudgement& result) {
-  std::vector<std::string> completed = properties::list_default_checks(properties::kServerFuzz);
-  completed.emplace_back(properties::kWorkloadValues);
+  std::vector<std::string> evaluated = properties::list_default_checks(properties::kServerFuzz);
+  evaluated.emplace_back(properties::kWorkloadValues);
+  // sample_sometimes_properties() records the `sometimes` checks itself.
   for (const scenario::CheckSpec& check : context.monitor.checks()) {
-    if (check.modality != sim::Modality::sometimes) completed.push_back(check.name());
+    if (check.modality != sim::Modality::sometimes) evaluated.push_back(check.name());
   }
   const bool has_damage = std::ranges::any_of(result.violations, [](const Violation& each) {
     return each.severity > sim::Severity::transient;
@@ -29,9 +31,9 @@ void record_evaluated_checks(RunContext& context, const cluster::FinalJudgement&
   for (const auto& [check, reason, is_slot_unserved] : result.unchecked) {
     // If lasting damage explains why a key cannot be read, the check still counts as evaluated.
     const bool is_explained = has_damage && is_slot_unserved;
-    if (!is_explained) std::erase(completed, check);
+    if (!is_explained) std::erase(evaluated, check);
   }
-  for (const std::string& name : completed)
+  for (const std::string& name : evaluated)
     context.outcome.achieved.insert({Goal::check_evaluated, name});
 }
 
@@ -46,73 +48,83 @@ void record_unchecked(RunContext& context, const cluster::FinalJudgement& result
   }
   for (const auto& [check, reason, is_slot_unserved] : result.unchecked) {
     outcome.unchecked.insert(check + ": " + reason);
-    // Only a check "P leads to Q" is not in the registry. Without its verdict, a run is incomplete.
-    const bool is_leads_to = properties::find_property(check) == nullptr;
-    if (is_leads_to) outcome.is_complete = false;
   }
   for (const std::string& node : result.foreign_nodes) {
     outcome.unchecked.insert(node + ", which belongs to another cluster");
   }
 }
 
-// The violation with the greatest rank is reported. At equal severity, a leftover state such as an
-// open slot ranks below the others, unless a tool has left the slot open and reported success.
-std::pair<sim::Severity, bool> rank_violation(const Violation& violation) {
-  const std::string& found_by = violation.detected_by();
-  const bool is_leftover_state = found_by == properties::kNoOpenSlots ||
-                                 found_by == properties::kReplicasHaveMaster ||
-                                 found_by == properties::kSlotsMoved;
-  return {violation.severity,
-          !is_leftover_state || violation.kind == Violation::Kind::left_open_by_tool};
+bool has_undecided_leads_to(const RunContext& context, const cluster::FinalJudgement& result) {
+  return std::ranges::any_of(context.monitor.checks(), [&](const scenario::CheckSpec& check) {
+    return check.modality == sim::Modality::leads_to &&
+           std::ranges::count(result.unchecked, check.name(), &cluster::Unchecked::check) > 0;
+  });
 }
 
-// Reports the worst of `violations` and those in `result`.
+// The violation with the greatest rank is reported. At equal severity, unfinished work such as an
+// open slot ranks below the others, unless a tool has left the slot open and reported success.
+std::pair<sim::Severity, bool> rank_violation(const Violation& violation) {
+  const bool is_unfinished_work = is_violation_of(violation, properties::kNoOpenSlots) ||
+                                  is_violation_of(violation, properties::kReplicasHaveMaster) ||
+                                  is_violation_of(violation, properties::kSlotsMoved);
+  return {violation.severity,
+          !is_unfinished_work || violation.kind == Violation::Kind::left_open_by_tool};
+}
+
+// These keys show whether the binary from before a patch does the same damage. A violation names
+// only one lost key, so all absent keys are added. That includes keys that were deleted on purpose,
+// which is harmless, because they are absent with both binaries.
+std::vector<std::string> list_damaged_keys(RunContext& context,
+                                           const std::vector<Violation>& violations,
+                                           const properties::ClusterSnapshot& members) {
+  std::set<std::string> keys;
+  for (const Violation& each : violations) {
+    if (each.severity == sim::Severity::permanent && !each.key.empty()) keys.insert(each.key);
+  }
+  for (const auto& [key, valid_values] : context.monitor.values().registers) {
+    const bool may_exist = cluster::has_copy(key, members).value_or(true);
+    if (!may_exist) keys.insert(key);
+  }
+  return {keys.begin(), keys.end()};
+}
+
+// Reports the worst of `violations` and those in `result`, and names the equally severe checks.
 void report_worst(RunContext& context, const cluster::FinalJudgement& result,
                   std::vector<Violation> violations) {
   violations.insert(violations.end(), result.violations.begin(), result.violations.end());
   if (violations.empty()) return;
   RunViolation worst{*std::ranges::max_element(violations, {}, rank_violation)};
-  std::set<std::string> damaged_keys;  // with `other_checks`, for the comparison with an old binary
   for (const Violation& other : violations) {
-    if (other.severity == sim::Severity::permanent && !other.key.empty())
-      damaged_keys.insert(other.key);
     if (other.severity != worst.severity || other.property == worst.property) continue;
     if (std::ranges::count(worst.other_checks, other.property) == 0)
       worst.other_checks.push_back(other.property);
   }
-  // A check names only one lost key, so add all absent ones. Both binaries lack a deleted key.
-  for (const auto& entry : context.monitor.values().registers) {
-    const bool may_exist = cluster::has_copy(entry.first, result.members).value_or(true);
-    if (!may_exist) damaged_keys.insert(entry.first);
-  }
-  worst.damaged_keys.assign(damaged_keys.begin(), damaged_keys.end());
+  worst.damaged_keys = list_damaged_keys(context, violations, result.members);
   context.add_violation(std::move(worst));
 }
 
-// Whether the timeline, which has the changes of all nodes, shows the effect of an operator's step.
-bool has_achieved(const RunContext& context, const oper::Step& step, const Goal& goal) {
-  const Timeline& timeline = context.timeline;
-  if (goal.kind == Goal::nodes_joined) {
-    const protocol::Args args = context.binding.resolve(step.send->args);
-    return is_call_of(args, "CLUSTER MEET", /*min_operands=*/2) &&
-           timeline.has_met(step.to.value, args);
+// Makes the monitor's final checks, and those of the keys that scripts and operators have written.
+cluster::FinalJudgement judge_end_state(RunContext& context) {
+  // Clients avoid `foreign_nodes`, which have been outside the cluster at some time. One that is a
+  // member now may have the only copy of a key, so the final reads must be able to use it.
+  if (!context.loop.foreign_nodes.empty()) {
+    for (const properties::NodeSnapshot& node : context.monitor.take_members().nodes)
+      context.loop.foreign_nodes.erase(node.name);
   }
-  const Timeline::Node* const destination = timeline.find_node(find_conditional_destination(step));
-  if (destination == nullptr) return false;
-  const protocol::Slot slot = step.send->slots.front().first;
-  const auto is_move = [&](const Change& change) {
-    return change.takes_slot(slot) &&
-           (change.node == destination->name || change.shard == destination->shard);
-  };
-  // A step that returns the slot to its first owner needs no change.
-  const bool is_rollback = cause::is_claimed(destination->first_view, slot);
-  return is_rollback || std::ranges::any_of(timeline.changes(), is_move);
+  cluster::FinalJudgement result = context.monitor.finish();
+  std::erase_if(result.violations, [&](const Violation& each) {  // An expired key is not lost.
+    return is_violation_of(each, properties::kNoLostWrites) &&
+           context.direct_writes.may_have_expired(each.key);
+  });
+  if (context.monitor.is_checked(properties::kNoLostWrites))
+    result.merge(context.direct_writes.finish());
+  return result;
 }
 
 }  // namespace
 
 void sample_sometimes_properties(RunContext& context) {
-  properties::ClusterSnapshot members;
+  properties::ClusterSnapshot members;  // A snapshot is costly, so it is taken only if needed.
   for (const scenario::CheckSpec& check : context.monitor.checks()) {
     if (check.modality != sim::Modality::sometimes) continue;
     const Goal goal{Goal::state_reached, check.name()};
@@ -162,51 +174,23 @@ void check_end_state(RunContext& context, const cluster::Participants& participa
     context.outcome.unchecked.insert("the final state: the cluster did not become quiescent");
     return;
   }
-  context.outcome.is_complete = true;
   sample_sometimes_properties(context);
-  // Let the final reads use every member: a node with a new ID may be the only one with the keys.
-  if (!context.loop.foreign_nodes.empty()) {
-    for (const properties::NodeSnapshot& node : context.monitor.take_members().nodes)
-      context.loop.foreign_nodes.erase(node.name);
+  cluster::FinalJudgement result = judge_end_state(context);
+  context.outcome.is_complete = !has_undecided_leads_to(context, result);
+  report_worst(context, result, sampled);
+  // Defects are wrong CLUSTER SLOTS replies and failure flags. They are always reported.
+  for (const Violation& defect : result.defects) context.add_violation({defect});
+
+  if (context.outcome.violations.empty()) {  // The run would pass, but has it checked all keys?
+    for (const std::string& node : context.list_members_with_untracked_keys()) {
+      result.unchecked.emplace(properties::kNoLostWrites,
+                               "the keys that " + node + " stored before it joined the cluster");
+    }
   }
-  cluster::FinalJudgement result = context.monitor.finish();
-  std::erase_if(result.violations, [&](const Violation& each) {
-    return each.detected_by() == properties::kNoLostWrites &&
-           context.direct_writes.may_have_expired(each.key);
-  });
-  if (context.monitor.is_checked(properties::kNoLostWrites))
-    result.merge(context.direct_writes.finish());
-  record_evaluated_checks(context, result);
-  record_unchecked(context, result);
   if (participants.list_slots(result.members).empty())
     context.outcome.unchecked.insert("the owners of slots: none was assigned");
-  report_worst(context, result, sampled);
-  // Wrong CLUSTER SLOTS replies and failure flags are reported too, so that the worst hides none.
-  for (const Violation& defect : result.defects) context.add_violation({defect});
-  if (!context.outcome.violations.empty()) return;  // what follows only prevents a pass
-  for (const std::string& node : context.list_members_with_untracked_keys()) {
-    context.outcome.unchecked.insert(
-        fmt::format("no-lost-writes: the keys that {} stored before it joined the cluster", node));
-    context.outcome.achieved.erase({Goal::check_evaluated, properties::kNoLostWrites});
-  }
-}
-
-void record_operator_results(RunContext& context, const ActorGroup& actors) {
-  for (const sim::ActorId id : context.compiled.roles->operators) {
-    const auto& actor = dynamic_cast<const oper::Operator&>(actors.actor(id));
-    const std::string& name = context.compiled.system->name(id);
-    for (const oper::Step& step : actor.plan()) {
-      const std::optional<Goal> goal = find_effect_goal(step);
-      if (goal && has_achieved(context, step, *goal)) context.outcome.achieved.insert(*goal);
-    }
-    if (actor.is_done()) context.outcome.achieved.insert({Goal::operator_finished, name});
-    if (actor.is_done() || actor.is_aborted()) continue;
-    std::string text = name + (actor.is_running() ? " keeps waiting" : " stopped");
-    if (actor.phase() < actor.plan().size())
-      text += " at step " + actor.plan()[actor.phase()].label.value;
-    if (actor.is_refused()) text += ": " + context.summarize(actor.format_error());
-    context.outcome.errors.insert(text);
-  }
+  record_evaluated_checks(context, result);
+  record_unchecked(context, result);
 }
 
 }  // namespace slotlab::fuzz::server

@@ -1,7 +1,7 @@
 // Evaluates the properties of a run with its monitor, and records the results in its outcome.
 #pragma once
 
-#include "tools/analysis/fuzz/server/actor_group.h"
+#include "tools/analysis/fuzz/server/run_context.h"
 
 namespace slotlab::fuzz::server {
 
@@ -13,8 +13,5 @@ void sample_sometimes_properties(RunContext& context);  // records those that ho
 // REQUIRES: no further fault or recovery is scheduled, and RunContext::loop is not running.
 void check_end_state(RunContext& context, const cluster::Participants& participants,
                      const std::vector<properties::Violation>& sampled);
-
-// At the end of a run, records the goals that the operators have achieved, and their errors.
-void record_operator_results(RunContext& context, const ActorGroup& actors);
 
 }  // namespace slotlab::fuzz::server

@@ -3,6 +3,7 @@
 #include "tools/analysis/fuzz/server/run.h"
 
 #include "models/scenario/server_options.h"
+#include "tools/analysis/fuzz/server/coverage.h"
 #include "tools/analysis/fuzz/server/participants.h"
 #include "tools/analysis/fuzz/server/property_checks.h"
 #include "tools/analysis/fuzz/server/random_faults.h"

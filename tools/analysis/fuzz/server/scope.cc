@@ -1,43 +1,35 @@
 #include "tools/analysis/fuzz/server/scope.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
 
 #include "models/properties/names.h"
-#include "models/scenario/default_checks.h"
-#include "models/scenario/fault_syntax.h"
-#include "models/scenario/involvement.h"
-#include "models/scenario/requests.h"
 #include "models/scenario/server_options.h"
-#include "sim/base/quantities.h"
-#include "tools/analysis/check/procedure_goals.h"
-#include "tools/analysis/fuzz/server/random_faults.h"
 
 namespace slotlab::fuzz::server {
 namespace {
 
-constexpr std::uint64_t kMaxFailedMigrations = 20;
-
+// Adds the assumptions of a scenario from a file. Each has an identifier and a text.
 void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::Assumption>& list) {
   list.push_back(
       {"model-settings-ignored", "the model's rules and bounds do not apply to random runs"});
   const bool has_keys = std::ranges::any_of(
       options.scenario->nodes, [](const scenario::NodeSpec& node) { return !node.keys.empty(); });
   const std::vector<std::string> checks = list_checks(*options.scenario, /*is_generated=*/false);
-  const auto has = [&](const char* check) { return std::ranges::count(checks, check) > 0; };
-  if (has(properties::kNoKeyLoss) && has_keys)
+  const auto is_checked = [&](const char* check) { return std::ranges::count(checks, check) > 0; };
+  if (is_checked(properties::kNoKeyLoss) && has_keys)
     list.push_back({"untracked-keys", "no-key-loss covers only the initial keys"});
-  if (has(properties::kNoKeyLoss) && !has_keys)
+  if (is_checked(properties::kNoKeyLoss) && !has_keys)
     list.push_back({"no-keys", "no-key-loss covers only the initial keys, and there are none"});
   if (options.scenario->script) {
     const char* const scope = "no-lost-writes covers the keys that the script names in database 0";
-    list.push_back({"untracked-writes",
-                    has(properties::kNoLostWrites) ? scope : "no-lost-writes is not checked"});
+    list.push_back({"untracked-writes", is_checked(properties::kNoLostWrites)
+                                            ? scope
+                                            : "no-lost-writes is not checked"});
   }
-  if (options.scenario->clients.sessions.empty() && has(properties::kLinearizable)) {
+  if (options.scenario->clients.sessions.empty() && is_checked(properties::kLinearizable)) {
     list.push_back({"no-clients", "no clients exist"});
   }
   const auto used =  // a node with a dialect runs the binary of that name
@@ -49,82 +41,6 @@ void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::
   for (const std::string& check : options.scenario->skipped_checks) {
     list.push_back({"skipped-" + check, check + " skipped by the scenario"});
   }
-}
-
-std::string describe_unhonoured(const scenario::Scenario& scenario) {
-  using enum scenario::Feature;
-  const scenario::Feature honoured[] = {server_options, binaries, clients, power_loss};
-  std::vector<sim::FaultKind> faults = cluster::ProcessCluster::list_fault_kinds();
-  faults.push_back(sim::FaultKind::abort);  // RandomFaults applies it to an operator
-  const std::vector<std::string> ignored = scenario::list_unhonoured(scenario, honoured, faults);
-  if (ignored.empty()) return "";
-  return fmt::format("runs on binaries ignore the scenario's {}", fmt::join(ignored, ", "));
-}
-
-std::string describe_goal(const Goal& goal) {
-  static const std::map<Goal::Kind, const char*> kPhrases = {
-      {Goal::script_completed, "completed the script"},
-      {Goal::any_step_completed, "completed any step of the script"},
-      {Goal::step_completed, "completed {}"},
-      {Goal::step_well_formed, "sent a valid command in {}"},
-      {Goal::migration_completed, "completed a step of kind {}"},
-      {Goal::operator_finished, "finished the steps of {}"},
-      {Goal::slot_moved, "moved the slot in step {}"},
-      {Goal::nodes_joined, "joined the nodes in step {}"},
-      {Goal::fault_injected, "injected the {}"},
-      {Goal::check_evaluated, "evaluated {}"},
-      {Goal::state_reached, "reached the goal '{}'"}};
-  return fmt::format(fmt::runtime(kPhrases.at(goal.kind)), goal.subject);
-}
-
-// Returns the goals that apply to both generated and hand-written scenarios.
-std::vector<Goal> list_common_goals(const scenario::Scenario& scenario) {
-  std::vector<Goal> goals;
-  if (scenario.script) goals.push_back({Goal::script_completed});
-  // As in `check`, a scenario of the model that names its own properties is judged only by these.
-  const bool requires_effects = scenario.script || scenario::has_default_checks(scenario);
-  for (const scenario::OperatorSpec& spec : scenario.operators) {
-    goals.push_back({Goal::operator_finished, spec.name.value});
-    for (const oper::Step& step : spec.steps) {
-      if (const auto goal = find_effect_goal(step); goal && requires_effects)
-        goals.push_back(*goal);
-    }
-  }
-  for (const scenario::FaultSpec& rule : list_fault_rules(scenario))
-    goals.push_back({Goal::fault_injected, scenario::format_fault_name(rule)});
-  for (const auto& check : scenario.checks) goals.push_back({Goal::check_evaluated, check.name()});
-  for (const std::string& check : properties::list_default_checks(properties::kServerFuzz))
-    goals.push_back({Goal::check_evaluated, check});
-  return goals;
-}
-
-// Only the first missed goal is reported, so the steps that must succeed come first.
-void add_script_goals(const std::vector<scenario::ScriptStep>& steps, std::vector<Goal>& goals) {
-  bool only_sleeps = true;
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (!steps[i].ignores_errors) goals.push_back({Goal::step_completed, name_step(i)});
-    if (!std::holds_alternative<scenario::SleepAction>(steps[i].action)) only_sleeps = false;
-  }
-  if (!only_sleeps) goals.push_back({Goal::any_step_completed});
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (steps[i].ignores_errors) goals.push_back({Goal::step_well_formed, name_step(i)});
-  }
-  goals.push_back({Goal::check_evaluated, properties::kWorkloadValues});
-}
-
-// Some run must reach each `sometimes` property, and none may if the scenario calls it unreachable.
-std::string find_reachability_gap(const scenario::Scenario& scenario, const std::string& dialect,
-                                  const std::set<Goal>& achieved) {
-  for (const scenario::CheckSpec& check : scenario.checks) {
-    if (check.modality != sim::Modality::sometimes) continue;
-    const Goal goal{Goal::state_reached, check.name()};
-    const bool is_wanted =
-        find_expectation(scenario, check, dialect) != scenario::Expectation::unreachable;
-    if (achieved.contains(goal) == is_wanted) continue;
-    if (is_wanted) return "no run " + describe_goal(goal);
-    return "a run " + describe_goal(goal) + ", which should be unreachable";
-  }
-  return "";
 }
 
 }  // namespace
@@ -150,42 +66,16 @@ std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is
   return {checks.begin(), checks.end()};
 }
 
-std::optional<Goal> find_effect_goal(const oper::Step& step) {
-  if (!find_conditional_destination(step).empty()) return Goal{Goal::slot_moved, step.label.value};
-  if (!step.send || scenario::find_command_action(*step.send) != "MEET") return std::nullopt;
-  return Goal{Goal::nodes_joined, step.label.value};
-}
-
-std::string find_coverage_gap(const CampaignOptions& options, const CampaignResult& result) {
-  const scenario::Scenario scenario = options.make_scenario(options.seed);
-  std::vector<Goal> goals = list_common_goals(scenario);
-  if (options.is_from_file()) {
-    if (std::string ignored = describe_unhonoured(scenario); !ignored.empty()) return ignored;
-    add_script_goals(scenario::script_steps(scenario), goals);
-  } else {  // a generated step may fail, but not every migration of a kind
-    for (const char* kind : {kAtomicMigration, kManualMigration}) {
-      if (result.operations.contains(kind) && result.operations.at(kind) >= kMaxFailedMigrations)
-        goals.push_back({Goal::migration_completed, kind});
-    }
-  }
-  for (const Goal& goal : goals) {
-    if (!result.achieved.contains(goal)) return "no run " + describe_goal(goal);
-  }
-  if (!options.is_from_file()) return "";
-  if (const std::uint64_t runs = result.runs_without_verdict; runs > 0)
-    return format_count(runs, "run") + " did not reach the final state or a verdict";
-  return find_reachability_gap(scenario, options.binaries.at("").dialect, result.achieved);
-}
-
 std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& options) {
-  const std::string runs = options.fail_on == sim::Severity::transient
-                               ? "every run"
-                               : fmt::format("1 of {} runs", kSeedsPerGroup);
+  const std::string sampled_runs = options.fail_on == sim::Severity::transient
+                                       ? "every run"
+                                       : fmt::format("1 of {} runs", kSeedsPerGroup);
   std::vector<scenario::Assumption> list = {
       {"sampled-runs", "sampled runs (not exhaustive)"},
       {"simulated-host", "simulated network and disk, no thread races, computing takes no time"},
       {"sampled-states",
-       "properties evaluated in the final state, invariants also after each step of " + runs}};
+       "properties evaluated in the final state, invariants also after each step of " +
+           sampled_runs}};
   if (options.fail_on != sim::Severity::transient) {
     list.push_back(
         {"outages-ignored", "an outage that ends is reported only with --fail-on transient"});

@@ -1,0 +1,172 @@
+#include "tools/analysis/fuzz/server/coverage.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "models/operator/operator.h"
+#include "models/scenario/default_checks.h"
+#include "models/scenario/fault_syntax.h"
+#include "models/scenario/involvement.h"
+#include "models/scenario/requests.h"
+#include "sim/base/quantities.h"
+#include "tools/analysis/check/procedure_goals.h"
+#include "tools/analysis/fuzz/server/random_faults.h"
+
+namespace slotlab::fuzz::server {
+namespace {
+
+// Two kinds of step of an operator can do nothing without an error: a CLUSTER MEET whose handshake
+// fails, and a step such as SETSLOT NODE that moves a slot only `if` a condition holds. The slot's
+// new owner is the step's "conditional destination". Such a step has a goal of its own.
+std::optional<Goal> find_effect_goal(const oper::Step& step) {
+  if (!find_conditional_destination(step).empty()) return Goal{Goal::slot_moved, step.label.value};
+  if (!step.send || scenario::find_command_action(*step.send) != "MEET") return std::nullopt;
+  return Goal{Goal::nodes_joined, step.label.value};
+}
+
+bool has_joined_nodes(const RunContext& context, const oper::Step& step) {
+  const protocol::Args args = context.binding.resolve(step.send->args);
+  return is_call_of(args, "CLUSTER MEET", /*min_operands=*/2) &&
+         context.timeline.has_met(step.to.value, args);
+}
+
+// Whether the step's destination, or a node of its shard, has taken the slot during the run.
+bool has_moved_slot(const Timeline& timeline, const oper::Step& step) {
+  const Timeline::Node* const destination = timeline.find_node(find_conditional_destination(step));
+  if (destination == nullptr) return false;
+  const protocol::Slot slot = step.send->slots.front().first;
+  // A step that returns the slot to its first owner needs no change.
+  if (cause::is_claimed(destination->first_view, slot)) return true;
+  return std::ranges::any_of(timeline.changes(), [&](const Change& change) {
+    return change.takes_slot(slot) &&
+           (change.node == destination->name || change.shard == destination->shard);
+  });
+}
+
+std::string describe_ignored_features(const scenario::Scenario& scenario) {
+  using enum scenario::Feature;
+  const scenario::Feature honoured[] = {server_options, binaries, clients, power_loss};
+  std::vector<sim::FaultKind> faults = cluster::ProcessCluster::list_fault_kinds();
+  faults.push_back(sim::FaultKind::abort);  // RandomFaults applies it to an operator
+  const std::vector<std::string> ignored = scenario::list_unhonoured(scenario, honoured, faults);
+  if (ignored.empty()) return "";
+  return fmt::format("runs on binaries ignore the scenario's {}", fmt::join(ignored, ", "));
+}
+
+std::string describe_goal(const Goal& goal) {
+  static const std::map<Goal::Kind, const char*> kPhrases = {
+      {Goal::script_completed, "completed the script"},
+      {Goal::any_step_completed, "completed any step of the script"},
+      {Goal::step_completed, "completed {}"},
+      {Goal::step_well_formed, "sent a valid command in {}"},
+      {Goal::migration_completed, "completed a step of kind {}"},
+      {Goal::operator_finished, "finished the steps of {}"},
+      {Goal::slot_moved, "moved the slot in step {}"},
+      {Goal::nodes_joined, "joined the nodes in step {}"},
+      {Goal::fault_injected, "injected the {}"},
+      {Goal::check_evaluated, "evaluated {}"},
+      {Goal::state_reached, "reached the goal '{}'"}};
+  return fmt::format(fmt::runtime(kPhrases.at(goal.kind)), goal.subject);
+}
+
+// Returns the goals that apply to both generated and hand-written scenarios.
+std::vector<Goal> list_common_goals(const scenario::Scenario& scenario) {
+  std::vector<Goal> goals;
+  if (scenario.script) goals.push_back({Goal::script_completed});
+  // If a scenario has no script and names its own properties, they alone define its success, as in
+  // `slotlab check`. Its steps then need not take effect.
+  const bool defines_own_success = !scenario.script && !scenario::has_default_checks(scenario);
+  for (const scenario::OperatorSpec& spec : scenario.operators) {
+    goals.push_back({Goal::operator_finished, spec.name.value});
+    for (const oper::Step& step : spec.steps) {
+      if (const auto goal = find_effect_goal(step); goal && !defines_own_success)
+        goals.push_back(*goal);
+    }
+  }
+  for (const scenario::FaultSpec& rule : list_fault_rules(scenario))
+    goals.push_back({Goal::fault_injected, scenario::format_fault_name(rule)});
+  // A run that reaches its end counts a check as evaluated, even if there was nothing to check.
+  for (const auto& check : scenario.checks) goals.push_back({Goal::check_evaluated, check.name()});
+  for (const std::string& check : properties::list_default_checks(properties::kServerFuzz))
+    goals.push_back({Goal::check_evaluated, check});
+  return goals;
+}
+
+// A step must succeed in some run. If its errors are ignored, it must at least be a valid command.
+// Only the first missed goal is reported, so these weaker goals follow the others.
+void add_script_goals(const std::vector<scenario::ScriptStep>& steps, std::vector<Goal>& goals) {
+  bool only_sleeps = true;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (!steps[i].ignores_errors) goals.push_back({Goal::step_completed, name_step(i)});
+    if (!std::holds_alternative<scenario::SleepAction>(steps[i].action)) only_sleeps = false;
+  }
+  if (!only_sleeps) goals.push_back({Goal::any_step_completed});
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (steps[i].ignores_errors) goals.push_back({Goal::step_well_formed, name_step(i)});
+  }
+  goals.push_back({Goal::check_evaluated, properties::kWorkloadValues});
+}
+
+// Some run must reach each `sometimes` property, and none may if the scenario calls it unreachable.
+std::string find_reachability_gap(const scenario::Scenario& scenario, const std::string& dialect,
+                                  const std::set<Goal>& achieved) {
+  for (const scenario::CheckSpec& check : scenario.checks) {
+    if (check.modality != sim::Modality::sometimes) continue;
+    const Goal goal{Goal::state_reached, check.name()};
+    const bool is_wanted =
+        find_expectation(scenario, check, dialect) != scenario::Expectation::unreachable;
+    if (achieved.contains(goal) == is_wanted) continue;
+    if (is_wanted) return "no run " + describe_goal(goal);
+    return "a run " + describe_goal(goal) + ", which should be unreachable";
+  }
+  return "";
+}
+
+}  // namespace
+
+void record_operator_results(RunContext& context, const ActorGroup& actors) {
+  for (const sim::ActorId id : context.compiled.roles->operators) {
+    const auto& actor = dynamic_cast<const oper::Operator&>(actors.actor(id));
+    const std::string& name = context.compiled.system->name(id);
+    for (const oper::Step& step : actor.plan()) {
+      const std::optional<Goal> goal = find_effect_goal(step);
+      if (!goal) continue;
+      const bool is_achieved = goal->kind == Goal::nodes_joined
+                                   ? has_joined_nodes(context, step)
+                                   : has_moved_slot(context.timeline, step);
+      if (is_achieved) context.outcome.achieved.insert(*goal);
+    }
+    if (actor.is_done()) context.outcome.achieved.insert({Goal::operator_finished, name});
+    if (actor.is_done() || actor.is_aborted()) continue;
+    std::string text = name + (actor.is_running() ? " keeps waiting" : " stopped");
+    if (actor.phase() < actor.plan().size())  // The phase is the index of its current step.
+      text += " at step " + actor.plan()[actor.phase()].label.value;
+    if (actor.is_refused()) text += ": " + context.summarize(actor.format_error());
+    context.outcome.errors.insert(text);
+  }
+}
+
+std::string find_coverage_gap(const CampaignOptions& options, const CampaignResult& result) {
+  const scenario::Scenario scenario = options.make_scenario(options.seed);
+  std::vector<Goal> goals = list_common_goals(scenario);
+  if (options.is_from_file()) {
+    if (std::string ignored = describe_ignored_features(scenario); !ignored.empty()) return ignored;
+    add_script_goals(scenario::script_steps(scenario), goals);
+  } else {  // A generated step may fail, but one of many migrations of a kind must succeed.
+    constexpr std::uint64_t kManyAttempts = 20;
+    for (const char* kind : {kAtomicMigration, kManualMigration}) {
+      if (result.operations.contains(kind) && result.operations.at(kind) >= kManyAttempts)
+        goals.push_back({Goal::migration_completed, kind});
+    }
+  }
+  for (const Goal& goal : goals) {
+    if (!result.achieved.contains(goal)) return "no run " + describe_goal(goal);
+  }
+  if (!options.is_from_file()) return "";
+  if (const std::uint64_t runs = result.runs_without_verdict; runs > 0)
+    return format_count(runs, "run") + " did not reach the final state or a verdict";
+  const std::string& dialect = options.binaries.at("").dialect;  // "" names the default binary.
+  return find_reachability_gap(scenario, dialect, result.achieved);
+}
+
+}  // namespace slotlab::fuzz::server

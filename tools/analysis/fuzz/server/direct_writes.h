@@ -1,5 +1,4 @@
-// Follows the writes of scripts and operators, so that no-lost-writes covers them. Private to this
-// directory.
+// Follows the writes of scripts and operators, so that no-lost-writes covers them.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/cluster/monitor/values.h"
+#include "tools/analysis/fuzz/server/expected_ttls.h"
 
 namespace slotlab::fuzz::server {
 
@@ -22,12 +21,6 @@ namespace slotlab::fuzz::server {
 // leaving it with a TTL is a loss. Keys that the scenario's clients use are left to those clients.
 class DirectWrites {
  public:
-  struct KeyState {
-    std::string modified_by = {};  // the command that made its value unknown, such as "HSET", or ""
-    std::optional<sim::Instant> expiry = {};
-    bool is_ttl_unknown = false;  // no node served the key after its last write
-    bool has_field_ttls = false;  // such a hash may vanish at any time
-  };
   using Digests = std::map<std::string, std::string>;  // of values, by key; "" if absent
   // The keys that a command may write, at the time when it is sent. Their values are checked then,
   // because the write would hide an earlier loss.
@@ -42,43 +35,49 @@ class DirectWrites {
 
   // Call before a command is sent. Later, pass the result to record_reply() or forget_request().
   KeysBefore record_request(const std::string& node, const protocol::Args& args);
-  // Returns the keys for which this command is now the write that must survive.
+  // Returns the keys whose later loss would be a loss of this write, for the history of the run.
   std::vector<std::string> record_reply(const cluster::Exchange& exchange, std::uint32_t connection,
                                         const KeysBefore& before);
-  void forget_request(const KeysBefore& before);
+  void forget_request(const KeysBefore& before);  // if its writes are not to be tracked
   // Returns the results of all TTL checks, and of the value checks before writes. The monitor
   // checks the final values.
   cluster::Judgement finish();
 
-  const std::map<std::string, KeyState>& keys() const { return keys_; }
-  bool may_have_expired(const std::string& key) const;
+  // Returns the keys whose value is unknown, each with the command that wrote it, such as "HSET".
+  const std::map<std::string, std::string>& unknown_values() const { return unknown_values_; }
+  bool may_have_expired(const std::string& key) const { return ttls_.may_have_expired(key); }
 
  private:
   struct Session {
-    bool has_selected = false;           // it has sent SELECT, so it may not be in database 0
-    std::vector<protocol::Args> queued;  // the commands of an open MULTI
+    bool may_use_other_database = false;  // It has sent SELECT.
+    std::vector<protocol::Args> queued;   // the commands of an open MULTI
   };
   enum class Effect : std::uint8_t { none, set, modified, deleted };  // of a command on a key
+  using ValuesByKey = std::map<std::string, std::string>;
 
+  bool has_register(const std::string& key) const { return values_.registers.contains(key); }
   Digests read_digests(const std::string& node, const protocol::Args& args) const;
   cluster::Judgement check_value(const std::string& node, const std::string& key);
-  void check_ttl(const std::string& key);
-  Effect find_effect(const protocol::Args& args, const std::string& key, const Digests& before,
-                     const Digests& after) const;
+  ValuesByKey list_set_values(const cluster::Exchange& exchange, const Session& session) const;
+  Effect infer_effect(const protocol::Args& args, const std::string& key, const Digests& before,
+                      const Digests& after) const;
   std::vector<std::string> record_answered(const cluster::Exchange& exchange,
                                            const Session& session, const KeysBefore& before);
   void record_unanswered(const cluster::Exchange& exchange, const Session& session,
                          const KeysBefore& before);
+  void expect_value(const std::string& key, const std::optional<std::string>& value);
   void mark_value_unknown(const std::string& key, const std::string& command);
-  void update_expiry(const cluster::Exchange& exchange, const Session& session,
-                     const std::string& key, bool is_on_node);
+  void update_ttl(const cluster::Exchange& exchange, const Session& session, const std::string& key,
+                  const std::string& digest);
 
   cluster::Cluster& cluster_;
-  cluster::Values& values_;       // has, for each checked key, the values that it may have
+  cluster::Values& values_;       // A key's register in it has the values that the key may have.
   cluster::History& history_;     // tells whether a fault excuses a loss
   cluster::Judgement judgement_;  // the violations, and the checks without a result
+  ExpectedTtls ttls_;
   std::set<std::string> client_keys_, initial_keys_;
-  std::map<std::string, KeyState> keys_;       // the initial, written and queued keys
+  std::set<std::string> tracked_keys_;  // the initial keys, and those written or queued in MULTI
+  std::map<std::string, std::string> unknown_values_;
   std::map<std::string, int> pending_writes_;  // by key, the commands that await their reply
   std::map<std::pair<std::string, std::uint32_t>, Session> sessions_;  // by node and connection
 };

@@ -40,10 +40,9 @@ void record_evaluated_checks(RunContext& context, const cluster::FinalJudgement&
 void record_unchecked(RunContext& context, const cluster::FinalJudgement& result) {
   RunOutcome& outcome = context.outcome;
   if (context.monitor.is_checked(properties::kNoLostWrites)) {
-    for (const auto& [key, state] : context.direct_writes.keys()) {
-      if (state.modified_by.empty()) continue;
+    for (const auto& [key, command] : context.direct_writes.unknown_values()) {
       outcome.unchecked.insert(fmt::format("no-lost-writes: the value of {} after {}",
-                                           printable(key), printable(state.modified_by)));
+                                           printable(key), printable(command)));
     }
   }
   for (const auto& [check, reason, is_slot_unserved] : result.unchecked) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
+#include "tools/analysis/fuzz/server/key_reads.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -19,17 +20,6 @@ std::string format_line_address(const protocol::NodeLine& line) {
 }
 
 }  // namespace
-
-std::vector<std::string> list_other_databases(cluster::Cluster& cluster, const std::string& node) {
-  const std::optional<protocol::Reply> reply = cluster.query(node, {"INFO", "keyspace"});
-  if (!reply) return {};
-  std::vector<std::string> databases;
-  for (const std::string_view line : split(reply->text, '\n')) {  // "db1:keys=2,..."
-    if (!line.starts_with("db") || line.starts_with("db0:")) continue;
-    databases.emplace_back(line.substr(2, line.find(':') - 2));
-  }
-  return databases;
-}
 
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
                    const std::vector<std::string>& keys)

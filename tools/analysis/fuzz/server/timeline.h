@@ -20,9 +20,6 @@ namespace slotlab::fuzz::server {
 using cause::Change;
 using cluster::is_call_of;
 
-// Returns the numbers of the databases other than 0 in which the node has keys.
-std::vector<std::string> list_other_databases(cluster::Cluster& cluster, const std::string& node);
-
 class Timeline : public cause::History {
  public:
   // `keys` lists the keys to track, and may grow. `keys` and `cluster` must outlive the timeline.

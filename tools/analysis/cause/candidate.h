@@ -73,9 +73,7 @@ struct Candidate : Change {
 
   // The run and its violation.
   bool is_model_run() const { return history->is_complete(); }  // not a run of binaries
-  bool violates(const char* property) const {
-    return violation->detected_by() == property;
-  }
+  bool violates(const char* property) const { return violation->detected_by() == property; }
   bool violation_names_key() const { return !damage.key.empty(); }
 
   // Whether this change deletes the key, or leaves it to be served by a node that lacks it. If the

@@ -67,7 +67,7 @@ void check_workload(cluster::Workload& workload, cluster::Monitor& monitor,
   for (Violation& anomaly : values.anomalies) {
     if (anomaly.kind == Violation::Kind::lost_element) {
       const std::string& element = anomaly.values[0];
-      anomaly.rate(monitor.history().rate_loss(anomaly.key, element, /*is_final=*/true));
+      anomaly.set_rating(monitor.history().rate_loss(anomaly.key, element, /*is_final=*/true));
     }
     result.violations.push_back(anomaly);
   }
@@ -188,7 +188,7 @@ void RunParticipants::rate_wrong_reads() {
       // The clients can describe only the first wrong reply of the run. If several keys have wrong
       // reads, they therefore share that description, but each gets its own severity.
       wrong_reads[key] = find_actor_violation(properties::kLinearizable).value_or(Violation{});
-      wrong_reads[key].rate(
+      wrong_reads[key].set_rating(
           monitor_.history().rate_wrong_read(key, valid_values_[key], /*is_final=*/false));
     }
   }

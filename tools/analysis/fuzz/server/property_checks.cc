@@ -14,7 +14,7 @@ using sim::Verdict;
 
 // A violation of the check "P leads to Q" counts as one of the property Q.
 bool is_violation_of(const Violation& violation, const char* property) {
-  return violation.row() == property;
+  return violation.detected_by() == property;
 }
 
 // Records the checks that have reached a verdict. A pass requires that of each check in some run.

@@ -8,7 +8,7 @@
 #include "sim/system/world.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/test/topology.h"
-#include "tools/cluster/monitor/quiescence.h"
+#include "tools/cluster/monitor/membership.h"
 
 namespace slotlab::test {
 namespace {
@@ -89,7 +89,7 @@ properties::SnapshotResult GossipSearch::search(const ClusterSnapshot& members,
 }
 
 void GossipSearch::check(serve::ClusterServer& server, protocol::Slot slot, TestOutcome& outcome) {
-  const ClusterSnapshot members = cluster::select_members(server.cluster().snapshot());
+  const ClusterSnapshot members = cluster::Membership().select_members(server.cluster().snapshot());
   if (!server.has_model_nodes() || !is_searchable(members)) {
     outcome.search_skipped = true;
     return;

@@ -1,6 +1,8 @@
-// Checks the final state of a cluster: the scenario's properties, and the built-in
-// checks that apply to every run. For example, check_replicas() finds a replica whose DEBUG DIGEST
-// differs from its master's. A check that cannot be completed is listed as unchecked.
+// Checks the final state of the `members`, the nodes that belong to the checked cluster. There are
+// the properties that a scenario can name, and built-in checks that apply to every run. Each check
+// returns a Judgement: the violations that it has found, and what it was unable to check.
+// A violation has an excuse if it is documented behaviour, like a slot that an interrupted
+// migration has left open. It is then less severe than one without an excuse.
 #include "models/properties/violation_kinds.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -30,7 +32,7 @@ void check_slots_and_shards(Cluster& cluster, const NodeSnapshot& node, Judgemen
 
 // Checks what binaries tell their clients about addresses, slots and failed nodes.
 Judgement check_topology_replies(Cluster& cluster, const ClusterSnapshot& members,
-                                 bool has_delays) {
+                                 const Participants& participants) {
   Judgement result;
   bool has_binaries = false;
   for (const NodeSnapshot& node : members.nodes) {
@@ -44,7 +46,8 @@ Judgement check_topology_replies(Cluster& cluster, const ClusterSnapshot& member
     if (node.status == sim::Status::paused) return true;
     return node.status == sim::Status::up && node.view && cluster.is_partitioned(node.name);
   });
-  if (has_binaries && !is_any_cut_off && !has_delays) result.add(check_failure_flags(members));
+  if (has_binaries && !is_any_cut_off && !participants.delays_messages())
+    result.add(check_failure_flags(members));
   return result;
 }
 
@@ -90,153 +93,159 @@ Judgement remove_skipped(Judgement result, const scenario::Scenario& scenario) {
   return result;
 }
 
+// Checks that no old master has undone a failover, and that each election had a single winner.
+Judgement check_failovers(const Cluster& cluster, Monitor& monitor) {
+  Judgement result;
+  result.add(monitor.history().undone_failover());
+  const auto hides_votes = [&](const auto& node) { return monitor.has_incomplete_log(node.name); };
+  if (std::ranges::any_of(cluster.endpoints(), hides_votes)) {
+    for (const char* check : {properties::kValidElections, properties::kNoUndoneFailover})
+      result.unchecked.emplace(check, "the log level is too high");
+  } else {
+    result.add(monitor.history().elections().violation());
+  }
+  return result;
+}
+
+// Evaluates properties in the final state. The participants are the run's operators and clients.
+struct FinalProperties {
+  Cluster& cluster;
+  const scenario::Scenario& scenario;
+  Monitor& monitor;
+  const Verdicts& verdicts;
+  const ClusterSnapshot& members;
+
+  Judgement check_all() const {
+    Judgement result;
+    for (const scenario::CheckSpec& check : monitor.checks()) {
+      // The clients of `slotlab test` may delete keys, so a missing key is not necessarily lost.
+      // The reads of no-lost-writes tell the difference.
+      if (verdicts.is_tool_test() && check.name() == properties::kNoKeyLoss) continue;
+      Judgement found = check_one(check);
+      for (Violation& violation : found.violations) {
+        violation = find_worse_violation(violation).value_or(violation);
+        violation.report_as(check.name());  // a violation of Q counts for "P leads to Q"
+      }
+      result.merge(found);
+    }
+    // A key that is about to expire counts as lost, even if clients may delete keys.
+    if (monitor.is_checked(properties::kNoKeyLoss)) result.merge(check_ttls());
+    verdicts.participants().add_own_checks(members, result);
+    return result;
+  }
+
+  Judgement check_one(const scenario::CheckSpec& check) const {
+    if (check.name() == properties::kNoLostWrites && check.modality != sim::Modality::sometimes) {
+      RoutingClient& client = verdicts.participants().prepare_reads();  // a snapshot has no values
+      return monitor.values().read_all(client, members, verdicts.do_down_nodes_stay_down());
+    }
+    auto [verdict, violation, reason] = verdicts.evaluate_check(check, members);
+    if (verdict == sim::Verdict::inconclusive)
+      return {.unchecked = {Unchecked{check.name(), reason}}};
+    if (verdict != sim::Verdict::violated) return {};
+    violation.set_rating(
+        verdicts.find_rating(violation, members));  // sets its severity and its excuse
+    return {.violations = {violation}};
+  }
+
+  // Suppose that a scenario checks only for open slots, and an open slot has an excuse. The run
+  // would look harmless even if it had also lost a write, so this checks the basic properties.
+  std::optional<Violation> find_worse_violation(const Violation& violation) const {
+    const bool may_damage_on_purpose = scenario.script || !scenario.views.empty();
+    if (violation.excuse.empty() || may_damage_on_purpose) return std::nullopt;
+    using properties::kNoLostWrites, properties::kSlotHasOwner, properties::kViewsAgree;
+    for (const char* name : {kNoLostWrites, kSlotHasOwner, kViewsAgree}) {
+      if (monitor.is_checked(name)) continue;
+      const Judgement found = check_one({.property = {name}, .then = {}});
+      for (const Violation& other : found.violations) {
+        if (other.severity > violation.severity) return other;
+      }
+    }
+    return std::nullopt;
+  }
+
+  // A TTL suspect is a key that must never expire, but to which a command may have given a TTL.
+  Judgement check_ttls() const {
+    Judgement result;
+    for (const std::string& key : monitor.values().ttl_suspects) {
+      RoutingClient& client = verdicts.participants().prepare_reads();
+      if (const auto ttl = client.read_even_if_down({"PTTL", key})) {  // in spite of CLUSTERDOWN
+        result.add(Values::check_ttl(key, ttl));
+      } else {
+        result.unchecked.insert(explain_failed_read(properties::kNoKeyLoss, key, members,
+                                                    verdicts.do_down_nodes_stay_down()));
+      }
+    }
+    return result;
+  }
+
+  // Finds a node in cluster_state:fail, unless a missing owner or a partition explains it.
+  std::optional<Violation> find_needless_outage() const {
+    auto ok = verdicts.evaluate_node_property(properties::kStateOk, members, protocol::kEverySlot);
+    if (ok.verdict != sim::Verdict::violated || !has_reachable_owners()) return std::nullopt;
+    ok.violation.kind = Violation::Kind::needless_outage;
+    return ok.violation;
+  }
+
+  // Whether all slots that the servers require have running owners that can reach each other.
+  bool has_reachable_owners() const {
+    const SlotRanges slots = verdicts.participants().list_slots(members);  // those in use
+    ClusterSnapshot running = members;
+    std::erase_if(running.nodes, [](const auto& node) { return node.status != sim::Status::up; });
+    if (slots.empty() || running.nodes.empty()) return false;
+    const bool needs_all_slots =
+        query_setting(cluster, running.nodes.front().name, "cluster-require-full-coverage")
+            .value_or(scenario.servers.require_full_coverage ? "yes" : "no") == "yes";
+    const SlotRanges required = needs_all_slots ? protocol::kEverySlot : slots;
+    std::set<std::string> running_ids;
+    for (const NodeSnapshot& node : running.nodes) {
+      if (!node.view || cluster.is_partitioned(node.name)) return false;
+      running_ids.insert(node.view->myself().id);
+    }
+    for (const NodeSnapshot& node : running.nodes) {
+      for (const protocol::NodeLine& line : node.view->nodes) {
+        if (!line.slots.empty() && !running_ids.contains(line.id)) return false;
+      }
+    }
+    const auto views = verdicts.evaluate_node_property(properties::kViewsAgree, running, required);
+    return views.verdict == sim::Verdict::holds;
+  }
+};
+
 }  // namespace
 
 FinalJudgement Monitor::finish() {
   const ClusterSnapshot members = take_final_members();
-  // The built-in checks run first, because check_properties() advances time to read the keys.
-  Judgement replies = check_topology_replies(cluster_, members, participants().delays_messages());
-  replies = remove_skipped(replies, scenario_);
-  Judgement built_in = check_failovers();
-  built_in.add(find_needless_outage(members));
-  built_in.merge(check_replicas(cluster_, members));
+  const FinalProperties final_properties{cluster_, scenario_, *this, verdicts_, members};
+  const Judgement topology = check_topology_replies(cluster_, members, verdicts_.participants());
+  Judgement availability = check_failovers(cluster_, *this);
+  availability.add(final_properties.find_needless_outage());
+  availability.merge(check_replicas(cluster_, members));
 
-  Judgement all = check_properties(members);
-  all.merge(built_in);  // reported last, because they say less about the cause
-  all.unchecked.insert(replies.unchecked.begin(), replies.unchecked.end());
-  // A caller may report only the worst of `all`, but a wrong reply is a separate bug.
-  return {remove_skipped(all, scenario_), /*defects=*/replies.violations, members,
-          find_foreign_nodes(members)};
+  // The properties are checked last, because reading the keys advances time. They are listed first,
+  // because they say most about the cause.
+  Judgement result = final_properties.check_all();
+  result.merge(availability);
+  result.merge({.unchecked = topology.unchecked});
+  // Wrong topology replies are separate bugs of the server, so they are returned in their own list.
+  const std::vector<Violation> defects = remove_skipped(topology, scenario_).violations;
+  return {remove_skipped(result, scenario_), defects, members,
+          membership_.find_foreign_nodes(cluster_, members)};
 }
 
+// Returns false if there is a violation without an excuse, which may still end if the caller waits.
 bool Monitor::is_healthy() {
   const ClusterSnapshot members = take_final_members();
   for (const scenario::CheckSpec& check : checks_) {
     const auto found = verdicts_.evaluate_check(check, members);
-    // Waiting does not end an excused violation, such as a lost key or an interrupted migration.
     if (found.verdict == sim::Verdict::violated && found.violation.excuse.empty()) return false;
   }
-  Judgement built_in = check_topology_replies(cluster_, members, participants().delays_messages());
-  built_in.add(find_needless_outage(members));
+  const FinalProperties final_properties{cluster_, scenario_, *this, verdicts_, members};
+  Judgement built_in = check_topology_replies(cluster_, members, verdicts_.participants());
+  built_in.add(final_properties.find_needless_outage());
   built_in.merge(check_replicas(cluster_, members));
   const std::vector<Violation> violations = remove_skipped(built_in, scenario_).violations;
   return std::ranges::count(violations, sim::Severity::permanent, &Violation::severity) == 0;
-}
-
-Judgement Monitor::check_properties(const ClusterSnapshot& members) {
-  Judgement result;
-  for (const scenario::CheckSpec& check : checks_) {
-    // The clients of `test` may delete keys, so only their reads can show that one is lost.
-    if (analysis_ == properties::kToolTest && check.name() == properties::kNoKeyLoss) continue;
-    Judgement found = check_property(check, members);
-    for (Violation& violation : found.violations) {
-      prefer_worse_violation(violation, members);
-      violation.report_as(check.name());  // a violation of Q counts for "P leads to Q"
-    }
-    result.merge(found);
-  }
-  if (is_checked(properties::kNoKeyLoss)) result.merge(check_ttls(members));
-  participants().add_own_checks(members, result);
-  return result;
-}
-
-Judgement Monitor::check_property(const scenario::CheckSpec& check,
-                                  const ClusterSnapshot& members) {
-  if (check.name() == properties::kNoLostWrites && check.modality != sim::Modality::sometimes) {
-    RoutingClient& client = participants().prepare_reads();  // a snapshot has no values
-    return values_.read_all(client, members, verdicts_.is_down_permanent());
-  }
-  auto [verdict, violation, reason] = verdicts_.evaluate_check(check, members);
-  if (verdict == sim::Verdict::inconclusive)
-    return {.unchecked = {Unchecked{check.name(), reason}}};
-  if (verdict != sim::Verdict::violated) return {};
-  violation.set_rating(verdicts_.find_rating(violation, members));
-  return {.violations = {violation}};
-}
-
-// An excused violation, such as an open slot, must not hide a worse one that `checks_` omits, such
-// as a lost write. Scripts and initial views may do such damage on purpose, and are exempt.
-void Monitor::prefer_worse_violation(Violation& violation, const ClusterSnapshot& members) {
-  if (violation.excuse.empty() || scenario_.script || !scenario_.views.empty()) return;
-  using properties::kNoLostWrites, properties::kSlotHasOwner, properties::kViewsAgree;
-  for (const char* name : {kNoLostWrites, kSlotHasOwner, kViewsAgree}) {
-    if (is_checked(name)) continue;
-    const Judgement found = check_property({.property = {name}, .then = {}}, members);
-    for (const Violation& damage : found.violations) {
-      if (damage.severity > violation.severity) violation = damage;
-    }
-    if (violation.excuse.empty()) return;
-  }
-}
-
-// The `ttl_suspects` should never expire. One that has gained a TTL counts as lost.
-Judgement Monitor::check_ttls(const ClusterSnapshot& members) {
-  Judgement result;
-  for (const std::string& key : values_.ttl_suspects) {
-    RoutingClient& client = participants().prepare_reads();
-    if (const auto ttl = client.read_even_if_down({"PTTL", key})) {  // in spite of CLUSTERDOWN
-      result.add(Values::check_ttl(key, ttl));
-    } else {
-      result.unchecked.insert(
-          explain_failed_read(properties::kNoKeyLoss, key, members, verdicts_.is_down_permanent()));
-    }
-  }
-  return result;
-}
-
-Judgement Monitor::check_failovers() {
-  Judgement result;
-  result.add(history_.undone_failover());
-  const auto hides_elections = [&](const Endpoint& node) { return has_incomplete_log(node.name); };
-  if (std::ranges::any_of(cluster_.endpoints(), hides_elections)) {
-    for (const char* check : {properties::kValidElections, properties::kNoUndoneFailover})
-      result.unchecked.emplace(check, "the log level is too high");
-  } else {
-    result.add(history_.elections().violation());
-  }
-  return result;
-}
-
-// Finds a node in cluster_state:fail, unless a missing owner or a partition explains it.
-std::optional<Violation> Monitor::find_needless_outage(const ClusterSnapshot& members) {
-  auto ok = verdicts_.evaluate_node_property(properties::kStateOk, members, protocol::kEverySlot);
-  if (ok.verdict != sim::Verdict::violated || !has_reachable_owners(members)) return std::nullopt;
-  ok.violation.kind = Violation::Kind::needless_outage;
-  return ok.violation;
-}
-
-// Whether all slots that the servers require have running owners that can reach each other.
-bool Monitor::has_reachable_owners(const ClusterSnapshot& members) {
-  const SlotRanges slots = participants().list_slots(members);
-  ClusterSnapshot running = members;
-  std::erase_if(running.nodes, [](const auto& node) { return node.status != sim::Status::up; });
-  if (slots.empty() || running.nodes.empty()) return false;
-  const bool needs_all_slots =
-      query_setting(cluster_, running.nodes.front().name, "cluster-require-full-coverage")
-          .value_or(scenario_.servers.require_full_coverage ? "yes" : "no") == "yes";
-  const SlotRanges required = needs_all_slots ? protocol::kEverySlot : slots;
-  std::set<std::string> running_ids;
-  for (const NodeSnapshot& node : running.nodes) {
-    if (!node.view || cluster_.is_partitioned(node.name)) return false;
-    running_ids.insert(node.view->myself().id);
-  }
-  for (const NodeSnapshot& node : running.nodes) {
-    for (const protocol::NodeLine& line : node.view->nodes) {
-      if (!line.slots.empty() && !running_ids.contains(line.id)) return false;
-    }
-  }
-  const auto views = verdicts_.evaluate_node_property(properties::kViewsAgree, running, required);
-  return views.verdict == sim::Verdict::holds;
-}
-
-// Returns the nodes that own slots in another cluster, so that a report can list them as unchecked.
-std::set<std::string> Monitor::find_foreign_nodes(const ClusterSnapshot& members) {
-  std::set<std::string> nodes;
-  for (const std::string& name : unjoined_) {
-    const auto view = is_member(name, members) ? std::nullopt : cluster_.snapshot_node(name).view;
-    if (view && !view->myself().slots.empty()) nodes.insert(name);
-  }
-  return nodes;
 }
 
 }  // namespace slotlab::cluster

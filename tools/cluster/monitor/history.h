@@ -17,25 +17,28 @@
 
 namespace slotlab::cluster {
 
+using properties::LossFacts, properties::Rating;
+
 // What can be lost of a key: its value or one element of it ("x"), its existence with any value
-// (kKeyExists), or its absence after a DEL (nullopt).
+// (kKeyExists), or its absence after a DEL (kKeyAbsent).
 using KeyContent = std::optional<std::string>;
 inline constexpr const char* kKeyExists = "\xff any value";  // no scenario can write this text
+inline const KeyContent kKeyAbsent = std::nullopt;
 
-using Elements = std::set<std::string>;  // the contents of an existing key, including kKeyExists
+using KeyContents = std::set<KeyContent>;
 
 // The last known state of a node.
 struct ObservedNode {
   std::optional<properties::LocalView> view = {};
   bool is_master = true;
-  std::map<std::string, Elements> keys = {};
+  std::map<std::string, KeyContents> keys = {};
   std::set<std::string> unreadable = {};  // keys whose entry in `keys` may be outdated
 
   bool holds(const std::string& key, const KeyContent& content) const;
   bool claims(protocol::Slot slot) const { return view->find_owner(slot) == &view->myself(); }
   bool owns(const std::string& key) const;
   bool owns_or_imports(const std::string& key) const;
-  std::vector<KeyContent> list_losable_contents(const std::string& key) const;
+  KeyContents list_losable_contents(const std::string& key) const;  // if this node were lost
 };
 
 // Reads the role, the slots and the keys of a running node, in no virtual time.
@@ -50,14 +53,13 @@ class NodeObserver {
   bool refresh(ObservedNode& node, const std::string& name, const std::vector<std::string>& keys);
 
  private:
-  std::optional<Elements> read_elements(const std::string& name, const std::string& key);
+  std::optional<KeyContents> find_contents(const std::string& name, const std::string& key,
+                                           const StoredKey& stored, bool is_master);
 
   Cluster& cluster_;
   std::vector<std::string> keys_;
-  std::map<std::string, protocol::Args> read_commands_;  // by key
-  // A node that redirects reads reveals only the digest of a value, so this remembers the elements
-  // of each value that could be read on any node.
-  std::map<std::string, Elements> elements_by_digest_;
+  std::map<std::string, protocol::Args> read_commands_;    // by key
+  std::map<std::string, KeyContents> contents_by_digest_;  // of each value that has been read
 };
 
 struct Failover {
@@ -90,11 +92,9 @@ class History final : private ClusterListener {
 
   // Rates the loss of `content`: finds the crash or failover that excuses it, if there is one.
   // `is_final` means that the nodes that are down never return.
-  properties::Rating rate_loss(const std::string& key, const KeyContent& content,
-                               bool is_final) const;
+  Rating rate_loss(const std::string& key, const KeyContent& content, bool is_final) const;
   // Rates a read of `key` that has just returned a value other than those `expected`.
-  properties::Rating rate_wrong_read(const std::string& key, const std::set<KeyContent>& expected,
-                                     bool is_final);
+  Rating rate_wrong_read(const std::string& key, const KeyContents& expected, bool is_final);
 
   const std::vector<std::string>& keys() const { return observer_.keys(); }  // initial or written
   const std::vector<Failover>& failovers() const { return failovers_; }
@@ -106,10 +106,14 @@ class History final : private ClusterListener {
   // The failover that replaced a master. Until the master learns of it and gives up `slot`, it is
   // stale: it still accepts writes, which will be lost.
   struct Replacement {
-    properties::LossFacts facts;
-    protocol::Slot slot = 0;  // a slot that both the old master and its successor claimed
+    std::string master, successor;
+    protocol::Slot slot = 0;        // a slot that both the old master and its successor claimed
+    bool was_forced = false;        // by CLUSTER FAILOVER FORCE or TAKEOVER
+    bool is_master_faulty = false;  // a fault explains why it is stale, and so excuses its writes
     bool was_master_of_successor = false;  // the old master listed the successor as its replica
     bool has_yielded = false;              // the old master no longer claims `slot`
+
+    LossFacts describe_lost_write() const;
   };
   struct NodeRecord : ObservedNode {
     bool had_fault = false;
@@ -119,11 +123,11 @@ class History final : private ClusterListener {
     // What survives a crash:
     bool has_aof = true, syncs_aof = true;  // appendonly yes, appendfsync always
     bool saved_at_shutdown = false;
-    std::map<std::string, Elements> saved_keys = {};  // `keys` at the last SAVE
+    std::map<std::string, KeyContents> saved_keys = {};  // `keys` at the last SAVE
 
     bool is_stale() const { return replacement && !replacement->has_yielded; }
-    // Whether a write of `key` here is lost to a failover. It is not if the node has learned of the
-    // failover and serves the key nevertheless: it has then kept or regained that slot.
+    // Whether a write of `key` here is lost to a failover. A node that has learned of the failover
+    // and still serves the key has kept or regained that slot, so its writes are safe.
     bool loses_writes_of(const std::string& key) const {
       return replacement && (is_stale() || !owns_or_imports(key));
     }
@@ -131,20 +135,21 @@ class History final : private ClusterListener {
 
   void on_fault(const sim::Fault& fault) override;
   void on_event(const NodeEvent& event) override;
-  void on_promotion(const std::string& name);
-  void on_demotion(const std::string& name);
-  properties::Rating rate_stale_read(const std::string& key, const std::set<KeyContent>& expected);
-  void record_failover(const std::string& name, const std::string& successor, protocol::Slot slot);
+  void on_promotion(const std::string& successor);
+  void on_demotion(const std::string& demoted);
+  Rating rate_stale_read(const std::string& key, const KeyContents& expected);
+  void record_failover(const std::string& old_master, const std::string& successor,
+                       protocol::Slot slot);
 
   // To observe a node is to query it and update its NodeRecord and the risks.
   void observe(const std::string& name, const std::vector<std::string>& keys);
   void observe_stale_master(const std::string& name, const std::vector<std::string>& keys);
-  void observe_keys_at_risk();
+  void recheck_risks();
   void dismiss_risks(const std::string& name, const std::string& key);
   bool is_healthy_owner(const std::string& name, const std::string& key) const;
-  void observe_persistence(const std::string& name);
-  void record_write(const std::string& name, const std::string& key, const KeyContent& content);
-  void add_risk(const std::string& key, const KeyContent& content, properties::LossFacts facts);
+  void record_write(const std::string& name, const protocol::Args& read_command,
+                    const KeyContent& content);
+  void add_risk(const std::string& key, const KeyContent& content, LossFacts facts);
   void add_unsaved_risks(const std::string& name);
 
   Cluster& cluster_;
@@ -152,7 +157,7 @@ class History final : private ClusterListener {
   std::map<std::string, NodeRecord> nodes_;
   std::map<std::string, Exchange> last_reads_;  // by key, the last read and its value
   // By key, each content that a failover or a crash may have destroyed, and how.
-  std::map<std::string, std::map<KeyContent, properties::LossFacts>> risks_;
+  std::map<std::string, std::map<KeyContent, LossFacts>> risks_;
   std::vector<Failover> failovers_;
   std::optional<properties::Violation> undone_failover_;  // the first that an old master undid
   std::set<std::string> shut_down_;                       // and not started since

@@ -1,6 +1,4 @@
-// Follows a run, to know which nodes are members of the checked cluster at its end. For example, a
-// node with `joined: false` becomes a member once CLUSTER MEET links it to one, and a node may
-// leave with --cluster del-node. final_checks.cc then checks the members.
+// Records a run and takes snapshots of it. final_checks.cc has is_healthy() and finish().
 #include "tools/cluster/monitor/monitor.h"
 
 #include <algorithm>
@@ -16,48 +14,25 @@ bool hides_log_notices(std::string_view option, std::string_view value) {
          (equals_ignore_case(value, "warning") || equals_ignore_case(value, "nothing"));
 }
 
-// Erases from `unjoined` the nodes that `links` connect to a member, directly or through others.
-void erase_linked_nodes(const std::vector<std::vector<std::string>>& links,
-                        std::set<std::string>& unjoined) {
-  for (std::size_t before = 0; before != unjoined.size();) {  // until a pass erases nothing
-    before = unjoined.size();
-    for (const std::vector<std::string>& nodes : links) {
-      const auto is_unjoined = [&](const std::string& node) { return unjoined.contains(node); };
-      if (std::ranges::all_of(nodes, is_unjoined)) continue;
-      for (const std::string& node : nodes) unjoined.erase(node);
-    }
-  }
-}
-
-// Returns the owner of slots that knows the most nodes, or nullopt if there is no owner.
-std::optional<std::string> find_best_connected_owner(std::vector<NodeSnapshot> nodes) {
-  std::erase_if(nodes, [](auto& node) { return !node.view || node.view->myself().slots.empty(); });
-  if (nodes.empty()) return std::nullopt;
-  const auto count_known = [](const NodeSnapshot& node) { return node.view->nodes.size(); };
-  return std::ranges::max_element(nodes, {}, count_known)->name;
-}
-
 }  // namespace
 
-Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario,
-                 properties::Backends analysis, std::vector<scenario::CheckSpec> named)
+Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, Subcommand subcommand,
+                 std::vector<scenario::CheckSpec> named)
     : cluster_(cluster),
       scenario_(scenario),
-      analysis_(analysis),
+      membership_(scenario),
       checks_(std::move(named)),
       history_(cluster, scenario),
       values_(scenario, history_),
-      verdicts_(cluster, scenario, history_, analysis) {
-  for (const properties::PropertyInfo& row : properties::registry()) {
-    const std::string name(row.name);
-    if (!row.has_predicate()) continue;  // it is about a whole run, as is check_failovers()
-    if (row.needs_all_owners) continue;  // this is cluster_state:ok; see find_needless_outage()
-    const bool is_default = (row.defaults & analysis) != 0;
-    if (is_default && !is_checked(name))
-      checks_.push_back({.property = {name}, .then = {}, .modality = row.modality});
+      verdicts_(cluster, scenario, history_, subcommand) {
+  for (const std::string& name : properties::list_default_checks(subcommand)) {
+    const properties::PropertyInfo& property = *properties::find_property(name);
+    // finish() has its own code for cluster_state:ok and for the properties of a whole run.
+    const bool is_built_in = name == properties::kStateOk || !property.has_predicate();
+    if (!is_built_in && !is_checked(name))
+      checks_.push_back({.property = {name}, .then = {}, .modality = property.modality});
   }
   for (const scenario::NodeSpec& node : scenario.nodes) {
-    if (!node.joined) unjoined_.insert(node.name.value);
     for (const auto* options : {&scenario.servers.options, &node.options}) {
       for (const scenario::ServerOption& option : *options) {
         if (hides_log_notices(option.name.value, option.value))
@@ -65,8 +40,6 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario,
       }
     }
   }
-  // If no node has joined yet, all of them count as the cluster that the run is about to form.
-  if (unjoined_.size() == scenario.nodes.size()) unjoined_.clear();
 }
 
 bool Monitor::is_checked(const std::string& name) const {
@@ -97,52 +70,29 @@ bool Monitor::has_incomplete_log(const std::string& node) {
 
 void Monitor::record_removal(const std::string& node) {
   has_forgotten_node_ = true;
-  removed_.insert(node);
+  membership_.record_removal(node);
 }
 
 void Monitor::record_new_identity(const std::string& node) {
   NodeSnapshot old = cluster_.snapshot_node(node);
-  removed_.insert(node);  // with its new ID, it starts outside the cluster
+  membership_.record_removal(node);  // with its new ID, it starts outside the cluster
   if (!old.view) return;
   old.name = name_old_identity(node);
   old.status = sim::Status::permanently_down;
   old_identities_.push_back(std::move(old));
 }
 
-Quiescence Monitor::await_quiescence(QuiescenceOptions options) {
-  if (scenario_.script) adopt_cluster_built_by_script();
-  erase_linked_nodes(links_, unjoined_);
-  options.node_timeout = sim::milliseconds(scenario_.servers.node_timeout_ms);
-  options.was_disrupted = history_.was_disrupted();
-  options.has_forgotten_node = has_forgotten_node_;
-  options.unjoined = unjoined_;
-  options.removed = removed_;
-  const Quiescence result = cluster::await_quiescence(cluster_, options);
+Quiescence Monitor::await_quiescence(const QuiescenceOptions& options) {
+  // A scenario's script can dissolve the initial cluster and create another one.
+  if (scenario_.script) membership_.adopt_new_cluster(cluster_, scenario_);
+  membership_.attach_linked_nodes();  // so that the checks notice if a node has failed to join
+  const PrecedingRun run{.node_timeout = sim::milliseconds(scenario_.servers.node_timeout_ms),
+                         .was_disrupted = history_.was_disrupted(),
+                         .has_forgotten_node = has_forgotten_node_,
+                         .membership = membership_};
+  const Quiescence result = cluster::await_quiescence(cluster_, run, options);
   if (history_.was_disrupted()) history_.observe_all();  // to learn which keys have survived
   return result;
-}
-
-// A script may build several clusters, of which the largest is checked. It suffices to make one of
-// its nodes a member, because every node that knows a member is one too.
-void Monitor::adopt_cluster_built_by_script() {
-  const auto is_remaining_member = [&](const scenario::NodeSpec& node) {
-    return node.joined && !removed_.contains(node.name.value) &&
-           cluster_.status(node.name.value) < sim::Status::down;
-  };
-  if (std::ranges::any_of(scenario_.nodes, is_remaining_member)) return;
-  std::vector<NodeSnapshot> nodes = cluster_.snapshot().nodes;
-  if (std::ranges::any_of(scenario_.nodes, &scenario::NodeSpec::joined)) {
-    // The script has dissolved the initial cluster, and may have reused the removed nodes.
-    std::erase_if(nodes, [&](const NodeSnapshot& node) {
-      return !removed_.contains(node.name) || node.status != sim::Status::up;
-    });
-    if (const auto owner = find_best_connected_owner(nodes)) removed_.erase(*owner);
-  } else if (const auto owner = find_best_connected_owner(nodes)) {
-    // There was no initial cluster, so all nodes have counted as members until now.
-    for (const NodeSnapshot& node : nodes) {
-      if (node.name != *owner) unjoined_.insert(node.name);
-    }
-  }
 }
 
 void Monitor::sample_premises() {
@@ -160,14 +110,14 @@ ClusterSnapshot Monitor::take_members() {
 ClusterSnapshot Monitor::take_final_members() {
   ClusterSnapshot snapshot = take_snapshot(values_.list_slots());
   for (NodeSnapshot& node : snapshot.nodes) {
-    if (verdicts_.is_down_permanent() && node.status == sim::Status::down)
+    if (verdicts_.do_down_nodes_stay_down() && node.status == sim::Status::down)
       node.status = sim::Status::permanently_down;
   }
   return select_members(std::move(snapshot));
 }
 
 ClusterSnapshot Monitor::select_members(ClusterSnapshot snapshot) const {
-  return cluster::select_members(std::move(snapshot), unjoined_, removed_);
+  return membership_.select_members(std::move(snapshot));
 }
 
 // Where a node lists no keys in a slot, it may be hiding them, so this looks up the known keys.

@@ -1,4 +1,7 @@
-// Implements ObservedNode and NodeObserver.
+// Records what a node stores, so that History can tell what a crash or a failover has destroyed.
+// The contents of a key are the facts about it that can be lost separately. After two APPENDs, a
+// key with the value "a b" has four: that it exists (kKeyExists), "a b", "a" and "b". A missing key
+// has one, kKeyAbsent, which is lost if a deleted key reappears.
 #include "models/protocol/key_slot.h"
 #include "tools/cluster/monitor/history.h"
 #include "tools/cluster/workload/workload.h"
@@ -6,12 +9,10 @@
 namespace slotlab::cluster {
 namespace {
 
-// Returns all contents of a key with this value: its existence, the whole value and each element.
-std::set<std::string> list_value_elements(const protocol::Reply& value) {
-  const std::multiset<std::string> parts = extract_elements(value);
-  std::set<std::string> elements(parts.begin(), parts.end());
-  elements.insert({kKeyExists, value.text});
-  return elements;
+KeyContents list_key_contents(const protocol::Reply& value) {
+  KeyContents contents = {KeyContent(kKeyExists), KeyContent(value.text)};
+  for (const std::string& word_or_item : extract_elements(value)) contents.insert(word_or_item);
+  return contents;
 }
 
 }  // namespace
@@ -24,9 +25,7 @@ std::optional<std::string> query_setting(Cluster& cluster, const std::string& no
 }
 
 bool ObservedNode::holds(const std::string& key, const KeyContent& content) const {
-  const auto entry = keys.find(key);
-  if (!content) return entry == keys.end();  // nullopt stands for the absence of the key
-  return entry != keys.end() && entry->second.contains(*content);
+  return keys.contains(key) ? keys.at(key).contains(content) : content == kKeyAbsent;
 }
 
 bool ObservedNode::owns(const std::string& key) const {
@@ -40,12 +39,9 @@ bool ObservedNode::owns_or_imports(const std::string& key) const {
 
 // Returns what would be lost with this node. If it does not serve the key, clients already cannot
 // read the value, so only the existence of the key counts.
-std::vector<KeyContent> ObservedNode::list_losable_contents(const std::string& key) const {
-  const auto entry = keys.find(key);
-  if (entry == keys.end() && !owns_or_imports(key)) return {};
-  if (entry == keys.end()) return {KeyContent()};  // the absence of the key
-  if (!owns_or_imports(key)) return {KeyContent(kKeyExists)};
-  return std::vector<KeyContent>(entry->second.begin(), entry->second.end());
+KeyContents ObservedNode::list_losable_contents(const std::string& key) const {
+  if (owns_or_imports(key)) return keys.contains(key) ? keys.at(key) : KeyContents{kKeyAbsent};
+  return keys.contains(key) ? KeyContents{KeyContent(kKeyExists)} : KeyContents();
 }
 
 void NodeObserver::add_key(const protocol::Args& read_command) {
@@ -53,6 +49,7 @@ void NodeObserver::add_key(const protocol::Args& read_command) {
   if (read_commands_.try_emplace(key, read_command).second) keys_.push_back(key);
 }
 
+// Updates `node` with the current view and `keys` of the node `name`. Returns false if that fails.
 bool NodeObserver::refresh(ObservedNode& node, const std::string& name,
                            const std::vector<std::string>& keys) {
   if (cluster_.status(name) != sim::Status::up) return false;
@@ -69,16 +66,9 @@ bool NodeObserver::refresh(ObservedNode& node, const std::string& name,
     node.unreadable.erase(key);
     if (!stored->contains(key)) {
       node.keys.erase(key);
-      continue;
-    }
-    const auto& [digest, value] = stored->at(key);
-    if (value) {  // only a model node reveals it
-      node.keys[key] = list_value_elements(protocol::Reply::bulk(*value));
-    } else if (elements_by_digest_.contains(digest)) {
-      node.keys[key] = elements_by_digest_.at(digest);
-    } else if (auto elements = node.is_master ? read_elements(name, key) : std::nullopt) {
-      node.keys[key] = elements_by_digest_[digest] = std::move(*elements);
-    } else {
+    } else if (auto contents = find_contents(name, key, stored->at(key), node.is_master)) {
+      node.keys[key] = std::move(*contents);
+    } else {  // The value is unknown, so keep the last known contents, and mark them as uncertain.
       node.keys[key].insert(kKeyExists);
       node.unreadable.insert(key);
     }
@@ -86,14 +76,21 @@ bool NodeObserver::refresh(ObservedNode& node, const std::string& name,
   return true;
 }
 
-std::optional<Elements> NodeObserver::read_elements(const std::string& name,
-                                                    const std::string& key) {
+// A server binary always reveals the digest of a value, but the value itself only if it serves the
+// key. A replica's value is therefore recognized by its digest, once it has been read on a master.
+std::optional<KeyContents> NodeObserver::find_contents(const std::string& name,
+                                                       const std::string& key,
+                                                       const StoredKey& stored, bool is_master) {
+  if (stored.value) return list_key_contents(protocol::Reply::bulk(*stored.value));  // a model node
+  if (contents_by_digest_.contains(stored.digest)) return contents_by_digest_.at(stored.digest);
+  if (!is_master) return std::nullopt;
   auto reply = cluster_.query(name, read_commands_.at(key));
   if (reply && reply->is_error() && cluster_.query(name, {"ASKING"})) {
     reply = cluster_.query(name, read_commands_.at(key));  // the node may be importing the slot
   }
   if (!reply || reply->is_error() || reply->type == protocol::Reply::Type::nil) return std::nullopt;
-  return list_value_elements(*reply);
+  contents_by_digest_[stored.digest] = list_key_contents(*reply);
+  return contents_by_digest_.at(stored.digest);
 }
 
 }  // namespace slotlab::cluster

@@ -57,18 +57,18 @@ bool expects_change(const Cluster& cluster, const properties::NodeSnapshot& node
   return is_syncing || may_become_ok || cluster.is_partitioned(node.name);
 }
 
-Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
+Observation observe_views(Cluster& cluster, const Membership& membership) {
   Observation result;
   const properties::ClusterSnapshot all = cluster.snapshot();
-  const auto members = select_members(all, options.unjoined, options.removed).nodes;
+  const auto members = membership.select_members(all);
   for (const properties::NodeSnapshot& node : all.nodes) {
     if (node.status != sim::Status::up) continue;
-    const auto is_known_to_node = [&](const properties::NodeSnapshot& member) {
+    const auto is_known = [&](const properties::NodeSnapshot& member) {
       return member.view && node.view->find_node(member.view->myself().id) != nullptr;
     };
-    if (std::ranges::count(members, node.name, &properties::NodeSnapshot::name) == 0) {
+    if (!is_member(node.name, members)) {
       // A node outside the cluster that still knows a member may rejoin.
-      if (node.view && std::ranges::any_of(members, is_known_to_node)) result.is_pending = true;
+      if (node.view && std::ranges::any_of(members.nodes, is_known)) result.is_pending = true;
     } else if (node.view) {
       result.views.push_back(make_agreed_view(*node.view));
       if (expects_change(cluster, node)) result.is_pending = true;
@@ -81,72 +81,35 @@ Observation observe_views(Cluster& cluster, const QuiescenceOptions& options) {
 
 // Returns the time without a change after which no timeout of the protocol is pending. An election
 // is retried after 4 node timeouts, and a write pause ends after 10 s.
-sim::Duration compute_long_period(Cluster& cluster, const QuiescenceOptions& options) {
-  sim::Duration timeout = options.node_timeout;
+sim::Duration compute_long_period(Cluster& cluster, const PrecedingRun& run, bool is_provisional) {
+  sim::Duration timeout = run.node_timeout;
   for (const Endpoint& node : cluster.endpoints()) {
     const std::string ms = query_setting(cluster, node.name, "cluster-node-timeout").value_or("");
     timeout = std::max(timeout, sim::milliseconds(read_number<std::uint32_t>(ms).value_or(0)));
   }
-  if (options.is_provisional) return timeout + sim::seconds(2);
+  if (is_provisional) return timeout + sim::seconds(2);
   const sim::Duration period = sim::Duration{4 * timeout.us} + sim::seconds(12);
-  return options.has_forgotten_node ? period + kForgetTimeout : period;
-}
-
-// Whether `node` is unjoined or removed, and knows only such nodes.
-bool forms_other_cluster(const properties::NodeSnapshot& node,
-                         const properties::ClusterSnapshot& snapshot,
-                         const std::set<std::string>& unjoined,
-                         const std::set<std::string>& removed) {
-  if (!node.view || !(unjoined.contains(node.name) || removed.contains(node.name))) return false;
-  std::set<std::string> outside_ids;
-  for (const properties::NodeSnapshot& peer : snapshot.nodes) {
-    if (!peer.view) continue;
-    if (unjoined.contains(peer.name) || removed.contains(peer.name)) {
-      outside_ids.insert(peer.view->myself().id);
-    } else if (!removed.contains(node.name) && peer.view->find_node(node.view->myself().id)) {
-      return false;  // A member knows the new node, so it has begun to join.
-    }
-  }
-  return std::ranges::all_of(node.view->nodes, [&](const protocol::NodeLine& line) {
-    return line.handshake || outside_ids.contains(line.id);
-  });
+  return run.has_forgotten_node ? period + kForgetTimeout : period;
 }
 
 }  // namespace
 
-properties::ClusterSnapshot select_members(properties::ClusterSnapshot snapshot,
-                                           const std::set<std::string>& unjoined,
-                                           const std::set<std::string>& removed) {
-  // Removes the nodes for which `is_outside` holds, unless no node would remain.
-  const auto remove_if = [&](const auto& is_outside) {
-    std::set<std::string> names;
-    for (const properties::NodeSnapshot& node : snapshot.nodes) {
-      if (is_outside(node)) names.insert(node.name);
-    }
-    if (names.size() == snapshot.nodes.size()) return;
-    std::erase_if(snapshot.nodes, [&](const auto& node) { return names.contains(node.name); });
-  };
-  remove_if(
-      [&](const auto& node) { return forms_other_cluster(node, snapshot, unjoined, removed); });
-  remove_if([&](const auto& node) { return properties::is_outside_cluster(node, snapshot); });
-  return snapshot;
-}
-
 // Sums the intervals instead of reading now(), because the model's clock stops if no timer is set.
-Quiescence await_quiescence(Cluster& cluster, const QuiescenceOptions& options) {
-  const sim::Duration long_period = compute_long_period(cluster, options);
+Quiescence await_quiescence(Cluster& cluster, const PrecedingRun& run,
+                            const QuiescenceOptions& options) {
+  const sim::Duration long_period = compute_long_period(cluster, run, options.is_provisional);
   // A failed atomic migration is retried after 1 s, and an election starts within about 1 s.
-  const sim::Duration short_period = sim::seconds(options.was_disrupted ? 2 : 1);
+  const sim::Duration short_period = sim::seconds(run.was_disrupted ? 2 : 1);
   const sim::Duration limit = sim::Duration{3 * long_period.us} + sim::seconds(60);
   if (!options.advance(kFirstPoll)) return Quiescence::unknown;
-  Observation latest = observe_views(cluster, options);
+  Observation latest = observe_views(cluster, run.membership);
   for (sim::Duration elapsed, unchanged; elapsed < limit;) {
     // The longer nothing changes, the rarer the polls, but one falls on the end of the long period.
     const sim::Duration backoff = std::max(short_period, sim::Duration{unchanged.us / 2});
     const sim::Duration interval = std::min(backoff, sim::Duration{long_period.us - unchanged.us});
     if (!options.advance(interval)) return Quiescence::unknown;
     elapsed = elapsed + interval;
-    Observation current = observe_views(cluster, options);
+    Observation current = observe_views(cluster, run.membership);
     const bool is_same = current.is_complete && current.views == latest.views;
     unchanged = is_same ? unchanged + interval : sim::Duration{};
     latest = std::move(current);

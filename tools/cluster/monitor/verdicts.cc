@@ -8,7 +8,7 @@ namespace slotlab::cluster {
 namespace {
 
 using properties::kNoOpenSlots, properties::kSlotHasOwner, properties::kViewsAgree;
-using properties::Violation;
+using properties::kNoOrphanedKeys, properties::Violation;
 
 bool is_satisfied(const SnapshotResult& result) { return result.verdict == sim::Verdict::holds; }
 bool is_violated(const SnapshotResult& result) { return result.verdict == sim::Verdict::violated; }
@@ -37,7 +37,7 @@ SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRange
       if (keys.empty() || node.view->find_owner(slot) == &node.view->myself()) continue;
       if (contains_slot(ignored, slot)) continue;
       return {sim::Verdict::violated,
-              {.property = properties::kNoOrphanedKeys,
+              {.property = kNoOrphanedKeys,
                .kind = Violation::Kind::listed_orphan,
                .slots = protocol::SlotRange{slot, slot},
                .key = keys.front(),
@@ -74,10 +74,6 @@ SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const Cluster
 
 }  // namespace
 
-bool is_member(const std::string& name, const ClusterSnapshot& members) {
-  return std::ranges::count(members.nodes, name, &NodeSnapshot::name) > 0;
-}
-
 void Verdicts::record_addslots() {
   for (const Endpoint& node : cluster_.endpoints()) {
     if (cluster_.status(node.name) >= sim::Status::down) down_at_addslots_.insert(node.name);
@@ -110,9 +106,11 @@ SnapshotResult Verdicts::evaluate_check(const scenario::CheckSpec& check,
 SnapshotResult Verdicts::evaluate_property(const std::string& property,
                                            const ClusterSnapshot& members) const {
   const properties::PropertyInfo& info = *properties::find_property(property);
+  // A goal, such as "the slot has moved", compares with the start of the run, which only the
+  // participants know. A goal that only the model checker supports ends as inconclusive below.
   const bool is_goal = info.modality == sim::Modality::sometimes;
-  const bool is_known_to_analysis = (info.backends & analysis_) != 0;
-  if (info.input == properties::Input::actors || (is_goal && is_known_to_analysis))
+  const bool is_supported = (info.backends & subcommand_) != 0;
+  if (info.input == properties::Input::actors || (is_goal && is_supported))
     return participants_->evaluate(info, members);
   if (property == kNoOpenSlots) return find_open_slot(members);
   return evaluate_node_property(property, members, participants_->list_slots(members));
@@ -134,7 +132,7 @@ SnapshotResult Verdicts::evaluate_node_property(const std::string& property,
                                                 const ClusterSnapshot& members,
                                                 const SlotRanges& slots) const {
   if (property == properties::kNoKeyLoss) return find_lost_key(members);
-  if (property == properties::kNoOrphanedKeys) return find_orphaned_key(members);
+  if (property == kNoOrphanedKeys) return find_orphaned_key(members);
   if (!is_snapshot_property(*properties::find_property(property))) {
     return make_inconclusive("it cannot be evaluated on server binaries");
   }
@@ -145,6 +143,7 @@ SnapshotResult Verdicts::evaluate_node_property(const std::string& property,
     for (const auto& range : node.slots) foreign.push_back(range.value);
   }
   const SlotRanges checked = subtract_ranges(slots, foreign);
+  // With no slot to check, a property of each slot holds, even if some views are unknown.
   const bool is_per_slot =
       property == kNoOpenSlots || property == kSlotHasOwner || property == kViewsAgree;
   if (is_per_slot && checked.empty()) return {sim::Verdict::holds};
@@ -165,7 +164,8 @@ SnapshotResult Verdicts::find_lost_key(const ClusterSnapshot& members) const {
         Violation lost{.property = properties::kNoKeyLoss,
                        .kind = Violation::Kind::unlisted_key,
                        .key = key.value};
-        lost.set_rating(history_.rate_loss(key.value, /*content=*/kKeyExists, is_down_permanent()));
+        lost.set_rating(
+            history_.rate_loss(key.value, /*content=*/kKeyExists, do_down_nodes_stay_down()));
         if (lost.excuse.empty()) return {sim::Verdict::violated, lost};
         if (is_satisfied(worst)) worst = {sim::Verdict::violated, lost};
       }
@@ -174,29 +174,36 @@ SnapshotResult Verdicts::find_lost_key(const ClusterSnapshot& members) const {
   return is_known ? worst : make_inconclusive(kUnknownKeys);
 }
 
-properties::Rating Verdicts::find_rating(const Violation& violation,
-                                         const ClusterSnapshot& members) const {
+Rating Verdicts::find_rating(const Violation& violation, const ClusterSnapshot& members) const {
   const std::string& property = violation.detected_by();
   // find_lost_key() and find_open_slot() needed the rating to choose a violation, and have set it.
   const bool is_rated = property == properties::kNoKeyLoss || !violation.excuse.empty();
   if (is_rated) return {violation.severity, violation.excuse};
   if (const auto rating = participants_->rate(property)) return *rating;
-  SlotRanges unexcused = participants_->list_slots(members);
+  if (const auto rating = excuse_by_lost_master(property, members)) return *rating;
+  return rate_by_interruption_or_partition(property, members);
+}
+
+// Master A dies without a replica, so its slots have no owner, and the cluster may go down. That is
+// documented behaviour, but it does not excuse that a slot of master B has no owner either.
+std::optional<Rating> Verdicts::excuse_by_lost_master(const std::string& property,
+                                                      const ClusterSnapshot& members) const {
   if (property == properties::kStateOk) {  // one slot without an owner can take the cluster down
     for (const auto& [slots, rating] : list_lost_masters(members)) {
       if (is_violated(evaluate_node_property(kSlotHasOwner, members, slots))) return rating;
     }
   } else if (property == kSlotHasOwner || property == kViewsAgree) {
-    // Lost masters excuse these if they hold without their slots. The lowest slot's is reported.
-    std::map<protocol::Slot, properties::Rating> by_first_slot;
+    // Leave out the slots of one lost master after another, until the property holds for the rest.
+    SlotRanges rest = participants_->list_slots(members);
+    std::map<protocol::Slot, Rating> by_first_slot;
     for (const auto& [slots, rating] : list_lost_masters(members)) {
       by_first_slot.emplace(slots.front().first, rating);
-      unexcused = subtract_ranges(std::move(unexcused), slots);
-      if (is_satisfied(evaluate_node_property(property, members, unexcused)))
-        return by_first_slot.begin()->second;
+      rest = subtract_ranges(std::move(rest), slots);
+      if (is_satisfied(evaluate_node_property(property, members, rest)))
+        return by_first_slot.begin()->second;  // an excuse names one master; take the lowest slot's
     }
   }
-  return rate_by_interruption_or_partition(property, members, unexcused);
+  return std::nullopt;
 }
 
 std::vector<Verdicts::LostMaster> Verdicts::list_lost_masters(
@@ -206,7 +213,7 @@ std::vector<Verdicts::LostMaster> Verdicts::list_lost_masters(
     if (node.status != sim::Status::permanently_down || !node.view) continue;
     if (history_.is_shut_down(node.name)) continue;  // by an operator, which is no excuse
     const SlotRanges slots = list_lost_slots(node, members);
-    const properties::Rating rating =
+    const Rating rating =
         properties::classify({.holder = node.name,
                               .holder_was_master = node.view->myself().master,
                               .holder_is_gone = true,
@@ -230,27 +237,31 @@ SlotRanges Verdicts::list_lost_slots(const NodeSnapshot& owner,
   return subtract_ranges(line.slots, reassigned);
 }
 
-properties::Rating Verdicts::rate_by_interruption_or_partition(const std::string& property,
-                                                               const ClusterSnapshot& members,
-                                                               const SlotRanges& slots) const {
-  properties::LossFacts task = participants_->describe_task(property);
+Rating Verdicts::rate_by_interruption_or_partition(const std::string& property,
+                                                   const ClusterSnapshot& members) const {
+  LossFacts task = participants_->describe_task(property);
   const auto is_cut_off = [&](const NodeSnapshot& node) {
     return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
   };
   // A partition explains differing views, but not a slot that no node claims.
   task.is_partitioned = property != kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
-  // Open slots mean that the task is unfinished. They also explain differing views, because a node
-  // ignores gossip about a slot that it is importing.
+  if (is_due_to_open_slots(property, members)) task.is_unfinished = true;
+  return properties::classify(task);  // excuses a partition, or an unfinished task after a fault
+}
+
+// While a slot is open, its target stores keys without owning them. The target also ignores gossip
+// about that slot, so its view may differ. Finishing the migration would end such a violation.
+bool Verdicts::is_due_to_open_slots(const std::string& property,
+                                    const ClusterSnapshot& members) const {
+  if (property == kNoOpenSlots) return true;
   const SlotRanges open = list_open_ranges(members);
-  bool is_only_in_open_slots = property == kNoOpenSlots;
-  if (property == kViewsAgree) {
-    const SlotRanges closed = subtract_ranges(slots, open);
-    is_only_in_open_slots = is_satisfied(evaluate_node_property(property, members, closed));
-  } else if (property == properties::kNoOrphanedKeys) {
-    is_only_in_open_slots = is_satisfied(find_orphaned_key(members, open));
-  }
-  if (is_only_in_open_slots) task.is_unfinished = true;
-  return properties::classify(task);
+  if (property == kNoOrphanedKeys) return is_satisfied(find_orphaned_key(members, open));
+  if (property != kViewsAgree) return false;
+  // The views must agree on each slot that is not open and that no lost master excuses.
+  SlotRanges rest = participants_->list_slots(members);
+  for (const LostMaster& lost : list_lost_masters(members))
+    rest = subtract_ranges(rest, lost.slots);
+  return is_satisfied(evaluate_node_property(kViewsAgree, members, subtract_ranges(rest, open)));
 }
 
 }  // namespace slotlab::cluster

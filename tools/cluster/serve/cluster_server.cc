@@ -1,6 +1,7 @@
 // Relays commands between clients (`transport_`) and simulated nodes (`nodes_`). A command passes
-// through submit(), execute_or_intercept() and execute(), and its reply through deliver_output(),
-// send_reply() and finish_command(). server_faults.cc has the faults that can interfere.
+// through submit(), start_command(), execute_or_intercept() and execute(), and its reply through
+// deliver_output(), send_reply() and finish_command(). server_faults.cc has the faults. A fault or
+// a running node can close any connection, so a client is looked up again after either has acted.
 #include "tools/cluster/serve/cluster_server.h"
 
 #include <algorithm>
@@ -124,12 +125,12 @@ void ClusterServer::send_due_replies() {
 void ClusterServer::advance_until(sim::Instant end, bool runs_nodes) {
   send_due_replies();
   while (now() < end) {
-    const sim::Instant before = now();
     const sim::Instant stop = delayed_.empty() ? end : std::min(end, delayed_.begin()->first);
+    const sim::Instant before = now();
     if (runs_nodes) cluster_->advance(stop - before, [this] { return nodes_->has_output(); });
-    // The clock of model nodes also stops if they have no pending timer.
-    const bool is_stopped = !nodes_->has_output() && now() == before;
-    if (is_stopped) stopped_time_ = stopped_time_ + (stop - before);  // now() becomes `stop`
+    // The nodes' clock is stopped if they are not run, or if they are models without a pending
+    // timer. Unless there is output to deliver first, the session then jumps to `stop`.
+    if (!nodes_->has_output() && now() == before) stopped_time_ = stopped_time_ + (stop - before);
     deliver_output();
     send_due_replies();
   }
@@ -141,7 +142,7 @@ bool ClusterServer::settle() {
     return true;
   };
   const sim::Duration timeout = sim::milliseconds(scenario().servers.node_timeout_ms);
-  return cluster::await_quiescence(*cluster_, {.node_timeout = timeout, .advance = wait}) ==
+  return cluster::await_quiescence(*cluster_, {.node_timeout = timeout}, {.advance = wait}) ==
          cluster::Quiescence::reached;
 }
 
@@ -194,19 +195,27 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   if (options_.admit_command && !options_.admit_command(node, args))
     return close_connection(id, /*abruptly=*/false);
   log_command(id, node, args);         // every admitted command gets a number
-  if (!clients_.contains(id)) return;  // admit_command() has restarted the node
+  if (!clients_.contains(id)) return;  // admit_command() has closed the connection
   Client& client = clients_.at(id);
   client.busy = true;
   client.command_number = command_count_;
   client.command_name.assign(args.begin(), args.begin() + (args.size() > 1 ? 2 : 1));
   fire_triggers(id);
-  if (!clients_.contains(id)) return;             // a trigger has closed the connection
-  if (status(node) == sim::Status::down) return;  // after "crash A hang", no reply ever comes
-  if (manual_clock_ && pace_.us > 0) apply_pace(client, args);
+  // A trigger may have closed the connection, or crashed the node and left the client hanging.
+  if (clients_.contains(id) && status(node) != sim::Status::down)
+    start_command(id, std::move(args));
+}
+
+void ClusterServer::start_command(ConnectionId id, Args args) {
+  if (manual_clock_ && pace_.us > 0) apply_pace(clients_.at(id), args);
   if (!clients_.contains(id)) return;  // the node has closed the connection in that time
+  Client& client = clients_.at(id);
   if (options_.prepare_command) options_.prepare_command(args);
-  if (status(node) != sim::Status::paused) return execute_or_intercept(id, client, std::move(args));
-  client.unread_command = std::move(args);  // until the node resumes
+  if (status(client.node) == sim::Status::paused) {
+    client.unread_command = std::move(args);  // until the node resumes
+  } else {
+    execute_or_intercept(id, client, std::move(args));
+  }
 }
 
 // A `reply` or `block` fault keeps the command from the node. Other faults apply in send_reply().
@@ -282,9 +291,7 @@ void ClusterServer::execute_with_manual_clock(ConnectionId id, const Client& cli
 void ClusterServer::deliver_output() {
   using Kind = NodeOutput::Kind;
   while (nodes_->has_output()) {
-    std::deque<NodeOutput>& queue = nodes_->collect_output();
-    NodeOutput output = std::move(queue.front());
-    queue.pop_front();
+    NodeOutput output = nodes_->take_output();
     const auto it = clients_.find(output.connection);
     if (output.kind == Kind::exit) {
       transport_.set_port_state(output.node, PortState::refusing);
@@ -365,11 +372,9 @@ void ClusterServer::close_connection(ConnectionId id, bool abruptly) {
 }
 
 void ClusterServer::close_connections(std::size_t node) {
-  std::vector<ConnectionId> ids;
-  for (const auto& [id, client] : clients_) {
-    if (client.node == node) ids.push_back(id);
+  for (const auto& [id, client] : std::map(clients_)) {  // a copy, because closing erases entries
+    if (client.node == node) close_connection(id, /*abruptly=*/true);
   }
-  for (const ConnectionId id : ids) close_connection(id, /*abruptly=*/true);
 }
 
 void ClusterServer::reset() {

@@ -54,7 +54,7 @@ struct ClusterServerOptions {
   bool record = false;                    // record events for session()
   bool manual_clock = false;              // the initial clock mode
   // Optional. Called when a command arrives, before it is numbered. If it returns false, the
-  // connection is closed instead.
+  // connection is closed instead. It may also restart a node, which closes its connections.
   std::function<bool(std::size_t node, const Args&)> admit_command = {};
   // Optional. Called just before a command is executed, after its FaultTriggers have fired.
   std::function<void(const Args&)> prepare_command = {};
@@ -170,6 +170,7 @@ class ClusterServer {
   void resume_clients(std::size_t node);            // after a pause of the node
 
   // The path of a command and of its reply, in order.
+  void start_command(ConnectionId id, Args args);
   void apply_pace(const Client& client, const Args& args);
   void execute_or_intercept(ConnectionId id, Client& client, Args args);
   void execute(ConnectionId id, Client& client, Args args);

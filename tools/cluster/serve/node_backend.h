@@ -62,6 +62,12 @@ class NodeBackend {
   // Returns the queue of output, oldest first. May be used in the predicate of Cluster::advance().
   virtual std::deque<NodeOutput>& collect_output() = 0;
   bool has_output() { return !collect_output().empty(); }
+  NodeOutput take_output() {  // REQUIRES: has_output()
+    std::deque<NodeOutput>& queue = collect_output();
+    NodeOutput oldest = std::move(queue.front());
+    queue.pop_front();
+    return oldest;
+  }
 
   virtual std::vector<NamedOperator> operators() const = 0;
   // Makes an operator send its next command. Returns false if it is blocked or has ended.

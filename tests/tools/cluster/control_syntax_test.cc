@@ -11,8 +11,11 @@ const std::vector<cluster::Endpoint> kNodes = {{"A", "127.0.0.1", 7000}, {"B", "
 TEST(ControlSyntax, ParsesFaultsAndResolvesAddresses) {
   const sim::Fault heal{
       .kind = sim::FaultKind::partition, .actor = "A", .peer = "B", .recovery = true};
-  EXPECT_EQ(parse_trigger("5 midway heal A 127.0.0.1:7001", kNodes),
-            (FaultTrigger{5, InjectFault{heal}, FaultTrigger::Timing::midway}));
+  const FaultTrigger trigger = parse_trigger("5 midway heal A 127.0.0.1:7001", kNodes);
+  EXPECT_EQ(trigger.command, 5u);
+  EXPECT_EQ(std::get<InjectFault>(trigger.action).fault, heal);
+  EXPECT_EQ(std::get<InjectFault>(trigger.action).port_state, PortState::refusing);
+  EXPECT_EQ(trigger.timing, FaultTrigger::Timing::midway);
 }
 
 TEST(ControlSyntax, TriggersRoundTrip) {
@@ -50,7 +53,9 @@ TEST(ControlSyntax, TriggersRoundTrip) {
     EXPECT_EQ(format_trigger(parse_trigger(text, kNodes)), text);
   }
   const FaultTrigger reply = parse_trigger("3 next A GET reply '-ERR no'", kNodes);
-  EXPECT_EQ(parse_trigger(format_trigger(reply), kNodes), reply);
+  const FaultTrigger reparsed = parse_trigger(format_trigger(reply), kNodes);
+  EXPECT_EQ(format_trigger(reparsed), format_trigger(reply));
+  EXPECT_EQ(std::get<CommandFault>(reparsed.action).bytes, "-ERR no\r\n");
 }
 
 TEST(ControlSyntax, RejectsInvalidTriggers) {

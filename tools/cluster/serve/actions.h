@@ -17,7 +17,6 @@ class ClusterServer;
 struct InjectFault {
   sim::Fault fault;
   PortState port_state = PortState::refusing;  // the state of the node's port after a crash
-  bool operator==(const InjectFault&) const = default;
 };
 
 // A fault in the next `times` matching commands at a node, as in "next A GET delay 300ms times 3".
@@ -40,39 +39,30 @@ struct CommandFault {
   std::size_t byte_count = 0;
   std::uint64_t request_id = 0;  // for `block`: the control request that awaits the commands
   std::uint32_t applied = 0;     // the number of commands that it has affected so far
-  bool operator==(const CommandFault&) const = default;
 };
 
 struct StepOperator {
   std::string name = {};  // empty: the first operator
   std::uint32_t count = 1;
   std::string until = {};  // if set, run through the step with this label instead
-  bool operator==(const StepOperator&) const = default;
 };
 
 struct SetClock {
   bool manual = true;
-  bool operator==(const SetClock&) const = default;
 };
 
 struct SetPace {
   sim::Duration time;  // the time that elapses per command while the clock is manual
-  bool operator==(const SetPace&) const = default;
 };
 
 struct Advance {
   sim::Duration time;
-  bool operator==(const Advance&) const = default;
 };
 
 // Advances time until the cluster is stable.
-struct Settle {
-  bool operator==(const Settle&) const = default;
-};
+struct Settle {};
 
-struct Unblock {
-  bool operator==(const Unblock&) const = default;
-};
+struct Unblock {};
 
 using Action = std::variant<InjectFault, CommandFault, StepOperator, SetClock, SetPace, Advance,
                             Settle, Unblock>;
@@ -91,7 +81,6 @@ struct FaultTrigger {
   std::uint64_t command = 0;  // 1-based, counted across all nodes
   Action action = {};
   Timing timing = Timing::before;
-  bool operator==(const FaultTrigger&) const = default;
 };
 
 Json operator_to_json(const oper::Operator& oper);  // its progress, for control replies

@@ -6,15 +6,6 @@
 namespace slotlab::serve {
 namespace {
 
-// Returns one range per slot, so that each slot is modelled individually: clients may use any.
-std::vector<protocol::SlotRange> list_all_slots() {
-  std::vector<protocol::SlotRange> slots;
-  for (int slot = 0; slot < protocol::kSlots; ++slot) {
-    slots.push_back({static_cast<protocol::Slot>(slot), static_cast<protocol::Slot>(slot)});
-  }
-  return slots;
-}
-
 class ModelBackend final : public NodeBackend {
  public:
   explicit ModelBackend(const ClusterServerOptions& options) : options_(options) {}
@@ -23,10 +14,12 @@ class ModelBackend final : public NodeBackend {
     cluster::ClusterOptions options{
         .dialect = options_.dialect,
         .seed = options_.seed,
-        .slots = list_all_slots(),
         .ports = options_.ports,
         .settle = false,
         .unix_time_ms = unix_time_ms.value_or(sim::process::kStartUnixSeconds * 1000)};
+    // Each slot is modelled individually, because clients may use any.
+    for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot)
+      options.slots.push_back({slot, slot});
     cluster_ = std::make_unique<cluster::SimulatedCluster>(options_.scenario, options);
     output_.clear();
   }

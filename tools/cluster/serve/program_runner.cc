@@ -1,3 +1,5 @@
+// A loaded machine must not cause a timeout. So the timeout does not follow the wall clock: each
+// step of run() counts its own duration, but at most what it would take on an idle machine.
 #include "tools/cluster/serve/program_runner.h"
 
 #include <algorithm>
@@ -10,8 +12,9 @@ namespace {
 
 constexpr auto kReadable = boost::asio::posix::stream_descriptor::wait_read;
 constexpr sim::Duration kSampleInterval = sim::milliseconds(4);  // between reads of thread states
-constexpr sim::Duration kWaitingSampleInterval = sim::milliseconds(25);  // while `is_waiting_`
-constexpr sim::Duration kMaxCpuDuringSleep = sim::milliseconds(50);      // more counts as computing
+constexpr sim::Duration kMaxSampleInterval = sim::milliseconds(25);  // used during a wait
+constexpr sim::Duration kMaxCpuDuringSleep = sim::milliseconds(50);  // more counts as computing
+constexpr sim::Duration kMaxSkipTime = sim::milliseconds(4);  // to skip a sleep on an idle machine
 constexpr unsigned kIdleSamples = 2;  // one sample can miss threads that wake each other
 
 sim::Duration measure_since(std::uint64_t start_us) {
@@ -25,11 +28,8 @@ ProgramRunner::ProgramRunner(boost::asio::io_context& io, const ProgramOptions& 
     : io_(io),
       options_(options),
       flush_(std::move(flush)),
-      output_(io),
       process_(options.args, output_.descriptor(), &interceptor_),
-      exit_event_(io, process_.open_exit_descriptor()),
-      sleep_event_(io),
-      wait_start_us_(os::monotonic_us()) {
+      exit_event_(io, process_.open_exit_descriptor()) {
   exit_event_.async_wait(kReadable, [this](auto error) {
     if (!error) exited_ = true;
   });
@@ -66,95 +66,103 @@ void ProgramRunner::stop_skipping_sleeps() {
   interceptor_.release(std::exchange(sleep_, std::nullopt)->call);
 }
 
-bool ProgramRunner::handle_input_in_sleep() {
-  io_.poll();  // its handlers may call end_wait(), stop_skipping_sleeps() or kill()
-  return sleep_ && !killed_ && !exited_;
+// A sleeping thread sends nothing, so new input during a sleep shows that another thread is active.
+void ProgramRunner::on_input() {
+  if (sleep_ && sleep_->is_input_drained) stop_skipping_sleeps();
+  end_wait();
 }
 
 // Completes the pending sleep at once, but only when no other thread or process of the program is
 // runnable. A shell, for example, may not yet have begun to wait for its `sleep` child.
-sim::Duration ProgramRunner::try_skip_sleep() {
+void ProgramRunner::try_skip_sleep() {
   const std::uint64_t start = os::monotonic_us();
-  if (!handle_input_in_sleep()) return {};
-  sleep_->is_earlier_input_handled = true;
+  io_.poll();                  // Handles the input that was sent before the sleep.
+  if (!is_sleeping()) return;  // A handler has released the sleep or ended the program.
+  sleep_->is_input_drained = true;
   const os::ChildProcess::Activity activity = process_.read_activity();
   if (!sleep_->initial_cpu_time) sleep_->initial_cpu_time = activity.cpu_time;
   if (activity.cpu_time > *sleep_->initial_cpu_time + kMaxCpuDuringSleep) {
     stop_skipping_sleeps();  // another thread computes
   } else if (activity.is_runnable) {
-    io_.run_one_for(boost::asio::chrono::milliseconds(1));  // run() then tries again
-    return {};                           // the runnable thread may be starved of CPU
-  } else if (handle_input_in_sleep()) {  // a thread may have sent some just before it blocked
-    complete_sleep();
+    io_.run_one_for(boost::asio::chrono::milliseconds(1));
+    return;  // run() tries again. No time is counted, because that thread may be starved of CPU.
+  } else {
+    io_.poll();  // If another thread sent input just before it blocked, on_input() notices it.
+    if (is_sleeping()) complete_sleep();
   }
-  return std::min(measure_since(start), kSampleInterval);
+  count_towards_timeout(std::min(measure_since(start), kMaxSkipTime));
 }
 
 void ProgramRunner::complete_sleep() {
   const os::SleepInterceptor::Sleep sleep = std::exchange(sleep_, std::nullopt)->call;
-  end_wait();  // reports a real wait that preceded the sleep
+  end_wait();  // reports a wait that preceded the sleep
   options_.on_sleep(sleep.time);
   flush_();
   interceptor_.complete(sleep);  // the program's call returns now
 }
 
-void ProgramRunner::report_real_wait() {
-  const sim::Duration waited = measure_since(wait_start_us_);
-  wait_start_us_ += waited.us;
+void ProgramRunner::report_wait() {
+  const sim::Duration waited = measure_since(unreported_since_us_);
+  unreported_since_us_ += waited.us;
   options_.on_real_wait(waited);
 }
 
+// Reports the rest of the current wait, if there is one, and starts to look for the next.
 void ProgramRunner::end_wait() {
-  if (sleep_ && sleep_->is_earlier_input_handled) stop_skipping_sleeps();  // another thread sends
-  if (std::exchange(is_waiting_, false) && !killed_) report_real_wait();
+  if (std::exchange(is_in_wait_, false) && !killed_) report_wait();
   idle_samples_ = 0;
   busy_time_ = {};
-  wait_start_us_ = os::monotonic_us();
+  unreported_since_us_ = sample_timer_start_us_ = os::monotonic_us();
 }
 
-// Handles the next event, or samples the program's threads if none arrives in time.
-sim::Duration ProgramRunner::await_event() {
+// Handles the next event, or samples the program's threads if the sample timer expires first.
+void ProgramRunner::handle_event_or_sample() {
   const std::uint64_t start = os::monotonic_us();
-  const sim::Duration interval = is_waiting_ ? kWaitingSampleInterval : kSampleInterval;
-  // A command postpones the next sample. Printed text does not: a program may log while it waits.
-  const std::uint64_t due = std::max(wait_start_us_, sampled_us_) + interval.us;
+  const sim::Duration interval = is_in_wait_ ? kMaxSampleInterval : kSampleInterval;
+  const std::uint64_t due = sample_timer_start_us_ + interval.us;
   const sim::Duration remaining = sim::microseconds(due > start ? due - start : 0);
   const bool had_event = io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0;
-  return had_event ? std::min(measure_since(start), remaining) : sample_activity(remaining);
-}
-
-// Updates `is_waiting_`. Returns `waited` if the program is idle, or else the CPU time it used.
-sim::Duration ProgramRunner::sample_activity(sim::Duration waited) {
-  const os::ChildProcess::Activity activity = process_.read_activity();
-  const sim::Duration previous = std::exchange(cpu_time_, activity.cpu_time);
-  // A program that has just sent a command waits for Slotlab, not for a timer.
-  const bool is_idle = !activity.is_runnable && io_.poll_one() == 0;
-  idle_samples_ = is_idle ? idle_samples_ + 1 : 0;
-  if (idle_samples_ >= kIdleSamples) is_waiting_ = true;
-  if (is_waiting_ && !killed_) {
-    report_real_wait();
+  if (had_event) return count_towards_timeout(std::min(measure_since(start), remaining));
+  sample_threads(remaining);
+  if (is_in_wait_ && !killed_) {
+    report_wait();
     flush_();
   }
-  sampled_us_ = os::monotonic_us();
-  if (is_waiting_ && is_idle) busy_time_ = {};
-  if (is_idle) return waited;
-  // Commands may have postponed this sample, and their time has been counted, so cap the growth.
-  const sim::Duration growth{cpu_time_ > previous ? cpu_time_.us - previous.us : 0};
-  const sim::Duration used = std::min(growth, kWaitingSampleInterval);
-  busy_time_ = busy_time_ + used;
-  return used;
+  sample_timer_start_us_ = os::monotonic_us();
+}
+
+// Detects a wait. An idle program uses up its timeout in real time, and a busy one in CPU time.
+void ProgramRunner::sample_threads(sim::Duration time_without_events) {
+  const os::ChildProcess::Activity activity = process_.read_activity();
+  const sim::Duration previous = std::exchange(cpu_time_, activity.cpu_time);
+  // A blocked program is not idle if it has just sent a command. Handle that command, if any.
+  const bool had_late_event = !activity.is_runnable && io_.poll_one() > 0;
+  if (activity.is_runnable || had_late_event) {
+    idle_samples_ = 0;
+    // Input restarts the sample timer, so the previous sample may be old. The time before the last
+    // interval has already been counted, event by event.
+    const sim::Duration growth{cpu_time_ > previous ? cpu_time_.us - previous.us : 0};
+    const sim::Duration used = std::min(growth, kMaxSampleInterval);
+    busy_time_ = busy_time_ + used;
+    count_towards_timeout(used);
+  } else {
+    if (++idle_samples_ >= kIdleSamples) is_in_wait_ = true;
+    if (is_in_wait_) busy_time_ = {};
+    count_towards_timeout(time_without_events);
+  }
 }
 
 ProgramResult ProgramRunner::run(const std::atomic<bool>* interrupt) {
   io_.restart();
-  sim::Duration elapsed;
-  std::uint64_t progress = options_.count_progress();
-  while (!exited_ && !killed_ && elapsed < options_.timeout) {
+  while (!exited_ && !killed_ && timeout_used_ < options_.timeout) {
     if (interrupt != nullptr && *interrupt) break;
-    elapsed = elapsed + (sleep_ ? try_skip_sleep() : await_event());
-    const std::uint64_t new_progress = options_.count_progress();
-    if (new_progress != progress) elapsed = {};  // progress restarts the timeout
-    progress = new_progress;
+    const std::uint64_t progress_before = options_.count_progress();
+    if (sleep_) {
+      try_skip_sleep();
+    } else {
+      handle_event_or_sample();
+    }
+    if (options_.count_progress() != progress_before) timeout_used_ = {};
   }
   return finish();
 }

@@ -1,14 +1,11 @@
 // Runs a real program, such as redis-cli, in the event loop of a SocketFrontend. The time for which
-// it waits must also pass in the cluster, so it is reported to the callbacks in ProgramOptions.
-// The program is in one of three states:
-//   sleeping  It has called sleep(). The call is intercepted, reported and ended at once, so that
-//             `sleep 5` takes no real time.
-//   waiting   No thread is runnable, as during a timer of Go or Java. These check the real clock,
-//             so the wait cannot be shortened. The real time that passes is reported, until the
-//             program sends input or sleeps. Waking up without doing either does not end it.
-//   busy      Otherwise. Nothing is reported.
-// If another thread sends, computes or sleeps during a sleep, the sleep may be a timeout for that
-// thread, and must not end early. From then on, all sleeps take real time.
+// the program pauses must also pass in the cluster, so it is reported to the callbacks in
+// ProgramOptions. There are two kinds of pause:
+// - A sleep is a call of sleep(). It is intercepted, reported and ended at once, so that `sleep 5`
+//   takes no real time. But if another thread is active meanwhile, the sleep may be a timeout for
+//   that thread, and must not end early. From then on, no sleep is skipped.
+// - A wait is any other pause, such as a timer of Go or Java, and takes real time. It begins when
+//   periodic samples find all threads blocked, and lasts until the program sends input or sleeps.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -29,48 +26,52 @@ class ProgramRunner {
   ProgramRunner(boost::asio::io_context& io, const ProgramOptions& options,
                 std::function<void()> flush);
 
-  // Runs the event loop until the program has ended. `interrupt`, if set, acts as a timeout.
+  // Runs the event loop until the program has ended. Kills it if it makes no progress for
+  // ProgramOptions::timeout, or if `*interrupt` becomes true.
   // ERRORS: throws InputError if the program cannot be executed.
   ProgramResult run(const std::atomic<bool>* interrupt);
-  // Call before handling input from the program. Ends its current wait, if any.
-  void end_wait();
+  void on_input();  // The event handlers call this before they process input from the program.
   void kill();
 
  private:
   struct PendingSleep {
     os::SleepInterceptor::Sleep call;
-    bool is_earlier_input_handled = false;  // any further input is then from another thread
+    bool is_input_drained = false;  // all that the program sent before the sleep has been handled
     std::optional<sim::Duration> initial_cpu_time = {};  // its growth reveals a computing thread
   };
 
   void intercept_sleeps();
-  bool handle_input_in_sleep();  // returns false if that has ended the sleep or the program
+  void try_skip_sleep();
+  bool is_sleeping() const { return sleep_ && !killed_ && !exited_; }
   void complete_sleep();
   void stop_skipping_sleeps();
-  // These three return the time that counts towards the timeout. They leave out the time in which
-  // the program or Slotlab is starved of CPU, so that a loaded machine causes no timeout.
-  sim::Duration try_skip_sleep();
-  sim::Duration await_event();
-  sim::Duration sample_activity(sim::Duration waited);
-  void report_real_wait();
+
+  void handle_event_or_sample();
+  void sample_threads(sim::Duration time_without_events);
+  void report_wait();
+  void end_wait();
+
+  void count_towards_timeout(sim::Duration time) { timeout_used_ = timeout_used_ + time; }
   ProgramResult finish();
 
   boost::asio::io_context& io_;
   const ProgramOptions& options_;
   std::function<void()> flush_;
   os::SleepInterceptor interceptor_;
-  ProgramOutput output_;
+  ProgramOutput output_{io_};
   os::ChildProcess process_;
-  boost::asio::posix::stream_descriptor exit_event_, sleep_event_;
+  boost::asio::posix::stream_descriptor exit_event_, sleep_event_{io_};
   std::optional<PendingSleep> sleep_;  // intercepted and not yet completed
   bool skips_sleeps_ = true;
   bool exited_ = false, killed_ = false;
-  bool is_waiting_ = false;       // the program is in a wait that takes real time
-  unsigned idle_samples_ = 0;     // consecutive samples without a runnable thread
-  std::uint64_t wait_start_us_;   // real time of the last input, or of the last reported wait
-  std::uint64_t sampled_us_ = 0;  // real time of the last sample
-  sim::Duration cpu_time_ = {};   // at the last sample
-  sim::Duration busy_time_ = {};  // CPU time used since the program last sent data or waited
+  sim::Duration timeout_used_ = {};  // since the last progress
+
+  bool is_in_wait_ = false;
+  unsigned idle_samples_ = 0;  // consecutive samples in which all threads were blocked
+  std::uint64_t unreported_since_us_ = os::monotonic_us();  // where the next reported wait starts
+  std::uint64_t sample_timer_start_us_ = os::monotonic_us();
+  sim::Duration cpu_time_ = {};   // of the program, at the last sample
+  sim::Duration busy_time_ = {};  // CPU time since its last input or pause; reveals an endless loop
 };
 
 }  // namespace slotlab::serve

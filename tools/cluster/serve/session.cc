@@ -23,16 +23,6 @@ constexpr const char* kClock = "clock";
 constexpr const char* kStartTimes = "start-times";
 constexpr const char* kServers = "servers";
 
-// Discards all output. A replay compares the recorded session events instead.
-class NullTransport final : public Transport {
- public:
-  void write(ConnectionId, std::string_view) override {}
-  void close(ConnectionId, bool) override {}
-  void notify_ready(ConnectionId) override {}
-  void set_port_state(std::size_t, PortState) override {}
-  void send_control_reply(std::uint64_t, const Json&) override {}
-};
-
 std::string find_setting(const sim::Trace& trace, const std::string& name,
                          const std::string& path) {
   for (const auto& [key, value] : trace.settings) {
@@ -139,7 +129,7 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
 
 std::optional<Difference> replay_session(const sim::Trace& trace, const std::string& path,
                                          const cluster::ServerBinaries& binaries) {
-  NullTransport transport;
+  Transport transport;  // It discards all output. The recorded events are compared instead.
   ClusterServer server(make_replay_options(trace, path, binaries), transport);
   for (const sim::TraceEvent& event : trace.events) {
     if (!event.at)

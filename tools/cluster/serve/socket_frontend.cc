@@ -133,8 +133,7 @@ class SocketFrontend::Impl final : public Transport {
     enqueue(peer);
   }
   void notify_ready(ConnectionId id) override {
-    const auto it = peers_.find(id);
-    if (it != peers_.end()) enqueue(it->second);
+    if (peers_.contains(id)) enqueue(peers_.at(id));
   }
   void set_port_state(std::size_t node, PortState port_state) override {
     Port& port = ports_[node];
@@ -162,10 +161,9 @@ class SocketFrontend::Impl final : public Transport {
       if (reply.contains("error")) options_.on_input_error(reply["error"].get<std::string>());
       return options_.on_input_reply(line);
     }
-    const auto it = control_peers_.find(request_id);
-    if (it == control_peers_.end()) return;
-    it->second->out += line;
-    enqueue(it->second);
+    if (!control_peers_.contains(request_id)) return;
+    control_peers_.at(request_id)->out += line;
+    enqueue(control_peers_.at(request_id));
   }
 
  private:
@@ -209,7 +207,7 @@ class SocketFrontend::Impl final : public Transport {
 
   template <class Event>
   void dispatch(Event event) {
-    if (program_) program_->end_wait();  // the time that it has waited passes in the cluster first
+    if (program_) program_->on_input();  // the time that it has waited passes in the cluster first
     server_->advance_session_to(virtual_now());
     event();
     process_work();

@@ -1,5 +1,5 @@
 // The output interface of ClusterServer. It separates the simulation from socket I/O, so that a
-// session can be replayed without sockets.
+// session can be replayed without sockets. The base class discards all output.
 #pragma once
 
 #include <cstdint>
@@ -23,15 +23,15 @@ enum class PortState : std::uint8_t {
 class Transport {
  public:
   virtual ~Transport() = default;
-  virtual void write(ConnectionId to, std::string_view bytes) = 0;
+  virtual void write(ConnectionId, std::string_view /*bytes*/) {}
   // Closes a connection after flushing its output, or immediately, as in a crash, if `abruptly`.
-  virtual void close(ConnectionId id, bool abruptly) = 0;
+  virtual void close(ConnectionId, bool /*abruptly*/) {}
   // Signals that the connection's next command can be submitted.
-  virtual void notify_ready(ConnectionId id) = 0;
-  virtual void set_port_state(std::size_t node, PortState port_state) = 0;
+  virtual void notify_ready(ConnectionId) {}
+  virtual void set_port_state(std::size_t /*node*/, PortState) {}
   // Kills the program under test. Returns false if none is running.
   virtual bool kill_program() { return false; }
-  virtual void send_control_reply(std::uint64_t request_id, const Json& reply) = 0;
+  virtual void send_control_reply(std::uint64_t /*request_id*/, const Json& /*reply*/) {}
 };
 
 }  // namespace slotlab::serve

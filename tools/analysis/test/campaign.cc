@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t kRunsPerWorker = 64;  // between two progress reports
 constexpr double kMaxWorkersPerThread = 16, kMaxWorkers = 64;
 
-// Empty if the run was interrupted. It is not a std::optional, which MPI ranks cannot exchange.
+// Empty if the run was interrupted. MPI ranks cannot exchange a std::optional of such a type.
 using OptionalRun = std::vector<TestRun>;
 
 std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {

@@ -111,8 +111,9 @@ properties::LossFacts RunChecks::describe_task(const std::string& property) cons
   const auto& active = invariants_.active();
   const bool is_initial =
       active.contains(property) && active.at(property).origin == Origin::initial_state;
+  const bool is_new_cluster = add_assigned_slots({}, initial_).empty();
   const bool is_work_of_program =
-      is_initial || starts_without_slots_ || property == properties::kReplicasHaveMaster;
+      is_initial || is_new_cluster || property == properties::kReplicasHaveMaster;
   return {.is_unfinished = is_work_of_program, .was_interrupted = is_program_excused_};
 }
 

@@ -73,9 +73,8 @@ std::string describe_shape(const ToolCommand& command) {
 // Whether the reply lists nodes. Their order depends on the seed, and may affect the program.
 bool lists_nodes(const ToolCommand& command) {
   if (command.args.size() < 2 || !command.is("CLUSTER")) return false;
-  const std::string name = to_lower(command.args[1]);
-  return name == "nodes" || name == "shards" || name == "slots" || name == "replicas" ||
-         name == "slaves";
+  constexpr std::string_view kNames[] = {"nodes", "shards", "slots", "replicas", "slaves"};
+  return std::ranges::count(kNames, to_lower(command.args[1])) > 0;
 }
 
 struct FaultPoint {

@@ -40,8 +40,7 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
       invariants_(monitor_.checks()),
       traffic_(options, server.cluster(), monitor_, position_, run.outcome),
       initial_(snapshot_with_keys()),
-      initial_topology_(encode_topology(initial_)),
-      starts_without_slots_(add_assigned_slots({}, initial_).empty()) {
+      initial_topology_(encode_topology(initial_)) {
   monitor_.set_participants(*this);  // it calls the private overrides, such as describe_task()
   if (options.goal) evaluate_goal(initial_);  // report an invalid goal before the program starts
   observe_views_and_keys();
@@ -143,7 +142,7 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
   return properties::evaluate_goal(*options_.goal, snapshot);
 }
 
-std::optional<std::string> RunChecks::observe_topology_at_goal() {
+std::optional<std::string> RunChecks::encode_topology_if_at_goal() {
   const ClusterSnapshot members = observe_views();
   for (const auto& [property, violation] : invariants_.active()) {
     if (is_snapshot_property(*properties::find_property(property))) return std::nullopt;

@@ -1,6 +1,6 @@
-// Connects one test run to cluster::Monitor, which decides whether the properties hold. Adds the
-// goal of the program (the topology that it must reach), and attributes violations to its commands.
-// A run calls the three groups of public functions in the order in which they are declared.
+// Checks the cluster during one run of a program under test. It samples the cluster between the
+// program's commands, so that it can tell which command has begun a violation. It also checks the
+// program's goal, which is the topology (slots and roles) that the program must reach.
 #pragma once
 
 #include <string>
@@ -24,21 +24,21 @@ class RunChecks final : private cluster::Participants {
   RunChecks(const ToolTestOptions& options, serve::ClusterServer& server, CommandLog& log,
             TestRun& run, const TestRun* baseline);
 
-  // 1. While the program runs.
+  // While the program runs:
   void record_fault() { observe_views_and_keys(); }  // call before a fault is injected
   // Call just before a node executes a command of the program.
   void record_command(std::uint64_t number, const ToolCommand& command, const protocol::Args& args);
-  // Evaluates the properties and lets the clients run. That is expensive, so each mutating command
-  // allows only a few samples. After those, this returns false, and the caller can stop sampling.
+  // Call before each command and during sleeps. A sample is a look at the nodes and a round of
+  // client traffic. It is expensive, so after a few per mutating command, this only returns false.
   bool try_sample();
   ClusterSnapshot observe_views();  // Updates is_violated(), and returns the cluster's members.
   bool is_violated(const char* property) const { return invariants_.active().contains(property); }
-  // If the goal and all properties of the views hold, returns the slots and roles in an encoded
-  // form, by which the caller can tell whether the cluster stays in that state.
-  std::optional<std::string> observe_topology_at_goal();
+  // Returns the topology as a string that can be compared with an earlier one. Returns nullopt if
+  // the goal is not met, or if the nodes' views show a violation, such as an open slot.
+  std::optional<std::string> encode_topology_if_at_goal();
 
-  // 2. Each time the program has ended: the first two, and then any of the others.
-  void record_exit();
+  // After each exit of the program, which a run may start several times:
+  void record_exit();  // Later violations are reported as having begun after the exit.
   // Advances time until the cluster is quiescent, or else marks the run as inconclusive.
   void settle();
   // Reports slots that only a crashed master claims, although its replica has been promoted.
@@ -48,18 +48,20 @@ class RunChecks final : private cluster::Participants {
   std::optional<TestViolation> find_unmet_goal();
   std::optional<TestViolation> find_open_slot();
 
-  // 3. At the end, reports all violations. Pass false if a fault excuses the program from
+  // At the end, reports all violations. Pass false if a fault excuses the program from
   // finishing: an open slot, for example, then has only the mild severity `documented`.
   void check_end_state(bool must_be_complete);
 
  private:
-  // The monitor calls these four to ask which slots need an owner, whether a violation is merely
-  // unfinished work, which client reads the keys, and whether a property of clients holds.
+  // Tells `monitor_` which slots must have an owner: those that have ever had one.
   cluster::SlotRanges list_slots(const ClusterSnapshot&) const override {
     return invariants_.slots();
   }
+  // Tells it whether a violation of `property` is merely work that the program has not finished.
   properties::LossFacts describe_task(const std::string& property) const override;
+  // Gives it the client with which it reads the final values of the keys.
   cluster::RoutingClient& prepare_reads() override { return traffic_.finish(); }
+  // Tells it whether a property of clients holds.
   properties::SnapshotResult evaluate(const properties::PropertyInfo&,
                                       const ClusterSnapshot&) const override {
     return {sim::Verdict::holds};  // `traffic_`, the only client, reports each wrong read itself
@@ -71,7 +73,8 @@ class RunChecks final : private cluster::Participants {
   properties::SnapshotResult evaluate_goal(ClusterSnapshot snapshot) const;
   TestViolation attribute_to_command(properties::Violation violation) const;
   void add_final_violations(const cluster::FinalJudgement& judgement);
-  void require_keys_in_moved_slots(const ClusterSnapshot& snapshot);  // else it is inconclusive
+  // Marks the run as inconclusive if only empty slots have moved, since no key could then be lost.
+  void require_keys_in_moved_slots(const ClusterSnapshot& snapshot);
 
   const ToolTestOptions& options_;
   serve::ClusterServer& server_;
@@ -84,7 +87,6 @@ class RunChecks final : private cluster::Participants {
   Traffic traffic_;
   ClusterSnapshot initial_;
   std::string initial_topology_;
-  bool starts_without_slots_ = false;
   bool is_program_excused_ = false;          // from finishing its task; set by check_end_state()
   std::optional<protocol::Slot> last_slot_;  // of the last mutating command
   bool affects_keys_ = true;                 // false if that slot has no keys

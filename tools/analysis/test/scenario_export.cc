@@ -23,11 +23,10 @@ using protocol::Args;
 
 // Whether the command becomes a step: a mutating CLUSTER command, or a modelled write (flag 'w').
 bool is_step(const ToolCommand& command) {
-  const Args& args = command.args;
-  if (equals_ignore_case(args[0], "CLUSTER")) return command.is_mutating;
+  if (command.is("CLUSTER")) return command.is_mutating;
   const auto specs = node::command_specs();
   return std::ranges::any_of(specs, [&](const node::CommandSpec& spec) {
-    return spec.name == to_lower(args[0]) && spec.has('w');
+    return spec.name == to_lower(command.args[0]) && spec.has('w');
   });
 }
 

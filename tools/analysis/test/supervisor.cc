@@ -12,17 +12,10 @@
 namespace slotlab::test {
 namespace {
 
-// In cluster time, a controller must keep its goal for kGoalPeriod, and a program may make no
-// progress for kStallPeriod. A program with long sleeps needs more time to act, so either period is
-// extended by kSilentPeriod as long as fewer than kCommandsPerPeriod commands were sent in it.
+// In cluster time, how long a controller must keep its goal, and a program may make no progress.
 constexpr sim::Duration kGoalPeriod = sim::seconds(10);
 constexpr sim::Duration kStallPeriod = sim::seconds(120);  // plus 10 node timeouts
-constexpr std::uint64_t kCommandsPerPeriod = 30;
-constexpr sim::Duration kSilentPeriod = sim::seconds(3600);
-
-constexpr sim::Duration kEndlessCpuTime = sim::seconds(5);  // see classify_timeout()
 constexpr sim::Duration kGoalCheckInterval = sim::milliseconds(20);
-constexpr std::uint64_t kMaxFrozenCommands = 30;  // see end_faults_when_due()
 constexpr std::size_t kMaxRecentRequests = 1000;
 
 // Returns a time within which a failed master is normally replaced.
@@ -102,7 +95,7 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
 }
 
 bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
-  stop_if_done();
+  supervise();
   if (ending_) return false;
   current_ = &log_.append(node, args);
   if (current_->is_migrate() || current_->is("CLUSTER") ||
@@ -123,6 +116,7 @@ void Supervisor::prepare_command(const protocol::Args& args) {
   if (const auto slot = find_command_slot(args)) last_slot_ = slot;
 }
 
+// The server is about to inject the faults that are planned for `command`. Notes how to end them.
 void Supervisor::record_faults(std::uint64_t command) {
   for (const TestFault& fault : run_.request.faults) {
     if (fault.command() != command) continue;
@@ -158,9 +152,10 @@ void Supervisor::on_real_wait(sim::Duration real_time) {
   if (server_.command_count() == 0) return;
   run_.outcome.real_wait_us += real_time.us;
   progress_.real_wait = progress_.real_wait + real_time;
-  // The timeout may be shorter than a failover, so skip ahead to the recovery while there is time.
-  const bool must_skip = awaits_recovery() && reaches_half_timeout(progress_.real_wait, options_);
-  advance_cluster(must_skip ? compute_failover_time(options_) : real_time);
+  // A controller that waits for a failed node could reach its wall-clock timeout before the
+  // recovery is due. When half of the timeout is gone, the cluster therefore runs ahead.
+  const bool is_urgent = awaits_recovery() && reaches_half_timeout(progress_.real_wait, options_);
+  advance_cluster(is_urgent ? compute_failover_time(options_) : real_time);
 }
 
 // Samples densely at first, because the effects of the last command appear within milliseconds.
@@ -173,7 +168,18 @@ void Supervisor::advance_cluster(sim::Duration time) {
   if (now().time < end) server_.run_nodes_for(end - now().time);
   // The clock of model nodes stops early if they have no pending timer.
   if (now().time < end) skipped_time_ = skipped_time_ + (end - now().time);
-  stop_if_done();
+  supervise();
+}
+
+// Runs at each command of the program, and after each of its sleeps and waits.
+void Supervisor::supervise() {
+  if (ending_) return;
+  if (options_.controller) {
+    end_faults_when_due();
+    sample_goal();
+  }
+  ending_ = find_reason_to_stop();
+  if (ending_) frontend_.kill_program();
 }
 
 // The faults of other programs end at their exit, but a controller never exits.
@@ -182,26 +188,29 @@ void Supervisor::end_faults_when_due() {
     record_progress();
     goal_.stable_since = now();
   }
-  // A command normally takes 1 ms of cluster time. A fault may have set that pace to 0 in order to
-  // stall gossip, so restore it. After any other fault, this changes nothing.
-  if (server_.command_count() == last_fault_command_ + kMaxFrozenCommands)
+  // One kind of fault stalls gossip by letting no cluster time pass per command. It ends when the
+  // normal time per command (the pace) is restored, which is harmless after any other fault.
+  constexpr std::uint64_t kMaxCommandsWithoutGossip = 30;
+  if (server_.command_count() == last_fault_command_ + kMaxCommandsWithoutGossip)
     server_.set_pace(sim::milliseconds(1));
 }
 
-void Supervisor::watch_goal() {
+void Supervisor::sample_goal() {
   const bool follows_mutation = current_ != nullptr && current_->is_mutating;
   const bool may_have_lost_goal = goal_.topology && follows_mutation;
   if (now().time < goal_.next_check && !may_have_lost_goal) return;
   goal_.next_check = now().time + kGoalCheckInterval;
-  std::optional<std::string> topology = checks_.observe_topology_at_goal();
+  std::optional<std::string> topology = checks_.encode_topology_if_at_goal();
   if (!topology || topology != goal_.topology) goal_.stable_since = now();
   goal_.topology = std::move(topology);
 }
 
-// Whether `time` has passed, plus kSilentPeriod if the program has sent few commands meanwhile.
-bool Supervisor::had_time_to_act(Timestamp since, sim::Duration time) const {
-  const bool has_acted = now().command >= since.command + kCommandsPerPeriod;
-  return now().time >= since.time + (has_acted ? time : time + kSilentPeriod);
+// Whether `period` has passed. A program that sleeps for minutes between its rounds may not have
+// looked at the cluster in that time, so one that has sent few commands gets another hour.
+bool Supervisor::had_time_to_act(Timestamp since, sim::Duration period) const {
+  constexpr std::uint64_t kMinCommands = 30;
+  const bool has_acted = now().command >= since.command + kMinCommands;
+  return now().time >= since.time + (has_acted ? period : period + sim::seconds(3600));
 }
 
 // A controller makes no progress either because it is done, or because it is in a cycle that only
@@ -240,28 +249,19 @@ std::optional<Ending> Supervisor::find_reason_to_stop() const {
   return std::nullopt;
 }
 
-void Supervisor::stop_if_done() {
-  if (ending_) return;
-  if (options_.controller) {
-    end_faults_when_due();
-    watch_goal();
-  }
-  ending_ = find_reason_to_stop();
-  if (ending_) frontend_.kill_program();
-}
-
-// Decides what it means that the program made no progress for the timeout in wall-clock time.
+// The wall-clock timeout has ended the program before find_reason_to_stop() was certain. This
+// chooses the ending from the weaker evidence so far, or returns `timed_out` if there is none.
 Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
   // A busy program is in an endless loop if the run has faults, because the fault-free run ended.
-  // The fault-free run may just be slow, so it must also have used kEndlessCpuTime.
+  // The fault-free run may just be slow, so it must also have used several seconds of CPU time.
   const bool is_busy = reaches_half_timeout(cpu_time, options_);
-  if (is_busy && (has_faults() || cpu_time >= kEndlessCpuTime)) return Ending::spinning;
+  if (is_busy && (has_faults() || cpu_time >= sim::seconds(5))) return Ending::spinning;
   // A controller that still waits for a failed node cannot be judged.
   if (awaits_recovery()) return Ending::timed_out;
-  // A controller that is silent at its goal hits the timeout before kSilentPeriod has passed.
+  // A controller that is silent at its goal sends too few commands for had_time_to_act().
   if (is_resting_at_goal()) return Ending::goal_reached;
-  // Progress is recorded before its own command is counted, so that one is not a poll.
-  const bool has_polled = now().command > progress_.last.command + 1;
+  // The commands since the last progress include the one that made it. Any others are polls.
+  const bool has_polled = now().command - progress_.last.command > 1;
   const bool has_waited = now().time - progress_.last.time >= compute_failover_time(options_);
   return must_progress() && has_polled && has_waited ? Ending::stalled : Ending::timed_out;
 }

@@ -22,7 +22,7 @@ enum class Ending : std::uint8_t {
   spinning,           // it used CPU time for the whole timeout, without sending anything
   stalled,            // it made no progress although the cluster had time to recover
   goal_reached,       // a controller has kept the goal for long enough
-  shortened,          // see RunRequest::shorten
+  shortened,          // to save time, some commands after its last fault
   too_many_commands,  // it sent kMaxRunCommands commands
 };
 
@@ -75,19 +75,19 @@ class Supervisor {
   // A controller, or a program after a fault, may wait forever, so it is stopped as `stalled`.
   bool must_progress() const { return options_.controller || has_faults(); }
   bool awaits_recovery() const { return options_.controller && !recoveries_.empty(); }
-  bool had_time_to_act(Timestamp since, sim::Duration time) const;
+  bool had_time_to_act(Timestamp since, sim::Duration period) const;
   void on_real_wait(sim::Duration real_time);  // a wait that, unlike a sleep, cannot be skipped
   void advance_cluster(sim::Duration time);
   void record_progress() { progress_ = {progress_.count + 1, now(), /*real_wait=*/{}}; }
   void record_faults(std::uint64_t command);
   void end_faults_when_due();
-  void watch_goal();
+  void sample_goal();
   bool is_resting_at_goal() const;
   bool is_stalled() const;
   bool should_shorten() const;
   std::optional<Ending> find_reason_to_stop() const;
   Ending classify_timeout(sim::Duration cpu_time) const;
-  void stop_if_done();
+  void supervise();
 
   const ToolTestOptions& options_;
   serve::SocketFrontend& frontend_;

@@ -163,7 +163,7 @@ void TestRunner::run_controller() {
     if (invocation.ending != Ending::exited && invocation.ending != Ending::killed) break;
     checks_->settle();
     if (supervisor_->recover_nodes()) checks_->settle();
-    if (has_succeeded(invocation) && checks_->observe_topology_at_goal()) break;
+    if (has_succeeded(invocation) && checks_->encode_topology_if_at_goal()) break;
     invocation = invoke();
   }
   if (invocation.ending == Ending::stalled) {

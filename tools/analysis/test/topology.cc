@@ -17,17 +17,15 @@ protocol::SlotRanges merge_ranges(const protocol::SlotRanges& ranges) {
   return intersect_ranges(protocol::kEverySlot, ranges);
 }
 
-// Returns the first slot of `owner` that no running node claims, or nullopt if none is certain.
-std::optional<protocol::Slot> find_exclusive_slot(const NodeSnapshot& owner,
-                                                  const ClusterSnapshot& snapshot) {
-  std::vector<protocol::SlotRange> served;
-  for (const NodeSnapshot& node : snapshot.nodes) {
+// Returns the slots of `owner` that certainly no running node claims.
+protocol::SlotRanges list_exclusive_slots(const NodeSnapshot& owner, const ClusterSnapshot& all) {
+  protocol::SlotRanges served;
+  for (const NodeSnapshot& node : all.nodes) {
     if (node.status == sim::Status::down) continue;
-    if (!node.view) return std::nullopt;  // this node may claim any slot
+    if (!node.view) return {};  // this node may claim any slot
     std::ranges::copy(node.view->myself().slots, std::back_inserter(served));
   }
-  const auto exclusive = protocol::subtract_ranges(owner.view->myself().slots, served);
-  return exclusive.empty() ? std::nullopt : std::optional(exclusive.front().first);
+  return protocol::subtract_ranges(owner.view->myself().slots, served);
 }
 
 }  // namespace
@@ -112,8 +110,8 @@ std::vector<properties::Violation> find_unserved_slots(const ClusterSnapshot& sn
   std::vector<properties::Violation> out;
   for (const NodeSnapshot& owner : snapshot.nodes) {
     if (owner.status != sim::Status::down || !owner.view) continue;
-    const auto slot = find_exclusive_slot(owner, snapshot);
-    if (!slot) continue;
+    const protocol::SlotRanges slots = list_exclusive_slots(owner, snapshot);
+    if (slots.empty()) continue;
     // A promoted replica owns slots, but the last view of `owner` still lists it as its replica.
     const auto successor = std::ranges::find_if(snapshot.nodes, [&](const NodeSnapshot& peer) {
       if (peer.status != sim::Status::up || peer.view->myself().slots.empty()) return false;
@@ -122,7 +120,7 @@ std::vector<properties::Violation> find_unserved_slots(const ClusterSnapshot& sn
     });
     out.push_back({.property = properties::kSlotHasOwner,
                    .kind = properties::Violation::Kind::unserved_slot,
-                   .slots = protocol::SlotRange{*slot, *slot},
+                   .slots = protocol::SlotRange{slots.front().first, slots.front().first},
                    .nodes = {owner.name}});
     if (successor == snapshot.nodes.end()) continue;
     out.back().kind = properties::Violation::Kind::promoted_without_slot;

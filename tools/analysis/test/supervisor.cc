@@ -3,7 +3,6 @@
 // The frontend applies --timeout in wall-clock time; classify_timeout() then tells what that means.
 #include "tools/analysis/test/supervisor.h"
 
-#include <functional>
 #include <utility>
 
 #include "models/properties/violation_kinds.h"
@@ -11,12 +10,6 @@
 
 namespace slotlab::test {
 namespace {
-
-// In cluster time, how long a controller must keep its goal, and a program may make no progress.
-constexpr sim::Duration kGoalPeriod = sim::seconds(10);
-constexpr sim::Duration kStallPeriod = sim::seconds(120);  // plus 10 node timeouts
-constexpr sim::Duration kGoalCheckInterval = sim::milliseconds(20);
-constexpr std::size_t kMaxRecentRequests = 1000;
 
 // Returns a time within which a failed master is normally replaced.
 sim::Duration compute_failover_time(const ToolTestOptions& options) {
@@ -59,7 +52,8 @@ Supervisor::Supervisor(const ToolTestOptions& options, serve::SocketFrontend& fr
       server_(frontend.server()),
       log_(log),
       checks_(checks),
-      run_(run) {
+      run_(run),
+      watchdog_(server_) {
   for (const TestFault& fault : run.request.faults) {
     for (const serve::FaultTrigger& trigger : fault.triggers) server_.add_trigger(trigger);
     last_fault_command_ = std::max(last_fault_command_, fault.command());
@@ -69,12 +63,11 @@ Supervisor::Supervisor(const ToolTestOptions& options, serve::SocketFrontend& fr
 Invocation Supervisor::invoke(const std::vector<std::string>& args) {
   using Outcome = serve::ProgramResult::Outcome;
   ending_.reset();
-  recent_requests_.clear();
-  progress_.last = goal_.stable_since = now();
+  watchdog_.record_start();
   const serve::ProgramResult result = frontend_.run_program(
       {.args = args,
        .timeout = sim::microseconds(static_cast<std::uint64_t>(options_.timeout_seconds * 1e6)),
-       .count_progress = [this] { return progress_.count; },
+       .count_progress = [this] { return watchdog_.progress_count(); },
        .on_sleep = [this](sim::Duration time) { advance_cluster(time); },
        .on_real_wait = [this](sim::Duration time) { on_real_wait(time); }});
   Invocation invocation{.status = result.status};
@@ -98,14 +91,7 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
   supervise();
   if (ending_) return false;
   current_ = &log_.append(node, args);
-  if (current_->is_migrate() || current_->is("CLUSTER") ||
-      to_upper(args[0]).starts_with("RESTORE")) {
-    // A request not seen recently is progress. This hashes `args`, since the log truncates them.
-    const std::uint64_t request =
-        std::hash<std::string>()(current_->node + protocol::format_quoted(args));
-    if (recent_requests_.size() >= kMaxRecentRequests) recent_requests_.clear();
-    if (recent_requests_.insert(request).second) record_progress();
-  }
+  watchdog_.record_command(*current_, args);
   record_faults(next_command());
   return true;
 }
@@ -120,9 +106,8 @@ void Supervisor::prepare_command(const protocol::Args& args) {
 void Supervisor::record_faults(std::uint64_t command) {
   for (const TestFault& fault : run_.request.faults) {
     if (fault.command() != command) continue;
-    record_progress();
-    goal_.stable_since = now();
-    recovery_due_ = now().time + compute_failover_time(options_);
+    watchdog_.record_fault_or_recovery();
+    recovery_due_ = watchdog_.now() + compute_failover_time(options_);
     for (const serve::FaultTrigger& trigger : fault.triggers) {
       const auto* action = std::get_if<serve::InjectFault>(&trigger.action);
       const bool affects_node = action != nullptr && !action->fault.actor.empty();
@@ -151,23 +136,23 @@ void Supervisor::on_real_wait(sim::Duration real_time) {
   // Language runtimes wait during startup. Ignoring that keeps short programs deterministic.
   if (server_.command_count() == 0) return;
   run_.outcome.real_wait_us += real_time.us;
-  progress_.real_wait = progress_.real_wait + real_time;
+  watchdog_.record_real_wait(real_time);
   // A controller that waits for a failed node could reach its wall-clock timeout before the
   // recovery is due. When half of the timeout is gone, the cluster therefore runs ahead.
-  const bool is_urgent = awaits_recovery() && reaches_half_timeout(progress_.real_wait, options_);
-  advance_cluster(is_urgent ? compute_failover_time(options_) : real_time);
+  const bool is_urgent = reaches_half_timeout(watchdog_.real_wait_since_progress(), options_);
+  advance_cluster(awaits_recovery() && is_urgent ? compute_failover_time(options_) : real_time);
 }
 
 // Samples densely at first, because the effects of the last command appear within milliseconds.
 void Supervisor::advance_cluster(sim::Duration time) {
-  const sim::Instant end = now().time + time;
-  for (sim::Duration step = sim::milliseconds(1); now().time + step < end; step = step + step) {
+  const sim::Instant end = watchdog_.now() + time;
+  for (auto step = sim::milliseconds(1); watchdog_.now() + step < end; step = step + step) {
     server_.run_nodes_for(step);
     if (!checks_.try_sample()) break;  // it has taken enough samples since the last mutation
   }
-  if (now().time < end) server_.run_nodes_for(end - now().time);
+  if (watchdog_.now() < end) server_.run_nodes_for(end - watchdog_.now());
   // The clock of model nodes stops early if they have no pending timer.
-  if (now().time < end) skipped_time_ = skipped_time_ + (end - now().time);
+  if (watchdog_.now() < end) watchdog_.skip_to(end);
   supervise();
 }
 
@@ -184,10 +169,7 @@ void Supervisor::supervise() {
 
 // The faults of other programs end at their exit, but a controller never exits.
 void Supervisor::end_faults_when_due() {
-  if (now().time >= recovery_due_ && recover_nodes()) {
-    record_progress();
-    goal_.stable_since = now();
-  }
+  if (watchdog_.now() >= recovery_due_ && recover_nodes()) watchdog_.record_fault_or_recovery();
   // One kind of fault stalls gossip by letting no cluster time pass per command. It ends when the
   // normal time per command (the pace) is restored, which is harmless after any other fault.
   constexpr std::uint64_t kMaxCommandsWithoutGossip = 30;
@@ -197,34 +179,10 @@ void Supervisor::end_faults_when_due() {
 
 void Supervisor::sample_goal() {
   const bool follows_mutation = current_ != nullptr && current_->is_mutating;
-  const bool may_have_lost_goal = goal_.topology && follows_mutation;
-  if (now().time < goal_.next_check && !may_have_lost_goal) return;
-  goal_.next_check = now().time + kGoalCheckInterval;
-  std::optional<std::string> topology = checks_.encode_topology_if_at_goal();
-  if (!topology || topology != goal_.topology) goal_.stable_since = now();
-  goal_.topology = std::move(topology);
-}
-
-// Whether `period` has passed. A program that sleeps for minutes between its rounds may not have
-// looked at the cluster in that time, so one that has sent few commands gets another hour.
-bool Supervisor::had_time_to_act(Timestamp since, sim::Duration period) const {
-  constexpr std::uint64_t kMinCommands = 30;
-  const bool has_acted = now().command >= since.command + kMinCommands;
-  return now().time >= since.time + (has_acted ? period : period + sim::seconds(3600));
-}
-
-// A controller makes no progress either because it is done, or because it is in a cycle that only
-// passes through the goal. It counts as done if the goal has held for most of that idle time.
-bool Supervisor::is_resting_at_goal() const {
-  const sim::Duration idle = now().time - progress_.last.time;
-  return goal_.topology && 2 * (now().time - goal_.stable_since.time).us >= idle.us;
-}
-
-bool Supervisor::is_stalled() const {
-  if (!must_progress() || is_resting_at_goal()) return false;
-  // A program with real timers may be waiting for one, however much cluster time has passed.
-  if (run_.outcome.used_real_time()) return false;
-  return had_time_to_act(progress_.last, kStallPeriod + options_.node_timeouts(10));
+  const bool may_have_lost_goal = watchdog_.is_at_goal() && follows_mutation;
+  if (watchdog_.now() < next_goal_sample_ && !may_have_lost_goal) return;
+  next_goal_sample_ = watchdog_.now() + sim::milliseconds(20);
+  watchdog_.record_topology_at_goal(checks_.encode_topology_if_at_goal());
 }
 
 // To save time, a long run may stop kShortenedTail commands after its last fault. This must not
@@ -242,10 +200,13 @@ std::optional<Ending> Supervisor::find_reason_to_stop() const {
   if (server_.command_count() >= kMaxRunCommands) return Ending::too_many_commands;
   if (server_.command_count() < last_fault_command_) return std::nullopt;  // a fault is still due
   if (should_shorten()) return Ending::shortened;
-  if (goal_.topology && recoveries_.empty() && had_time_to_act(goal_.stable_since, kGoalPeriod)) {
+  if (recoveries_.empty() && watchdog_.has_kept_goal_for(sim::seconds(10)))
     return Ending::goal_reached;
-  }
-  if (is_stalled()) return Ending::stalled;
+  if (!must_progress() || watchdog_.is_resting_at_goal()) return std::nullopt;
+  // A program with real timers may be waiting for one, however much cluster time has passed.
+  if (run_.outcome.used_real_time()) return std::nullopt;
+  const sim::Duration stall_period = sim::seconds(120) + options_.node_timeouts(10);
+  if (watchdog_.has_made_no_progress_for(stall_period)) return Ending::stalled;
   return std::nullopt;
 }
 
@@ -258,12 +219,9 @@ Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
   if (is_busy && (has_faults() || cpu_time >= sim::seconds(5))) return Ending::spinning;
   // A controller that still waits for a failed node cannot be judged.
   if (awaits_recovery()) return Ending::timed_out;
-  // A controller that is silent at its goal sends too few commands for had_time_to_act().
-  if (is_resting_at_goal()) return Ending::goal_reached;
-  // The commands since the last progress include the one that made it. Any others are polls.
-  const bool has_polled = now().command - progress_.last.command > 1;
-  const bool has_waited = now().time - progress_.last.time >= compute_failover_time(options_);
-  return must_progress() && has_polled && has_waited ? Ending::stalled : Ending::timed_out;
+  if (watchdog_.is_resting_at_goal()) return Ending::goal_reached;
+  const bool is_stuck = watchdog_.has_only_polled_for(compute_failover_time(options_));
+  return must_progress() && is_stuck ? Ending::stalled : Ending::timed_out;
 }
 
 }  // namespace slotlab::test

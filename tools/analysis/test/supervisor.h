@@ -4,11 +4,11 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "tools/analysis/test/run_checks.h"
+#include "tools/analysis/test/watchdog.h"
 #include "tools/cluster/serve/socket_frontend.h"
 
 namespace slotlab::test {
@@ -41,7 +41,7 @@ class Supervisor {
   // Restarts, resumes or reconnects the nodes with injected faults. Returns whether any recovered.
   bool recover_nodes();
   // The number of commands that a controller had sent when the goal last began to hold.
-  std::uint64_t commands_before_goal() const { return goal_.stable_since.command; }
+  std::uint64_t commands_before_goal() const { return watchdog_.commands_before_goal(); }
   // The slot of the last SETSLOT or MIGRATE.
   std::optional<protocol::Slot> last_slot() const { return last_slot_; }
 
@@ -50,44 +50,20 @@ class Supervisor {
   void prepare_command(const protocol::Args& args);
 
  private:
-  struct Timestamp {
-    sim::Instant time;          // the cluster's clock plus `skipped_time_`
-    std::uint64_t command = 0;  // the number of commands so far
-  };
-  // Progress postpones the timeouts. It is a fault, a recovery, or a CLUSTER, MIGRATE or RESTORE
-  // command that was not sent recently. A program that only polls CLUSTER NODES makes none.
-  struct Progress {
-    std::uint64_t count = 0;
-    Timestamp last;
-    sim::Duration real_wait;  // the wall-clock time that the program has waited since `last`
-  };
-  struct ControllerGoal {
-    std::optional<std::string> topology;  // the encoded slots and roles, while the goal holds
-    Timestamp stable_since;               // since when it has held without a fault or a change
-    sim::Instant next_check;
-  };
-
-  Timestamp now() const {
-    return {server_.cluster().now() + skipped_time_, server_.command_count()};
-  }
   std::uint64_t next_command() const { return server_.command_count() + 1; }
   bool has_faults() const { return last_fault_command_ > 0; }
   // A controller, or a program after a fault, may wait forever, so it is stopped as `stalled`.
   bool must_progress() const { return options_.controller || has_faults(); }
   bool awaits_recovery() const { return options_.controller && !recoveries_.empty(); }
-  bool had_time_to_act(Timestamp since, sim::Duration period) const;
+  void record_faults(std::uint64_t command);
   void on_real_wait(sim::Duration real_time);  // a wait that, unlike a sleep, cannot be skipped
   void advance_cluster(sim::Duration time);
-  void record_progress() { progress_ = {progress_.count + 1, now(), /*real_wait=*/{}}; }
-  void record_faults(std::uint64_t command);
+  void supervise();
   void end_faults_when_due();
   void sample_goal();
-  bool is_resting_at_goal() const;
-  bool is_stalled() const;
   bool should_shorten() const;
   std::optional<Ending> find_reason_to_stop() const;
   Ending classify_timeout(sim::Duration cpu_time) const;
-  void supervise();
 
   const ToolTestOptions& options_;
   serve::SocketFrontend& frontend_;
@@ -97,13 +73,11 @@ class Supervisor {
   TestRun& run_;
   const ToolCommand* current_ = nullptr;  // the last admitted command
   std::optional<Ending> ending_;          // set once this class has stopped the program
-  Progress progress_;
-  std::set<std::uint64_t> recent_requests_;  // hashes of the commands that were progress
-  ControllerGoal goal_;
+  Watchdog watchdog_;  // measures in cluster time whether the program is stuck or keeps its goal
+  sim::Instant next_goal_sample_;
   std::uint64_t last_fault_command_ = 0;  // the command number of the last planned fault, or 0
   std::vector<sim::Fault> recoveries_;    // for the injected faults, until recover_nodes()
   sim::Instant recovery_due_;             // when to recover them for a controller
-  sim::Duration skipped_time_;  // time that model nodes did not simulate, as no timer was pending
   std::optional<protocol::Slot> last_slot_;
 };
 

@@ -15,7 +15,7 @@ constexpr std::uint64_t kFaultBase = 10, kRecoveryBase = 0, kFaultSpread = 28;
 constexpr Duration kMaxShortTimer = seconds(2);
 constexpr std::uint64_t kLateTimeoutBase = 2, kEarlyTimeoutBase = 16;
 // The priorities change at one in so many events. One in so many sets favours failure detection.
-constexpr std::uint64_t kPriorityChangePeriod = 30, kDetectionPeriod = 2;
+constexpr std::uint64_t kPriorityChangePeriod = 30, kDetectionPeriod = 4;
 
 }  // namespace
 
@@ -32,8 +32,9 @@ std::uint64_t PriorityScheduler::rank_link(LinkId link) const {
 }
 
 // Failure detection takes timeouts and routine gossip, which otherwise only lengthen a walk.
+// Stalled links matter most if the cluster fails over before their messages arrive.
 bool PriorityScheduler::favours_detection() const {
-  return draw(Subject::detection, 0, kDetectionPeriod - 1) == 0;
+  return has_stalled_links_ || draw(Subject::detection, 0, kDetectionPeriod - 1) == 0;
 }
 
 std::uint64_t PriorityScheduler::rank_external(Action action) const {

@@ -18,7 +18,7 @@ class PriorityScheduler {
                     const std::vector<LinkId>& stalled_links)
       : model_(model), worker_(worker), random_(random), seed_(random.bits()) {
     is_stalled_.resize(model.system->link_count());
-    for (const LinkId link : stalled_links) is_stalled_[link] = true;
+    for (const LinkId link : stalled_links) is_stalled_[link] = has_stalled_links_ = true;
   }
 
   // Returns an enabled event, or nullopt if none is left. A heartbeat must have an effect if it is
@@ -39,6 +39,7 @@ class PriorityScheduler {
   Random& random_;
   std::uint64_t seed_;            // determines all priorities
   std::vector<bool> is_stalled_;  // by link
+  bool has_stalled_links_ = false;
   std::vector<Choice> candidates_;
   std::vector<std::uint64_t> weights_;  // by candidate
 };

@@ -11,7 +11,6 @@
 #include "models/properties/view.h"
 #include "models/protocol/node_names.h"
 #include "models/scenario/repetitions.h"
-#include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/event_clause.h"
 
 namespace slotlab {

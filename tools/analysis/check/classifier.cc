@@ -12,7 +12,6 @@
 #include "models/properties/violation_kinds.h"
 #include "models/properties/violation_text.h"
 #include "sim/base/quantities.h"
-#include "tools/analysis/check/continuation.h"
 
 namespace slotlab {
 namespace {
@@ -20,21 +19,8 @@ namespace {
 using properties::Damage;
 using properties::Violation;
 
-enum class RunEnding : std::uint8_t { cycle, quiescent, too_long };
-
-// Passes each further action of a run without faults to `take`, which must execute it.
-RunEnding continue_until_quiescent(Continuation& continuation, bool is_fair_only,
-                                   const auto& take) {
-  for (std::size_t events = 0; events < kMaxContinuationEvents; ++events) {
-    const std::optional<sim::Action> action = continuation.choose_action(is_fair_only);
-    if (!action) return RunEnding::quiescent;
-    take(*action);
-  }
-  return RunEnding::too_long;
-}
-
 // Sets `is_violation` and the positions. truth[N] says whether the property holds after N actions.
-void locate_violations(const std::vector<bool>& truth, bool is_liveness, RunEnding ending,
+void locate_violations(const std::vector<bool>& truth, bool is_liveness, bool has_cycle,
                        Classification& result) {
   bool was_ever_false = false;
   for (std::size_t position = 0; position < truth.size(); ++position) {
@@ -46,7 +32,7 @@ void locate_violations(const std::vector<bool>& truth, bool is_liveness, RunEndi
       result.recovery.reset();
     }
     // A run that ends in a cycle repeats its violation forever, so it never recovers.
-    if (!held_before && truth[position] && ending != RunEnding::cycle) result.recovery = position;
+    if (!held_before && truth[position] && !has_cycle) result.recovery = position;
   }
   // An invariant must hold in every state, but a liveness property only in the end.
   result.is_violation = is_liveness ? was_ever_false && !result.recovery : was_ever_false;
@@ -131,19 +117,16 @@ std::string format_outcome(const Classification& run) {
   return properties::format_outcome(run.outcome);
 }
 
-Classifier::Classifier(const CheckTarget& target)
-    : target_(target), continuation_(std::make_unique<Continuation>(target)) {
+Classifier::Classifier(const CheckTarget& target) : target_(target), continuation_(target) {
   const sim::World initial(target.system);
   initial_damage_ = properties::DamageMonitor(*target.roles, initial).list_damage(initial);
 }
-
-Classifier::~Classifier() = default;
 
 // Evaluates the property in the current state. For `P leads to Q`, evaluates Q.
 bool Classifier::holds(std::size_t property) const {
   const bool is_leads_to = target_.properties[property].modality == sim::Modality::leads_to;
   // There is one bit for the P of each property, and then one for each Q.
-  const sim::PropertyBits bits = continuation_->space().check(continuation_->state().components);
+  const sim::PropertyBits bits = continuation_.space().check(continuation_.state().components);
   const std::size_t bit = is_leads_to ? sim::kMaxProperties + property : property;
   return ((bits >> bit) & 1) != 0;
 }
@@ -153,10 +136,10 @@ bool Classifier::holds(std::size_t property) const {
 std::size_t Classifier::count_related_events(std::size_t property, const sim::Run& run) {
   const std::size_t size = run.actions.size();
   if (target_.properties[property].modality != sim::Modality::always) return size;
-  continuation_->restart();
+  continuation_.restart();
   std::size_t last_violation = size;  // a position; stays at the end if there is no violation
   for (std::size_t position = 0; position <= size; ++position) {
-    if (position > 0) continuation_->take(run.actions[position - 1]);
+    if (position > 0) continuation_.take(run.actions[position - 1]);
     if (!holds(property)) last_violation = position;
   }
   for (std::size_t position = last_violation + 1; position < size; ++position) {
@@ -211,35 +194,35 @@ void Classifier::set_outcome(const sim::Property& property,
 
 Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   const std::size_t related = count_related_events(property, run);
-  continuation_->restart();
+  continuation_.restart();
   Classification result;
   std::optional<properties::DamageMonitor> monitor;  // collects the damage and the milestones
-  continuation_->visit([&](const sim::SystemView& view) { monitor.emplace(*target_.roles, view); });
+  continuation_.visit([&](const sim::SystemView& view) { monitor.emplace(*target_.roles, view); });
   std::vector<bool> truth = {holds(property)};  // by position
-  const auto take = [&](sim::Action action) {
-    continuation_->take(action);
+  const auto record = [&](sim::Action action) {
     result.actions.push_back(action);
-    continuation_->visit([&](const sim::SystemView& view) { monitor->observe(view); });
+    continuation_.visit([&](const sim::SystemView& view) { monitor->observe(view); });
     truth.push_back(holds(property));
   };
-  for (std::size_t i = 0; i < related; ++i) take(run.actions[i]);
+  for (std::size_t i = 0; i < related; ++i) {
+    continuation_.take(run.actions[i]);
+    record(run.actions[i]);
+  }
 
   const sim::Property& checked = target_.properties[property];
   const bool is_liveness = checked.modality != sim::Modality::always;
   const bool has_cycle = is_liveness && run.cycle_start != SIZE_MAX;
   // A liveness property must come true even without the steps that an operator may put off forever.
-  const RunEnding ending =
-      has_cycle ? RunEnding::cycle
-                : continue_until_quiescent(*continuation_, /*is_fair_only=*/is_liveness, take);
+  const bool has_end = has_cycle || continuation_.finish(/*is_fair_only=*/is_liveness, record);
   result.milestones = monitor->milestones();
-  locate_violations(truth, is_liveness, ending, result);
-  if (ending == RunEnding::too_long) {  // There is no end to inspect, so assume permanent damage.
+  locate_violations(truth, is_liveness, has_cycle, result);
+  if (!has_end) {  // There is no end to inspect, so assume permanent damage.
     result.shown_at = result.first_violation;
     result.outcome = {.property = checked.name,
                       .kind = Violation::Kind::not_quiescent,
                       .values = {format_count(kMaxContinuationEvents, "further event")}};
   } else if (result.is_violation) {
-    continuation_->visit(
+    continuation_.visit(
         [&](const sim::SystemView& end) { set_outcome(checked, *monitor, end, result); });
     result.severity = result.outcome.severity;
   }

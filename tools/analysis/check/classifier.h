@@ -3,14 +3,13 @@
 #pragma once
 
 #include <cstddef>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "models/properties/damage.h"
 #include "sim/property/severity.h"
-#include "tools/analysis/check/target.h"
+#include "tools/analysis/check/continuation.h"
 
 namespace slotlab {
 
@@ -39,14 +38,11 @@ struct Classification {
 std::string format_outcome(const Classification& run);
 properties::Scope find_scope(const sim::Property& property);  // the kind of state that it reads
 
-class Continuation;  // extends a run without faults until it is quiescent
-
 // Not thread-safe, because it caches transitions. Results do not depend on earlier calls.
 class Classifier {
  public:
   // REQUIRES: `target` is a scenario and outlives the classifier.
   explicit Classifier(const CheckTarget& target);
-  ~Classifier();
 
   // Classifies `run` and its continuation for target.properties[property]. If an invariant becomes
   // true again for the rest of `run`, later faults are unrelated, so `run` is cut before them.
@@ -54,7 +50,7 @@ class Classifier {
   // The property is not a `sometimes` property.
   Classification evaluate(std::size_t property, const sim::Run& run);
 
-  Continuation& continuation() { return *continuation_; }
+  Continuation& continuation() { return continuation_; }
 
  private:
   bool holds(std::size_t property) const;
@@ -65,7 +61,7 @@ class Classifier {
                    const sim::SystemView& end, Classification& result) const;
 
   const CheckTarget& target_;
-  std::unique_ptr<Continuation> continuation_;
+  Continuation continuation_;  // extends a run without faults until it is quiescent
   std::vector<properties::Damage> initial_damage_;  // Present before any event, so it is ignored.
 };
 

@@ -61,13 +61,14 @@ std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
   return earlier_visits < choices_.size() ? choices_[earlier_visits].action : std::nullopt;
 }
 
-void Continuation::finish(const std::function<void(const sim::SystemView&)>& visitor) {
+bool Continuation::finish(bool is_fair_only, const std::function<void(sim::Action)>& observe) {
   for (std::size_t events = 0; events < kMaxContinuationEvents; ++events) {
-    const std::optional<sim::Action> action = choose_action(/*is_fair_only=*/false);
-    if (!action) return;
+    const std::optional<sim::Action> action = choose_action(is_fair_only);
+    if (!action) return true;
     take(*action);
-    visit(visitor);
+    observe(*action);
   }
+  return false;
 }
 
 }  // namespace slotlab

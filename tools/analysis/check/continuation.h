@@ -37,8 +37,9 @@ class Continuation {
   // that fairness does not require, such as those of an operator that may wait forever.
   std::optional<sim::Action> choose_action(bool is_fair_only);
 
-  // Continues until the run is quiescent or too long, and shows each new state to `visitor`.
-  void finish(const std::function<void(const sim::SystemView&)>& visitor);
+  // Takes the actions of choose_action(), and calls `observe` after each. Returns false if the run
+  // is still not quiescent after kMaxContinuationEvents.
+  bool finish(bool is_fair_only, const std::function<void(sim::Action)>& observe);
 
  private:
   std::vector<sim::ActorId> nodes_;

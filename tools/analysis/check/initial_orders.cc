@@ -118,7 +118,7 @@ std::string InitialOrders::describe(std::size_t index, const sim::Run& run) cons
     order.target = compile(order);  // A fresh target records only the comparisons of this run.
     Continuation replay(order.target->without_pruned_nodes());
     for (const sim::Action action : run.actions) replay.take(action);
-    replay.finish([](const sim::SystemView&) {});
+    replay.finish(/*is_fair_only=*/false, [](sim::Action) {});
     compared = list_compared_ids(order, nullptr);
     // "C1 < D1" tells the user nothing if D1 is just one more replica like C1.
     std::erase_if(compared, [&](IdPair pair) { return id_chooser_.is_redundant(pair.greater); });

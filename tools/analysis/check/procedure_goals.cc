@@ -126,9 +126,11 @@ std::vector<StepEffect> list_doubtful_effects(const CheckTarget& target) {
   for (const StepEffect& effect : list_step_effects(*target.scenario))
     unseen.emplace_back(effect, make_effect_goal(effect, pruned));
   if (unseen.empty()) return {};
-  Continuation(pruned).finish([&](const sim::SystemView& view) {  // Visits each state of that run.
+  const auto erase_seen = [&](const sim::SystemView& view) {
     std::erase_if(unseen, [&](const auto& each) { return each.second.holds(view); });
-  });
+  };
+  Continuation run(pruned);
+  run.finish(/*is_fair_only=*/false, [&](sim::Action) { run.visit(erase_seen); });
   const auto effects = std::views::keys(unseen);
   return {effects.begin(), effects.end()};
 }

@@ -9,7 +9,6 @@
 #include "models/properties/violation_text.h"
 #include "sim/drive/run.h"
 #include "sim/explain/shrink.h"
-#include "tools/analysis/check/continuation.h"
 
 namespace slotlab {
 namespace {

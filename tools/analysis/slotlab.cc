@@ -119,11 +119,8 @@ Report make_report(const CheckTarget& target, const CheckResult& result) {
   for (const auto& assumption : result.assumptions) report.assumptions.push_back(assumption.text);
   report.states = result.search.states;
   report.complete = result.search.complete;
-  if (result.bounded) {
-    const auto levels = static_cast<std::uint32_t>(result.bounded->level_states.size());
-    if (levels > 0) report.completed_delays = levels - 1;  // Level 0 has the runs without delays.
-    report.walks = result.bounded->walks;
-  }
+  report.completed_delays = result.completed_delays();
+  if (result.bounded) report.walks = result.bounded->walks;
   return report;
 }
 

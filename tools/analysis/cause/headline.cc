@@ -83,7 +83,7 @@ std::string describe_transient_state(const RunHistory& history, Classifier& clas
 std::string describe_final_state(const Classification& run, Classifier& classifier,
                                  const sim::Property& property) {
   if (run.damage && run.damage != DamageKind::documented_slot) return {};
-  if (find_scope(property) == properties::Scope::history) return {};
+  if (find_scope(property.name) == properties::Scope::history) return {};
   const std::string state = describe_violation_at(run.actions.size(), run, classifier, property);
   const bool is_about_views = properties::has_row(property, properties::kViewsAgree);
   return is_about_views && !state.empty() ? "the nodes never agree on " + state : state;
@@ -105,7 +105,7 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
     return history.slot_name() + (is_one_slot ? " is" : " are") + " left without an owner";
   }
   std::string text;  // A violating state says more than the general outcome, so it is preferred.
-  const bool is_about_keys = find_scope(property) == properties::Scope::data;
+  const bool is_about_keys = find_scope(property.name) == properties::Scope::data;
   if (run.damage == DamageKind::documented_data && is_about_keys) {
     text = describe_violation_at(run.first_violation, run, classifier, property);
   } else if (run.severity == sim::Severity::transient) {

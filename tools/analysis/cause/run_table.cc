@@ -154,9 +154,8 @@ class RunTableBuilder {
     for (std::size_t i = 0; i < history_.node_count(); ++i) ranked.emplace(rate_node(i), i);
     for (const auto& [rank, node] : ranked) {
       const auto limit = rank == ColumnRank::none ? kMinNodeColumns : kMaxNodeColumns;
-      if (columns_.size() < limit) columns_.push_back(node);
+      if (columns_.size() < limit) columns_.insert(node);
     }
-    std::ranges::sort(columns_);
     for (const std::size_t node : columns_) table_.nodes.push_back(history_.name(node));
   }
 
@@ -277,7 +276,7 @@ class RunTableBuilder {
   std::size_t row_position_ = 0;             // of the event that has added the last row
   std::optional<DeliveryGroup> deliveries_;  // set while the last row shows messages
   bool shows_keys_ = false, shows_epochs_ = false;
-  std::vector<std::size_t> columns_;  // the nodes that are shown
+  std::set<std::size_t> columns_;  // the nodes that are shown
   RunTable table_;
 };
 

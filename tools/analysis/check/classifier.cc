@@ -45,7 +45,7 @@ std::optional<Violation> find_lasting_violation(const sim::Property& property,
                                                 const sim::SystemView& end) {
   // A property about the clients' history (too many redirections) never becomes true again, so its
   // violation lasts only if the nodes still redirect in a loop.
-  if (find_scope(property) == properties::Scope::history)
+  if (find_scope(property.name) == properties::Scope::history)
     return properties::find_redirection_loop(roles, end);
   if (run.recovery) return std::nullopt;
   const std::optional<Violation> violation = properties::find_violation(property, end);
@@ -55,7 +55,7 @@ std::optional<Violation> find_lasting_violation(const sim::Property& property,
 }
 
 bool is_data_property(const sim::Property& property) {
-  return find_scope(property) == properties::Scope::data;
+  return find_scope(property.name) == properties::Scope::data;
 }
 
 // Returns the severity and the excuse of a violation that remains in `end`.
@@ -107,8 +107,8 @@ std::size_t find_shown_position(const Classification& run, bool is_lasting,
 
 }  // namespace
 
-properties::Scope find_scope(const sim::Property& property) {
-  const properties::PropertyInfo* const info = properties::find_property(property.name);
+properties::Scope find_scope(const std::string& property) {
+  const properties::PropertyInfo* const info = properties::find_property(property);
   return info == nullptr ? properties::Scope::cluster : info->scope;
 }
 

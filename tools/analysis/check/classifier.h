@@ -36,7 +36,7 @@ struct Classification {
 
 // Returns the reason for the severity, such as "the failover from B to B1 is undone".
 std::string format_outcome(const Classification& run);
-properties::Scope find_scope(const sim::Property& property);  // the kind of state that it reads
+properties::Scope find_scope(const std::string& property);  // the kind of state that it reads
 
 // Not thread-safe, because it caches transitions. Results do not depend on earlier calls.
 class Classifier {

@@ -24,9 +24,8 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
 // A loss that was found is the answer even if the search is unfinished; the status shows that.
 Answer choose_answer(const CheckResult& result) {
   if (result.verdict == sim::Verdict::violated) return Answer::fail;
-  for (const properties::Violation& each : result.tolerated) {
-    if (each.is_documented_loss()) return Answer::documented_loss;
-  }
+  if (std::ranges::any_of(result.tolerated, &properties::Violation::is_documented_loss))
+    return Answer::documented_loss;
   if (result.verdict == sim::Verdict::inconclusive) return Answer::inconclusive;
   return result.verdict == sim::Verdict::holds ? Answer::pass : Answer::no_failure_found;
 }

@@ -10,7 +10,7 @@
 #include "models/properties/view.h"
 #include "models/scenario/default_checks.h"
 #include "sim/base/printable.h"
-#include "sim/system/world.h"
+#include "sim/drive/run.h"
 #include "tools/analysis/check/procedure_goals.h"
 #include "tools/analysis/check/stages.h"
 
@@ -27,7 +27,7 @@ std::optional<ProcedureStop> describe_stop(OrderSearch& search, const PropertyEv
   // Replay the run with the order of initial config epochs and node IDs in which it was found.
   const CheckTarget& target = search.orders().target(found.order)->without_pruned_nodes();
   sim::World world(target.system);
-  for (const sim::Action action : run.actions) world.take(action, sim::TraceLevel::none);
+  sim::execute_actions(world, run.actions);
   // Of the unfinished operators, prefer one with an error, and then one that runs the user's steps
   // instead of those of a tool such as redis-cli.
   const auto rank = [&](sim::ActorId id) {

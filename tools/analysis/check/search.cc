@@ -11,6 +11,7 @@
 #include "models/node/node.h"
 #include "models/properties/names.h"
 #include "models/scenario/involvement.h"
+#include "sim/drive/run.h"
 #include "sim/statespace/concretize.h"
 #include "sim/statespace/system_space.h"
 #include "tools/analysis/check/classifier.h"
@@ -72,9 +73,7 @@ void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
     sim::World world(target.system);
     // Check only the events before a cycle, which may keep sending to a node that never reads.
     const std::size_t stem = std::min(property.run->cycle_start, property.run->actions.size());
-    for (const sim::Action action : std::span(property.run->actions).first(stem)) {
-      world.take(action, sim::TraceLevel::none);
-    }
+    sim::execute_actions(world, std::span(property.run->actions).first(stem));
     if (!world.capacity_hit()) continue;
     result.gaps[i] = "the counterexample overflows a link; raise 'max-messages-in-flight'";
     withdraw_verdict(property, result.gaps[i]);

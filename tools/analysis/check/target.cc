@@ -29,12 +29,6 @@ sim::Verdict expected_verdict(scenario::Expectation expectation) {
   return holds ? sim::Verdict::holds : sim::Verdict::violated;
 }
 
-bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect) {
-  return std::ranges::any_of(scenario.dialects, [&](const auto& name) {
-    return protocol::is_same_dialect(name.value, dialect);
-  });
-}
-
 // Returns the listed release whose rules differ least from those of the release `dialect`. Returns
 // an empty string if there is none, or if `dialect` is a release with rules switched on or off.
 std::string find_closest_release(const scenario::Scenario& scenario, const std::string& dialect) {
@@ -149,6 +143,12 @@ const properties::PropertyInfo* find_approximate_property(std::string_view goal)
 }
 
 }  // namespace
+
+bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect) {
+  return std::ranges::any_of(scenario.dialects, [&](const auto& name) {
+    return protocol::is_same_dialect(name.value, dialect);
+  });
+}
 
 bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found) {
   const bool is_unlisted_release = !target.expected_dialect.empty();

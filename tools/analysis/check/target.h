@@ -55,6 +55,7 @@ struct CheckTarget {
   const CheckTarget& without_pruned_nodes() const { return pruned ? *pruned : *this; }
 };
 
+bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect);
 // A scenario expects a violation in Redis 7.0, but is checked with 8.0, which it does not list and
 // which may have the fix. Returns true if, in such a case, the verdict `found` for the property at
 // `index` is not a violation. REQUIRES: the target has expectations.

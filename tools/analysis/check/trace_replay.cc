@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <map>
 
 #include "sim/base/input_error.h"
 #include "sim/explain/shrink.h"
@@ -75,14 +74,14 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search) {
         "traces recorded by 'slotlab serve' are not supported here; "
         "replay them with 'slotlab show'");
   }
-  const std::map<std::string, std::string> settings(trace.settings.begin(), trace.settings.end());
   if (is_textbook(trace.scenario_path)) return load_target(trace.scenario_path, {}, search);
-  const auto dialect = settings.find("dialect");
+  std::optional<std::string> dialect;
+  for (const auto& [name, value] : trace.settings) {
+    if (name == "dialect") dialect = value;
+  }
   CheckTarget target;
   try {
-    target = parse_target(trace.scenario_path, trace.scenario_text,
-                          dialect == settings.end() ? std::nullopt : std::optional(dialect->second),
-                          search);
+    target = parse_target(trace.scenario_path, trace.scenario_text, dialect, search);
   } catch (const InputError& error) {
     // The error location refers to the embedded text, not to the original scenario file.
     throw InputError(fmt::format("line {} of the scenario embedded in the trace: {}",

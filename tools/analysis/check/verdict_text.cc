@@ -44,11 +44,8 @@ std::string describe_property_result(const sim::PropertyResult& property,
 // Whether the user has chosen other server rules than those for which the file states 'expect'.
 bool is_rule_experiment(const CheckTarget& target) {
   if (!target.scenario || target.scenario->expects.empty()) return false;
-  const bool is_listed = std::ranges::any_of(target.scenario->dialects, [&](const auto& listed) {
-    return protocol::is_same_dialect(listed.value, target.dialect);
-  });
   const bool resembles_listed_release = !target.expected_dialect.empty();
-  return !is_listed && !resembles_listed_release;
+  return !is_listed_dialect(*target.scenario, target.dialect) && !resembles_listed_release;
 }
 
 }  // namespace

@@ -167,8 +167,7 @@ std::string format_headline(const properties::Violation& outcome) {
   const bool text_mentions_recovery = outcome.kind == properties::Violation::Kind::recovered;
   if (outcome.severity == sim::Severity::transient && !text_mentions_recovery) {
     // A property of the history records a past event, which cannot be true only "for a while".
-    const properties::PropertyInfo* const info = properties::find_property(outcome.property);
-    const bool is_record = info != nullptr && info->scope == properties::Scope::history;
+    const bool is_record = find_scope(outcome.property) == properties::Scope::history;
     return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
   }
   if (outcome.detected_by() == properties::kViewsAgree && outcome.excuse.empty()) {

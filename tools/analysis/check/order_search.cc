@@ -88,8 +88,7 @@ sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t m
     sim::PropertyResult& property = found.search.properties[p];
     if (property.run && property.verdict == sim::Verdict::violated)
       property.severity = Classifier(searched).evaluate(p, *property.run).severity;
-    if (evidence_[p].gap.empty()) evidence_[p].gap = found.gaps[p];
-    record_run(p, property, order, /*searched_level=*/0);
+    record_result(p, property, found.gaps[p], order, /*searched_level=*/0);
   }
   record_search(order, found);
   // In a search for the first failure, this counts as work. Otherwise only `max_states` limits it.
@@ -177,15 +176,16 @@ sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch re
   progress_.summary.walks += found.bounded->walks;
   for (std::size_t i = 0; i < request.properties.size(); ++i) {
     const std::size_t p = request.properties[i];
-    if (evidence_[p].gap.empty()) evidence_[p].gap = found.gaps[i];
-    record_run(p, found.search.properties[i], order, request.options.max_delays);
+    record_result(p, found.search.properties[i], found.gaps[i], order, request.options.max_delays);
   }
   record_search(order, found);
   return std::move(found.search);
 }
 
-void OrderSearch::record_run(std::size_t property, const sim::PropertyResult& found,
-                             std::size_t order, std::uint32_t searched_level) {
+void OrderSearch::record_result(std::size_t property, const sim::PropertyResult& found,
+                                const std::string& gap, std::size_t order,
+                                std::uint32_t searched_level) {
+  if (evidence_[property].gap.empty()) evidence_[property].gap = gap;
   if (!found.run) return;
   // Only a level counts delays. Any other new run needs more than the complete levels allow.
   const bool is_from_level = found.found_by == sim::SearchStage::level;
@@ -214,11 +214,10 @@ void OrderSearch::announce_violations() {
   const bool is_open_ended =
       !requested_delays() && !progress_.has_explored_all_states && !is_final();
   if (!settings_.announces_violations || !is_open_ended) return;
-  announced_.resize(evidence_.size());
-  for (std::size_t p = 0; p < evidence_.size(); ++p) {
-    if (evidence_[p].severity() <= announced_[p]) continue;
-    announced_[p] = evidence_[p].severity();
-    context_.on_violation(evidence_[p].kept_run->result);
+  for (PropertyEvidence& each : evidence_) {
+    if (each.severity() <= each.announced) continue;
+    each.announced = each.severity();
+    context_.on_violation(each.kept_run->result);
   }
 }
 

@@ -73,8 +73,8 @@ class OrderSearch {
   bool is_final() const;  // Whether no further run can change the result.
   sim::ExploreResult explore_order(std::size_t order, std::uint64_t max_states);
   bool search_next_level(std::uint64_t work_limit);
-  void record_run(std::size_t property, const sim::PropertyResult& found, std::size_t order,
-                  std::uint32_t searched_level);
+  void record_result(std::size_t property, const sim::PropertyResult& found, const std::string& gap,
+                     std::size_t order, std::uint32_t searched_level);
   void record_search(std::size_t order, const CheckResult& found);
   void announce_violations();
   const sim::ExploreResult& select_reported_counts() const;
@@ -89,8 +89,7 @@ class OrderSearch {
   const os::Stopwatch stopwatch_;
   InitialOrders orders_;
   StageProgress progress_;
-  std::vector<PropertyEvidence> evidence_;               // properties(), then procedure_goals()
-  std::vector<std::optional<sim::Severity>> announced_;  // by property
+  std::vector<PropertyEvidence> evidence_;  // properties(), then procedure_goals()
   std::vector<sim::Bound> bounds_;  // Limits such as "1 crash of B", and whether they were hit.
   std::string ignored_input_;       // A part of the scenario that the model ignores, if any.
   std::string omitted_rule_;  // A server rule that a run has needed, but the model lacks, if any.

@@ -225,14 +225,12 @@ std::uint64_t choose_max_states(const CheckTarget& target, const SearchOptions& 
 
 sim::ExploreOptions make_exhaustive_options(const CheckTarget& target, const SearchOptions& options,
                                             const AnalysisContext& context) {
-  sim::ExploreOptions explore;
-  explore.threads = context.communicator == nullptr ? options.threads : 1;
-  explore.budget = options.budget;
-  explore.max_depth = options.max_depth.value_or(UINT32_MAX);
-  explore.max_states = choose_max_states(target, options);
-  explore.progress = context.on_search_progress;
-  explore.communicator = context.communicator;
-  return explore;
+  return {.threads = context.communicator == nullptr ? options.threads : 1,
+          .budget = options.budget,
+          .max_depth = options.max_depth.value_or(UINT32_MAX),
+          .max_states = choose_max_states(target, options),
+          .communicator = context.communicator,
+          .progress = context.on_search_progress};
 }
 
 std::uint32_t count_faults(const sim::Run& run) {

@@ -219,8 +219,6 @@ void prune_bystanders(CheckTarget& target) {
       compile_target(reduction->scenario, target.dialect, target.search));
   target.pruned_nodes = std::move(reduction->pruned);
   target.pruned_description = std::move(reduction->summary);
-  target.pruned->scenario_text = target.scenario_text;
-  target.pruned->pruned_nodes = target.pruned_nodes;
 }
 
 void require_dialect(const std::string& name) {

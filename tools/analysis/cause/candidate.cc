@@ -127,8 +127,7 @@ const Change* Candidate::find_prior_failover_of(const std::string& master) const
 }
 
 const Change* Candidate::find_prior_gain_by_any_master() const {
-  return find_prior(
-      [&](const Change& each) { return each.kind == Kind::gain && each.affects(damage.slot); });
+  return find_prior([&](const Change& each) { return each.is(Kind::gain, damage.slot); });
 }
 
 const Change* Candidate::find_prior_bump(const std::string& name,
@@ -156,7 +155,7 @@ bool Candidate::stores_key_at_end(const std::string& name) const {
 bool Candidate::ever_stores_key(const std::string& name) const {
   if (stores_key_at_end(name)) return true;
   return std::ranges::any_of(history->changes(), [&](const Change& each) {  // or deleted it
-    return each.kind == Kind::deletion && each.node == name && lists_key(each, damage);
+    return each.is(Kind::deletion, name) && lists_key(each, damage);
   });
 }
 
@@ -171,7 +170,7 @@ const AcknowledgedWrite* Candidate::find_lost_write_on(const std::string& name) 
   if (!damage.lost_write || damage.lost_write->node != name) return nullptr;
   const auto gets_slot_before_write = [&](const Change& each) {
     if (each.node != name || each.time > damage.lost_write->time) return false;
-    return each.takes_slot(damage.slot) || (each.kind == Kind::import && each.affects(damage.slot));
+    return each.takes_slot(damage.slot) || each.is(Kind::import, damage.slot);
   };
   return find_later(gets_slot_before_write) ? nullptr : &*damage.lost_write;
 }

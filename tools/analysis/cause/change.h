@@ -141,6 +141,7 @@ struct Change {
   const SharedView& new_owner_view() const { return peer_view; }
 
   bool is(Kind wanted, const std::string& name) const { return kind == wanted && node == name; }
+  bool is(Kind wanted, protocol::Slot slot) const { return kind == wanted && affects(slot); }
   bool replaces(const std::string& name) const { return kind == Kind::promotion && peer == name; }
   bool sets_epoch_of(const std::string& name) const {
     return is(Kind::new_epoch, name) || is(Kind::promotion, name);

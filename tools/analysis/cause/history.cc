@@ -75,7 +75,7 @@ std::optional<AcknowledgedWrite> History::find_write(const std::string& key,
 std::size_t History::add(const Node& node, Change change, const SharedView& before) {
   change.node = node.name;
   change.time = now();
-  change.sender = sender();
+  change.sender = sender_;
   change.view_before = before ? before : node.view;
   change.view_after = node.view;
   if (const Node* peer = find_node(change.peer)) {

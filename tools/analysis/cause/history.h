@@ -67,7 +67,6 @@ class History {
 
  protected:
   virtual sim::Instant now() const = 0;
-  virtual std::string sender() const { return {}; }      // of the message being handled, if known
   virtual bool is_fix_running() const { return false; }  // redis-cli --cluster fix
   // Returns those of `keys` that the node stores, or nullopt if it cannot be queried.
   virtual std::optional<std::set<std::string>> read_keys(const Node& node,
@@ -91,6 +90,7 @@ class History {
 
   std::vector<Node> nodes_;
   std::map<std::string, std::string> names_by_id_;
+  std::string sender_;  // of the message being handled, if known
 
  private:
   class ViewComparer;  // implements record_differences()

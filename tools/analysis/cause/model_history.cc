@@ -114,7 +114,6 @@ class ModelHistory : public History {
 
  private:
   sim::Instant now() const override { return {position_ * kEventInterval.us}; }
-  std::string sender() const override { return sender_; }
   const RunHistory::Event& event() const { return run_.event(position_); }
   bool violation_names_key() const { return !violation().key.empty(); }
 
@@ -405,7 +404,6 @@ class ModelHistory : public History {
   const RunFocus focus_;
   std::vector<std::string> keys_;                 // all keys that the slot has during the run
   std::size_t position_ = 0;                      // the number of the event that is being recorded
-  std::string sender_;                            // of the message that it delivers, if any
   std::uint8_t payload_version_ = 0;              // the RDB version of the last MIGRATE of the key
   std::map<std::size_t, sim::EventId> requests_;  // the unanswered command of each operator
 };

@@ -129,8 +129,7 @@ std::string describe_epoch_origin(const Candidate& c, const Change* bump) {
   if (bump->reason == Reason::fix_tool) return "fix's BUMPEPOCH";
   // A gain that results in the same view has happened in the same event, and has caused the bump.
   const Change* const gain = c.find_prior([&](const Change& each) {
-    return each.kind == Kind::gain && each.node == bump->node &&
-           each.view_after == bump->view_after;
+    return each.is(Kind::gain, bump->node) && each.view_after == bump->view_after;
   });
   if (gain == nullptr) return bump->reason == Reason::command ? "BUMPEPOCH" : "";
   return gain->affects(c.damage.slot) ? "its import"

@@ -187,9 +187,7 @@ OptionalMatch match_failover_of_source(const Candidate& c) {
 
 // Two shards import the slot at the same time, from one source, the peer of both imports.
 OptionalMatch match_concurrent_imports(const Candidate& c) {
-  const auto opens = [&](const Change& each) {
-    return each.kind == Kind::import && each.affects(c.damage.slot);
-  };
+  const auto opens = [&](const Change& each) { return each.is(Kind::import, c.damage.slot); };
   const Change* const second = c.find_prior(opens);
   const Change* const first =
       c.find_prior([&](const Change& each) { return opens(each) && &each != second; });

@@ -127,8 +127,8 @@ OptionalMatch match_risky_release(const Candidate& c) {
     if (!c.loses_key() && !(is_write_earlier && writes_after_claim_of_peer(c))) return {};
     return c.match("A slot changes its owner without its keys", "{}", describe_release(c));
   }
-  const bool is_taken_later = c.find_later(
-      [&](const Change& each) { return each.kind == Kind::gain && each.affects(c.damage.slot); });
+  const bool is_taken_later =
+      c.find_later([&](const Change& each) { return each.is(Kind::gain, c.damage.slot); });
   if (!c.loses_key() && is_taken_later) return {};  // Neither a key nor the slot is lost.
   if (c.reason == Reason::command)
     return c.match("SETSLOT gives a slot to a node that does not take it",

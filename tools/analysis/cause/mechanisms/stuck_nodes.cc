@@ -2,7 +2,6 @@
 // `c.peer` is that master, or the other node of the migration. For example: "A is gone, and its
 // replica A1 does not replace it: no majority can elect it, as only 1 of 3 is left."
 #include "sim/base/printable.h"
-#include "sim/base/text.h"
 #include "tools/analysis/cause/mechanisms/wrong_views.h"
 
 namespace slotlab::cause {
@@ -45,9 +44,8 @@ bool last_setslot_closes_slot(const Candidate& c) {
   const Change* const last = c.find_prior([&](const Change& each) {
     return each.is(Kind::request, c.node) && each.is_setslot(c.damage.slot);
   });
-  if (last == nullptr) return false;
-  const std::string& action = last->command[3];  // CLUSTER SETSLOT <slot> <action>
-  return equals_ignore_case(action, "NODE") || equals_ignore_case(action, "STABLE");
+  const std::string command = last ? last->name_command() : "";
+  return command == "SETSLOT NODE" || command == "SETSLOT STABLE";
 }
 
 }  // namespace

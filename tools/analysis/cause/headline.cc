@@ -12,7 +12,6 @@
 
 #include <fmt/format.h>
 
-#include "models/properties/violation_kinds.h"
 #include "models/properties/violation_text.h"
 #include "tools/analysis/cause/condition_text.h"
 #include "tools/analysis/cause/mention.h"

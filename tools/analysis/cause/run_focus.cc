@@ -6,7 +6,6 @@
 
 #include "models/properties/names.h"
 #include "models/properties/view.h"
-#include "models/properties/violation_kinds.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/headline.h"
 #include "tools/analysis/cause/model_history.h"

@@ -9,7 +9,6 @@
 #include <deque>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "tools/analysis/check/node_id_chooser.h"

@@ -6,7 +6,6 @@
 #include <filesystem>
 
 #include "models/scenario/builtin.h"
-#include "sim/base/input_error.h"
 #include "sim/base/text.h"
 
 namespace slotlab {

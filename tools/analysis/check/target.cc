@@ -83,17 +83,8 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
   target.search = search.value_or(SearchKind::full);
   target.settings.emplace_back("search", search_kind_name(target.search));
   const std::string spec = path.substr(kTextbookPrefix.size());
-  target.full_space = [spec] { return textbook::make_textbook_space(spec); };
   target.space = textbook::make_textbook_space(spec, target.search == SearchKind::exact);
   return target;
-}
-
-void make_system_spaces(CheckTarget& target) {
-  reset_space(target);
-  target.full_space = [system = target.system, checked = target.properties] {
-    return std::make_unique<sim::SystemSpace>(system, checked,
-                                              sim::SystemSpaceOptions{.drop_inert = false});
-  };
 }
 
 CheckTarget compile_target(const scenario::Scenario& scenario,
@@ -126,7 +117,7 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   target.scenario = scenario;
   target.search = search.value_or(SearchKind::exact);
   target.settings.emplace_back("search", search_kind_name(target.search));
-  make_system_spaces(target);
+  reset_space(target);
   return target;
 }
 
@@ -143,6 +134,12 @@ const properties::PropertyInfo* find_approximate_property(std::string_view goal)
 }
 
 }  // namespace
+
+std::unique_ptr<sim::Space> CheckTarget::full_space() const {
+  if (is_textbook()) return textbook::make_textbook_space(name.substr(kTextbookPrefix.size()));
+  const sim::SystemSpaceOptions options{.drop_inert = false};
+  return std::make_unique<sim::SystemSpace>(system, properties, options);
+}
 
 bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect) {
   return std::ranges::any_of(scenario.dialects, [&](const auto& name) {
@@ -191,7 +188,7 @@ void reset_space(const CheckTarget& target) {
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target) {
   target.properties = std::move(properties);
   target.has_replaced_properties = true;
-  make_system_spaces(target);
+  reset_space(target);
 }
 
 void set_reachability_goal(const std::string& goal, CheckTarget& target) {

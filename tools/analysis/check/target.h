@@ -2,7 +2,6 @@
 // is compiled from a scenario, or from a textbook model, which tests the checker itself.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,7 +24,7 @@ struct CheckTarget {
   SearchKind search = SearchKind::exact;  // Unless it is `full`, `space` omits no-op messages.
   // The states to explore. It is mutable because it caches transitions, which reset_space() frees.
   mutable std::unique_ptr<sim::Space> space;
-  std::function<std::unique_ptr<sim::Space>()> full_space;  // Creates a space with all messages.
+  std::unique_ptr<sim::Space> full_space() const;  // Creates a space with all messages.
 
   // The scenario and its compiled form. A textbook model leaves all members from here on empty.
   std::optional<scenario::Scenario> scenario;

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -33,14 +32,14 @@ class NameMap {
   // Returns the name for a node ID: "A", "A.old", or "?abcdef" (an ID prefix) if it is unknown.
   std::string find_name(const std::string& id) const;
   // Returns the node's current ID. REQUIRES: the name was added.
-  const std::string& find_id(std::string_view name) const;
+  const std::string& find_id(const std::string& name) const { return nodes_.at(name).id; }
 
  private:
   struct Node {
-    std::string name, id;
+    std::string id;
     std::uint16_t port = 0;
   };
-  std::vector<Node> nodes_;
+  std::map<std::string, Node> nodes_;                       // by name
   std::vector<std::pair<std::string, std::string>> tasks_;  // (placeholder, task ID)
   std::vector<std::string> jobs_;
   std::map<std::string, std::string> ids_;  // the name for each ID, including former IDs

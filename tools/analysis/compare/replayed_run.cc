@@ -41,8 +41,7 @@ void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::siz
   const node::NodeState& state = model.state(id);
   const node::NodeSettings& settings = model.settings(id);
   const auto name_of = [&](const std::string& node_id) {
-    const protocol::NodeId known = settings.directory.by_id(node_id);
-    return known == protocol::kNoNode ? node_id : settings.directory[known].name;
+    return protocol::replace_ids(node_id, settings.directory.identities);
   };
   replay::Fields fields = replay::describe_node_table(
       protocol::parse_nodes_text(node::format_nodes(state.config, settings), "model").nodes,

@@ -223,9 +223,7 @@ WaitStep parse_wait(const Transcript& transcript, const Value& value) {
   if (!condition->node.empty()) check_node(transcript, wait_value, condition->node);
   if (!condition->other.empty() && !is_migration_condition)
     check_node(transcript, wait_value, condition->other);
-  if (const auto timeout = map.find("timeout_s")) {
-    step.timeout_s = static_cast<std::uint32_t>(timeout->number(1, 3600));
-  }
+  map.read_number("timeout_s", 1, 3600, step.timeout_s);
   return step;
 }
 
@@ -414,7 +412,7 @@ Transcript parse_transcript(std::string_view text, const std::string& file) {
           static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)));
     }
   }
-  if (const auto jobs = map.find("jobs")) transcript.has_jobs_in_views = jobs->flag();
+  map.read_flag("jobs", transcript.has_jobs_in_views);
   parse_nodes(map.require("nodes"), transcript.cluster);
   for (const Value& step : map.require("steps").list("a step")) {
     transcript.steps.push_back({.action = parse_action(transcript, step), .line = step.at().line});

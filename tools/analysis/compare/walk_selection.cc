@@ -51,8 +51,8 @@ std::set<std::string> list_transitions(const ReplayedRun& run) {
       std::string text = fmt::format(
           "{} {} {} {} {}{}", static_cast<int>(each.kind),
           static_cast<int>(node::step_kind(each.step)), classify_message(each.message),
-          before.config.nodes.at(before.config.me).replica,
-          mark_changes(before.config, after.config), mark_changes(before.memory, after.memory));
+          replay::find_own_record(before).replica, mark_changes(before.config, after.config),
+          mark_changes(before.memory, after.memory));
       text += mark_changes(before, after);
       std::set<std::string> outputs;
       for (const sim::Output& output : each.outputs) {

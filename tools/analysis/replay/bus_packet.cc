@@ -4,6 +4,7 @@
 
 #include <stdexcept>
 
+#include "models/node/heartbeat.h"
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
 #include "sim/base/text.h"
@@ -122,8 +123,7 @@ BusPacket read_packet(PacketType type, const std::string& bytes) {
 }
 
 std::string format_slot_set(const protocol::SlotSet& set, const protocol::SlotClasses& classes) {
-  std::string text;
-  protocol::append_slots(text, classes, set);
+  std::string text = protocol::format_slots(classes, set);
   replace_all(text, ",", " ");  // as in format_slot_ranges()
   return text;
 }
@@ -227,11 +227,6 @@ BusPacket replace_gossip(BusPacket heartbeat, const BusPacket& sample) {
   return heartbeat;
 }
 
-bool is_heartbeat(PacketType type) {
-  return type == PacketType::ping || type == PacketType::pong || type == PacketType::meet ||
-         type == PacketType::heartbeat;
-}
-
 BusPacket adapt_to_model(BusPacket sent, const protocol::Header& model, bool is_sender_known) {
   // The model's type `heartbeat` has the effects of a PONG, but the server may have sent a PING.
   if (model.type == PacketType::heartbeat && sent.type == PacketType::ping && is_sender_known) {
@@ -241,7 +236,7 @@ BusPacket adapt_to_model(BusPacket sent, const protocol::Header& model, bool is_
   // The replay sets cluster-replica-no-failover to delay elections. Peers must not see that flag.
   if (!model.no_failover)
     write_integer(sent.bytes, kNodeFlags, read_integer(sent.bytes, kNodeFlags) & ~kNoFailoverFlag);
-  if (is_heartbeat(sent.type)) reset_blacklist_ttls(sent.bytes);
+  if (node::is_heartbeat(sent.type)) reset_blacklist_ttls(sent.bytes);
   return sent;
 }
 

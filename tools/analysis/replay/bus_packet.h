@@ -45,7 +45,6 @@ std::string format_bus_packet(const BusPacket& packet, const protocol::Directory
 // Returns a PING from an unknown node. A server replies with a PONG and otherwise ignores it.
 std::string make_probe_packet();
 
-bool is_heartbeat(protocol::PacketType type);  // PING, PONG or MEET
 // Sets a field that has its name from clusterMsg, such as "ver" or "gossip.flags". A field of the
 // gossip section is set in every entry, and of a node ID only the first byte is set.
 // ERRORS: throws std::out_of_range for an unknown field.

@@ -68,7 +68,7 @@ void BusProxy::report_unpaired(const Activation& activation) {
   }
   for (const ActorId peer : model_.nodes()) {
     for (const BusPacket& sent : links_.at(activation.node, peer).packets) {
-      if (!is_heartbeat(sent.type) && !unlinked.contains(peer))
+      if (!node::is_heartbeat(sent.type) && !unlinked.contains(peer))
         servers_.report(make_packet_divergence(model_, activation.node, peer, nullptr, &sent));
     }
   }
@@ -79,7 +79,7 @@ BusPacket BusProxy::obtain_server_packet(const Activation& activation, std::size
                                          const BusPacket& wanted) {
   const ActorId from = activation.node, to = activation.outputs[output].to;
   // A server that is blocked in MIGRATE would not answer a request for another heartbeat.
-  if (!is_heartbeat(wanted.type) || is_blocked(activation.after))
+  if (!node::is_heartbeat(wanted.type) || is_blocked(activation.after))
     return take_sent(from, to, wanted);
   if (is_sent_by_timer(activation, to, model_))
     return gossip_.select(activation, output, wanted, links_.request_heartbeat(from, to, wanted));

@@ -126,23 +126,16 @@ void describe_links(const Reply& reply, const Inspection& inspection, Fields& fi
   }
 }
 
-auto select_info_fields(const Reply& info, const std::vector<std::string_view>& names) {
-  std::map<std::string, std::string> fields;
-  for (const std::string_view name : names) {
-    std::string value = protocol::find_info_field(info.text, name);
-    if (!value.empty()) fields.emplace(name, std::move(value));
-  }
-  return fields;
-}
-
 void describe_replication(const Reply& info, const Inspection& inspection, Fields& fields) {
-  std::vector<std::string_view> names = {"role", "master_host", "master_port", "master_link_status",
-                                         "connected_slaves"};
+  std::vector<std::string> names = {"role", "master_host", "master_port", "master_link_status",
+                                    "connected_slaves"};
   if (inspection.is_replay) {
     names.insert(names.end(), {"master_repl_offset", "slave_repl_offset", "second_repl_offset",
                                "master_replid", "master_replid2"});
   }
-  for (auto [name, value] : select_info_fields(info, names)) {
+  for (const std::string& name : names) {
+    std::string value = protocol::find_info_field(info.text, name);
+    if (value.empty()) continue;
     if (name.starts_with("master_replid") && value != std::string(kNodeIdLength, '0')) {
       auto& numbers = *inspection.replication_id_numbers;
       numbers.try_emplace(value, numbers.size() + 1);
@@ -274,8 +267,10 @@ Fields inspect_server(const Inspection& inspection) {
     add({"CLUSTER", "NODES"}, describe_nodes_reply);
     add({"CLUSTER", "LINKS"}, describe_links);
     pipeline.add({"INFO", "stats"}, [&](const Reply& reply) {
-      for (const auto& [name, count] : select_info_fields(reply, {"sync_full", "sync_partial_ok"}))
-        fields[{FieldKind::info_stats, "INFO stats: " + name}] = count;
+      for (const std::string name : {"sync_full", "sync_partial_ok"}) {
+        const std::string count = protocol::find_info_field(reply.text, name);
+        if (!count.empty()) fields[{FieldKind::info_stats, "INFO stats: " + name}] = count;
+      }
     });
   }
   add({"CLUSTER", "INFO"}, describe_cluster_info);

@@ -179,25 +179,18 @@ class SideComparer {
     }
   }
 
-  void measure_rules(Side& side) {
+  // The rules that are `known` from another binary are copied, except for the `suspects`.
+  void measure_rules(Side& side, const replay::MeasuredDialect& known = {},
+                     const std::set<protocol::Rule>& suspects = {}) {
     runner_.show_progress("measuring the rules of " + side.binary->description());
-    side.measured = replay::measure_dialect(*side.binary, options_.interrupt);
+    side.measured = replay::measure_dialect(*side.binary, options_.interrupt, known, suspects);
     side.dialect = side.measured->name;
-    runner_.check_interrupt();
-  }
-
-  // Measures the `suspects` on the new binary. Its other rules are those of the old one.
-  void measure_new_binary(const std::set<protocol::Rule>& suspects) {
-    runner_.show_progress("measuring the rules of " + new_.binary->description());
-    new_.measured =
-        replay::measure_dialect(*new_.binary, options_.interrupt, *old_.measured, suspects);
-    new_.dialect = new_.measured->name;
     runner_.check_interrupt();
   }
 
   void evaluate_probes(std::span<const TestRunPtr> probes, std::span<const RunComparison> results) {
     const std::set<protocol::Rule> suspects = find_suspect_rules(probes, results);
-    if (result_.has_two_binaries()) measure_new_binary(suspects);
+    if (result_.has_two_binaries()) measure_rules(new_, *old_.measured, suspects);
     finder_.attribute_runs(probes, results);
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);

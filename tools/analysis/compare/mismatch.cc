@@ -174,7 +174,7 @@ std::optional<RunEnd> find_first_end(const Record& old_record, const Record& new
 Mismatch describe_ends(const Record& old_record, const Record& new_record, const RunEnd& first) {
   const auto stops = [&](const Record& side) { return side.end && side.end->event == first.event; };
   const auto find_value = [&](const Record& side) {
-    if (!stops(side)) return first.normal_value;
+    if (!stops(side)) return *first.default_output;
     if (side.end->node == first.node && side.end->field == first.field) return side.end->value;
     return fmt::format("({} {}: {})", side.end->node, side.end->field.name, side.end->value);
   };

@@ -32,14 +32,9 @@ inline constexpr const char* kTimePasses = "timed";     // the kind of a wait in
 // Returns the kind of event for a command: "cluster-setslot", "migrate", kDataCommand.
 std::string classify_command(const std::vector<std::string>& words);
 
-// Why a side cannot continue a run, such as a crash.
-struct RunEnd {
-  std::size_t event = 0;
-  std::string node;
-  replay::Field field;       // "process"
-  std::string value;         // "hangs"
-  std::string normal_value;  // that of a side that continues: "runs"
-};
+// Why a side cannot continue a run: its field "process" has the value "hangs", for example. The
+// `default_output` is always set. It is the value of a side that continues: "runs".
+using RunEnd = replay::Observation;
 
 // What one side did in one run.
 struct Record {

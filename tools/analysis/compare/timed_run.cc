@@ -179,10 +179,10 @@ class StepRecorder {
   }
 
   // Ends the run at a timeout or an exit. A comparison of two binaries continues, because some of
-  // its runs provoke such a problem. `normal_value` stands for a side that does not have it.
+  // its runs provoke such a problem. `default_output` stands for a side that does not have it.
   void add_problem(const RunEnd& problem) {
     if (execution_.pairing == Pairing::two_binaries) {
-      log.add({problem.event, problem.node, problem.field, problem.value, problem.normal_value});
+      log.add(problem);
     } else {
       record.end = problem;
     }

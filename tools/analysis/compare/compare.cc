@@ -13,7 +13,6 @@
 
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
-#include "sim/base/printable.h"
 #include "sim/os/clock.h"
 #include "tools/analysis/compare/change_finder.h"
 #include "tools/analysis/compare/side_runner.h"

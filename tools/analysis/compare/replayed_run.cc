@@ -119,7 +119,7 @@ ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, scenario
 
 ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect)
     : TestRun(fmt::format("walk/{}", walk_seed), run_dialect) {
-  Walk walk = generate_walk(walk_seed, dialect, kWalkEvents);
+  Walk walk = generate_walk(walk_seed, dialect);
   scenario_ = *std::move(walk.target.scenario);
   system_ = walk.target.system;
   actions_ = std::move(walk.actions);

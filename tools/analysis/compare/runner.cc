@@ -79,16 +79,15 @@ class TranscriptRunner {
       has_timed_out_ = !cluster_.wait_until_stable(limit);
     } else if (cluster_.advance(limit, [&] { return is_satisfied(step.condition); })) {
       cluster_.advance(kPollLatency);
-      if (step.condition.kind == Condition::Kind::job_is) register_job_names(step.condition.node);
+      // A job gets its placeholder (#1, #2) when a query first returns it. A recording has queried
+      // the jobs during each wait for one, so the same query is needed to get the same numbers.
+      if (step.condition.kind == Condition::Kind::job_is)
+        require_model().query_jobs(step.condition.node);
     } else {
       has_timed_out_ = true;
     }
     return nullptr;
   }
-
-  // A job gets its placeholder (#1, #2) when a query first returns it. A recording has queried the
-  // jobs during each wait for one, so the same query is needed here to get the same numbers.
-  void register_job_names(const std::string& node) { require_model().query_jobs(node); }
 
   Json execute(const sim::Fault& fault) {
     cluster_.inject(fault);

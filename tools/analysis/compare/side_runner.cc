@@ -68,7 +68,7 @@ bool SideRunner::is_repeatable(const TestRun& run, const Mismatch& mismatch, Clu
   bool is_old_constant = true, is_new_constant = true;
   for (std::size_t i = 0; i + 1 < count_seeds(run); ++i) {
     if (i == repetitions.size()) {
-      context_.on_progress("repeating " + run.name);
+      show_progress("repeating " + run.name);
       // The seeds are far apart, because replay_on_servers() may also try the next few.
       const std::uint64_t seed = options_.seed + 100 * (i + 1);
       repetitions.push_back(compare(run, seed, cache).mismatches);
@@ -117,7 +117,7 @@ SideRunner::TaskOutput SideRunner::execute_task(std::span<const TestRunPtr> runs
       break;
     }
     const std::lock_guard guard(progress_mutex_);
-    context_.on_progress(fmt::format("run {}: {}", ++finished_runs_, run.name));
+    show_progress(fmt::format("run {}: {}", ++finished_runs_, run.name));
   }
   return output;
 }

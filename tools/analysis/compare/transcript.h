@@ -13,7 +13,6 @@
 #include <variant>
 #include <vector>
 
-#include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
 #include "models/scenario/scenario.h"
 #include "sim/system/fault.h"

@@ -190,11 +190,11 @@ sim::Action choose_walk_action(const sim::World& world, const std::vector<sim::A
 
 }  // namespace
 
-Walk generate_walk(std::uint64_t seed, const std::string& dialect, std::size_t events) {
+Walk generate_walk(std::uint64_t seed, const std::string& dialect) {
   Walk walk{make_target(make_walk_scenario(seed, dialect), {}, SearchKind::full), {}};
   sim::World world(walk.target.system);
   sim::Random random = sim::Random(seed).stream("walk");
-  while (walk.actions.size() < events) {
+  while (walk.actions.size() < kWalkEvents) {
     const std::vector<sim::Action> enabled = world.enabled_actions();
     if (enabled.empty()) break;
     walk.actions.push_back(choose_walk_action(world, enabled, random));

@@ -17,9 +17,8 @@ struct Walk {
 };
 
 // Extends a scenario of fuzz::generate_scenario() with replicas, faults, server settings and
-// arbitrary commands, and takes up to `events` random events in it. The walk is shorter only if no
-// event is enabled. A longer walk from the same seed starts with the shorter one.
-// REQUIRES: `dialect` names a dialect.
-Walk generate_walk(std::uint64_t seed, const std::string& dialect, std::size_t events);
+// arbitrary commands, and takes up to kWalkEvents random events in it. The walk is shorter only if
+// no event is enabled. REQUIRES: `dialect` names a dialect.
+Walk generate_walk(std::uint64_t seed, const std::string& dialect);
 
 }  // namespace slotlab::compare

@@ -8,7 +8,6 @@
 #include <array>
 
 #include "models/node/persistence/nodes_format.h"
-#include "models/protocol/nodes_text.h"
 #include "models/protocol/server_text.h"
 #include "sim/base/assert.h"
 #include "sim/base/text.h"

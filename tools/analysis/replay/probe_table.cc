@@ -199,6 +199,6 @@ const std::vector<Probe> kProbes = {
 
 }  // namespace
 
-std::vector<Probe> list_probes() { return kProbes; }
+const std::vector<Probe>& list_probes() { return kProbes; }
 
 }  // namespace slotlab::replay

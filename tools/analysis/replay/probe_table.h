@@ -19,6 +19,6 @@ struct Probe {
 };
 
 // At most one per rule. A probe precedes those whose runs depend on its rule, where possible.
-std::vector<Probe> list_probes();
+const std::vector<Probe>& list_probes();
 
 }  // namespace slotlab::replay

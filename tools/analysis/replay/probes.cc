@@ -43,10 +43,9 @@ class DialectProber {
   // A probe can fail or have no effect while another rule has the wrong value, so the probes repeat
   // until no rule changes. The loop terminates because a measured rule is not probed again.
   MeasuredDialect run() {
-    const std::vector<Probe> probes = list_probes();
     for (std::optional<RuleSet> previous; previous != rules_;) {
       previous = rules_;
-      for (const Probe& probe : probes) {
+      for (const Probe& probe : list_probes()) {
         RuleMeasurement& measurement = result_.rules[static_cast<std::size_t>(probe.rule)];
         if (measurement.evidence != RuleEvidence::measured) measure(probe, measurement);
       }

@@ -182,7 +182,7 @@ KeyDecrease account_for_decrease(const RepairEnvironment& environment, const Top
 std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet& slots) {
   std::uint64_t count = 0;
   for (const auto& [name, member] : topology.members) {
-    if (member.line.replica || member.is_down()) continue;
+    if (!member.is_running_master()) continue;
     if (!member.facts.keys.complete) return std::nullopt;
     count += count_keys_in(member.facts.keys, slots);
   }

@@ -30,7 +30,7 @@ std::string classify_command(const oper::Command& command) {
     return "membership";
   }
   // CLUSTER CANCELSLOTMIGRATIONS in Valkey, or CLUSTER MIGRATION CANCEL in Redis
-  const bool cancels = to_lower(command.command_text.value).find("cancel") != std::string::npos;
+  const bool cancels = contains_any(to_lower(command.command_text.value), {"cancel"});
   return cancels ? "cancel" : "command";
 }
 

@@ -20,10 +20,11 @@ bool was_promoted_since(const Step& step, const std::optional<std::string>& node
   });
 }
 
-bool has_moved_since(const Step& step, protocol::Slot slot) {
+bool has_moved_since(const Step& step, protocol::Slot slot,
+                     std::optional<unsigned> except_to_shard = {}) {
   return std::ranges::any_of(step.context.timeline.changes(), [&](const Change& change) {
-    return change.time >= step.start && change.kind == Change::Kind::gain &&
-           contains_slot(change.slots, slot);
+    return change.time >= step.start && change.kind == Change::Kind::gain && change.affects(slot) &&
+           change.shard != except_to_shard;
   });
 }
 
@@ -76,11 +77,7 @@ void check_migration(const Step& step, protocol::Slot slot) {
 
 // Fails the step if a shard other than `shard` owns the slot, unless it has moved there since.
 void check_assignment(const Step& step, protocol::Slot slot, unsigned shard) {
-  const auto is_later_move = [&](const Change& change) {
-    return change.time >= step.start && change.kind == Change::Kind::gain &&
-           change.shard != shard && contains_slot(change.slots, slot);
-  };
-  if (std::ranges::any_of(step.context.timeline.changes(), is_later_move)) return;
+  if (has_moved_since(step, slot, /*except_to_shard=*/shard)) return;
   std::string owner;
   for (const Timeline::Node* node : step.context.timeline.list_running()) {
     if (!cause::is_claimed(node->view, slot)) continue;

@@ -57,8 +57,7 @@ bool Timeline::is_running(const Node& node) const {
 }
 
 bool Timeline::has_address(const Node& node, const protocol::NodeLine& line) const {
-  const cluster::Endpoint& endpoint = cluster_.endpoint(node.name);
-  return line.ip == endpoint.ip && line.port == endpoint.port;
+  return format_line_address(line) == cluster_.endpoint(node.name).address();
 }
 
 bool Timeline::has_met(const std::string& node, const protocol::Args& meet,
@@ -138,7 +137,7 @@ void Timeline::record_request(const std::string& name, const protocol::Args& arg
 }
 
 void Timeline::record_reply(const std::string& name, const protocol::Args& args, bool is_error) {
-  if (args.size() > 3 && equals_ignore_case(args[0], "MIGRATE")) {
+  if (is_call_of(args, "MIGRATE", /*min_operands=*/3)) {
     record_moved_keys(*find_mutable_node(name), args);
   }
   History::record_reply(name, args);

@@ -112,12 +112,15 @@ Finding make_model_finding(const scenario::Scenario& scenario, const CheckTarget
 CounterexampleTest replay_counterexamples(const CampaignOptions& options,
                                           const cluster::ServerBinaries& binaries,
                                           CheckTarget& target, CheckResult checked) {
-  std::optional<CounterexampleTest> last_inconclusive, last_passed;
+  CounterexampleTest result{
+      Status::passed,
+      fmt::format("with the binary's rules ({}), the model has no {} counterexample",
+                  target.dialect, sim::severity_name(options.fail_on))};
   for (std::size_t i = 0; i < checked.search.properties.size(); ++i) {
     const sim::PropertyResult& property = checked.search.properties[i];
     if (property.modality == sim::Modality::sometimes) continue;  // A goal has no counterexample.
     if (property.verdict == sim::Verdict::inconclusive)
-      last_inconclusive = {Status::inconclusive, "the model does not decide " + property.name};
+      result = {Status::inconclusive, "the model does not decide " + property.name};
     if (property.verdict != sim::Verdict::violated || get_severity(property) < options.fail_on)
       continue;
     // The search varies the initial epochs and node IDs. The replay needs those of this run.
@@ -128,14 +131,9 @@ CounterexampleTest replay_counterexamples(const CampaignOptions& options,
       test.finding = make_model_finding(*options.scenario, target, checked, i);
       return test;
     }
-    if (test.status == Status::inconclusive) last_inconclusive = test;
-    if (test.status == Status::passed) last_passed = test;
+    if (result.status == Status::passed || test.status == Status::inconclusive) result = test;
   }
-  if (last_inconclusive) return *last_inconclusive;
-  if (last_passed) return *last_passed;
-  return {Status::passed,
-          fmt::format("with the binary's rules ({}), the model has no {} counterexample",
-                      target.dialect, sim::severity_name(options.fail_on))};
+  return result;
 }
 
 CheckResult search_quietly(CheckTarget& target, const CampaignOptions& options,

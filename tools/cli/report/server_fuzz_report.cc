@@ -68,7 +68,7 @@ std::string format_server_finding(const fuzz::server::Finding& finding,
   const std::string severity = severity_name(finding.signature.severity);
   std::string text = wrap_text("Violation:  ", finding.signature.check);
   text += wrap_text("Severity:   ", severity + ": " + format_outcome(finding));
-  text += format_labelled_paragraph("Cause:", fuzz::server::format_cause(finding.cause));
+  text += format_labelled_paragraph("Cause:", fuzz::server::format_cause(finding.violation.cause));
   text += wrap_text("Signature:  ", format_server_signature(finding.signature));
   if (finding.occurrences.runs > 0) {
     text += wrap_text("Found in:   ", format_occurrences(finding.occurrences));
@@ -158,12 +158,12 @@ ReportedFinding report_server_finding(const fuzz::server::Finding& finding,
   ReportedFinding reported{.property = finding.signature.check,
                            .severity = finding.signature.severity,
                            .outcome = format_outcome(finding),
-                           .cause = finding.cause.text,
+                           .cause = finding.violation.cause.text,
                            .commands = commands};
   reported.text = format_server_finding(finding, commands);
   Json& json = reported.details;
   json = occurrences_to_json(finding.signature, finding.occurrences);
-  json["entry"] = text_or_null(finding.cause.entry);  // in docs/findings.md
+  json["entry"] = text_or_null(finding.violation.cause.entry);  // in docs/findings.md
   json["original"]["operations"] = finding.operations_before;
   json["shrunk"]["operations"] = finding.operations_after;
   json["scenario"] = finding.trace.scenario_text;

@@ -54,10 +54,9 @@ struct Finding {
   std::size_t operations_before = 0, operations_after = 0;  // script steps and fault rules
   // The remaining members describe the shrunk run, which trace.seed repeats.
   scenario::Scenario scenario;
-  properties::Violation violation;
+  RunViolation violation;
   bool has_recurred = true;  // the violation occurred again when the run was repeated
-  Cause cause;
-  sim::Trace trace;                         // with the settings "server", "severity" and "outcome"
+  sim::Trace trace;          // with the settings "server", "severity" and "outcome"
   std::map<std::string, std::string> logs;  // by node or tool; untrusted
 };
 

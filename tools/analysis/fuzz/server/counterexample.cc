@@ -95,10 +95,9 @@ Finding make_model_finding(const scenario::Scenario& scenario, const CheckTarget
       .check = property.name, .severity = get_severity(property), .detail = kCause};
   finding.scenario = scenario;
   if (const std::optional<ViolationSummary>& summary = checked.violations[index]) {
-    finding.violation = summary->violation;
-    finding.cause = {.text = summary->cause,
-                     .signature = kCause,
-                     .entry = "the scenario expects a violation"};  // why it is known
+    const char* why_known = "the scenario expects a violation";
+    finding.violation = {summary->violation,
+                         {.text = summary->cause, .signature = kCause, .entry = why_known}};
   }
   const char* search = property.found_by == sim::SearchStage::exhaustive ? "exhaustive" : "bounded";
   finding.trace =

@@ -166,9 +166,7 @@ Finding record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
     return each.is_like(shrunk.original.violation);
   });
   finding.has_recurred = violation != outcome.violations.end();
-  const RunViolation& shown = finding.has_recurred ? *violation : shrunk.original.violation;
-  finding.violation = shown;
-  finding.cause = shown.cause;
+  finding.violation = finding.has_recurred ? *violation : shrunk.original.violation;
   finding.logs = std::move(outcome.logs);
   sim::Trace& trace = finding.trace;
   trace.driver = sim::kServerDriver;
@@ -177,7 +175,7 @@ Finding record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
   trace.settings = {{"server", server_description},
                     {"severity", sim::severity_name(finding.signature.severity)},
                     {"outcome", format_outcome(finding)},
-                    {"cause", format_cause(finding.cause)}};
+                    {"cause", format_cause(finding.violation.cause)}};
   trace.events = std::move(outcome.events);
   trace.scenario_text = scenario::to_yaml(finding.scenario);
   return finding;

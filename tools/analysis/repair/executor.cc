@@ -235,12 +235,12 @@ class Executor {
     if (repair.kind == RepairKind::locate_keys) {
       // INFO keyspace shows keys that the node counts in no slot. This plan only opens their slots,
       // which must be found first. It moves no keys, so it needs no baseline.
-      slots = locate_hidden_keys(environment_, topology(), sessions, plan);
+      slots = locate_hidden_keys(environment_, sessions, plan);
     } else {
       record_baseline(finding, plan);
     }
     // Even if it throws, run_plan() has added each slot that it has started to `may_be_open_`.
-    const SlotSet done = run_plan(environment_, topology(), sessions, plan, slots, may_be_open_);
+    const SlotSet done = run_plan(environment_, sessions, plan, slots, may_be_open_);
     completed_.add(repair, done);
     environment_.observer.on_plan_end(done.count());
   }

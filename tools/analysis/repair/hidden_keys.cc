@@ -70,8 +70,9 @@ std::vector<std::vector<Slot>> list_foreign_slots(const Member& node) {
 
 }  // namespace
 
-std::vector<Slot> locate_hidden_keys(const RepairEnvironment& environment, const Topology& topology,
-                                     Sessions& sessions, const oper::Plan& plan) {
+std::vector<Slot> locate_hidden_keys(const RepairEnvironment& environment, Sessions& sessions,
+                                     const oper::Plan& plan) {
+  const Topology& topology = sessions.topology();
   const Member& node = topology.at(plan.front().to.value);
   std::vector<Args> body;  // the plan's commands between MULTI and EXEC, with IDs for node names
   for (const oper::Step& step : plan) {

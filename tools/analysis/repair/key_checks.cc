@@ -82,7 +82,7 @@ void verify_replica_keys(const RepairEnvironment& environment, const Topology& t
     for (int attempt = 0; attempt < kAttempts && !pending.empty(); ++attempt) {
       if (attempt > 0) environment.wait(sim::milliseconds(50));
       SlotCounts before = count_slot_keys(sessions, master.name, master, pending);
-      await_replicas(environment, topology, sessions, master);
+      await_replicas(environment, sessions, master);
       SlotCounts copies = count_slot_keys(sessions, replica->name, master, pending);
       SlotCounts after = count_slot_keys(sessions, master.name, master, pending);
       for (const protocol::Slot slot : pending)
@@ -189,9 +189,9 @@ std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet&
   return count;
 }
 
-std::uint64_t await_replicas(const RepairEnvironment& environment, const Topology& topology,
-                             Sessions& sessions, const Member& master) {
-  const std::vector<const Member*> replicas = topology.list_running_replicas(master);
+std::uint64_t await_replicas(const RepairEnvironment& environment, Sessions& sessions,
+                             const Member& master) {
+  const std::vector<const Member*> replicas = sessions.topology().list_running_replicas(master);
   if (replicas.empty()) return 0;
   NodeFacts source = sessions.read_info(master.name, {"replication"});
   const ReplicationState goal = source.replication;

@@ -12,8 +12,8 @@ std::optional<std::uint64_t> count_keys(const Topology& topology, const SlotSet&
 
 // Waits until each running replica has applied all that `master` has written so far. Returns the
 // total number of commands that they have rejected and of keys that they have evicted.
-std::uint64_t await_replicas(const RepairEnvironment& environment, const Topology& topology,
-                             Sessions& sessions, const Member& master);
+std::uint64_t await_replicas(const RepairEnvironment& environment, Sessions& sessions,
+                             const Member& master);
 
 // Requires the running replicas of each owner to have as many keys as it in each repaired slot.
 // `start` and `now` are the first and the last diagnosis; `receivers` were sent keys, by id.

@@ -133,8 +133,8 @@ class MoveProgress {
 // is saved in the duplicates file if it may have failed to arrive or to replicate.
 class TransferCheck {
  public:
-  TransferCheck(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions)
-      : environment_(environment), topology_(topology), sessions_(sessions) {}
+  TransferCheck(const RepairEnvironment& environment, Sessions& sessions)
+      : environment_(environment), sessions_(sessions) {}
 
   // Cuts a reply to GETKEYSINSLOT to one key, unless the route from `source` has been tested.
   void limit_batch(const std::string& source, Reply& keys) const {
@@ -152,7 +152,7 @@ class TransferCheck {
   // Waits until the target's replicas have caught up. Before the first batch of a move, this only
   // notes how much they have rejected or evicted. After a batch, that number must not have grown.
   void require_replication(const Member& target, bool has_moved_batch) try {
-    const std::uint64_t drops = await_replicas(environment_, topology_, sessions_, target);
+    const std::uint64_t drops = await_replicas(environment_, sessions_, target);
     if (has_moved_batch && drops > earlier_drops_) {
       throw RepairStop{.reason =
                            "a replica of " + target.name +
@@ -198,7 +198,7 @@ class TransferCheck {
                                        const std::string& key) const try {
     std::vector<Args> commands = {{"ASKING"}, {"PTTL", key}, {"ASKING"}, {"DUMP", key}};
     if (database != 0) commands.insert(commands.begin(), Args{"SELECT", std::to_string(database)});
-    auto replies = Sessions(environment_.transport, topology_).call_all(node, commands);
+    auto replies = Sessions(environment_.transport, sessions_.topology()).call_all(node, commands);
     if (replies.back().type != Reply::Type::bulk) return std::nullopt;
     const Reply& pttl = replies[replies.size() - 3];
     return KeyBackup{node, database, key, parse_ttl_ms(pttl), std::move(replies.back().text)};
@@ -207,7 +207,6 @@ class TransferCheck {
   }
 
   const RepairEnvironment& environment_;
-  const Topology& topology_;
   Sessions& sessions_;
   Names tested_sources_;
   std::optional<KeyBackup> backup_;  // of the key that has tested a route, until it is replicated
@@ -216,10 +215,9 @@ class TransferCheck {
 
 class PlanRunner {
  public:
-  PlanRunner(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions,
-             const oper::Plan& plan)
-      : environment_(environment), topology_(topology), sessions_(sessions), plan_(plan) {
-    config_.binding = bind_plan(topology, plan);  // the ID and address of each node name
+  PlanRunner(const RepairEnvironment& environment, Sessions& sessions, const oper::Plan& plan)
+      : environment_(environment), sessions_(sessions), plan_(plan) {
+    config_.binding = bind_plan(sessions.topology(), plan);  // the ID and address of each node name
     config_.migrate_options = environment.transport.migrate_auth();
   }
 
@@ -236,7 +234,7 @@ class PlanRunner {
   // Whether a node has reported another config epoch for itself than in the diagnosis.
   bool has_new_epoch() const {
     for (const auto& [id, epoch] : own_epochs_) {
-      const Member* member = topology_.find_by_id(id);
+      const Member* member = sessions_.topology().find_by_id(id);
       if (member == nullptr || member->line.epoch != epoch) return true;
     }
     return false;
@@ -292,8 +290,8 @@ class PlanRunner {
   // Makes sure that the next keys can move safely.
   void prepare_batch(const oper::Operator& op) {
     save_configs();
-    const Member& target = topology_.at(current_step(op).move->to.value);
-    if (!topology_.list_replicas(target).empty()) {
+    const Member& target = sessions_.topology().at(current_step(op).move->to.value);
+    if (!sessions_.topology().list_replicas(target).empty()) {
       transfer_.require_replication(target, progress_.has_moved_batch());
       repeat_view_checks(op);  // each time, since after a failover the target would lose the keys
     } else if (progress_.has_moved_batch() && ++batches_ % kBatchesPerViewCheck == 0) {
@@ -333,7 +331,7 @@ class PlanRunner {
 
   Reply migrate(const oper::Operator& op, const Args& args) {
     const std::string& source = current_step(op).move->from.value;
-    const Member& target = topology_.at(current_step(op).move->to.value);
+    const Member& target = sessions_.topology().at(current_step(op).move->to.value);
     const oper::StepCursor& batch = op.state().cursor;
     require_database(sessions_, target.name, batch.database());
     const auto send = [&] { return send_with_journal(op, args); };
@@ -366,11 +364,10 @@ class PlanRunner {
   }
 
   const RepairEnvironment& environment_;
-  const Topology& topology_;
   Sessions& sessions_;
   const oper::Plan& plan_;
   oper::OperatorConfig config_;
-  TransferCheck transfer_{environment_, topology_, sessions_};
+  TransferCheck transfer_{environment_, sessions_};
   DuplicateSaver duplicates_;
   MoveProgress progress_;
   oper::ReportedEpochs own_epochs_;  // by node ID, from the `myself` lines of CLUSTER NODES
@@ -399,12 +396,11 @@ bool Backoff::wait(const RepairEnvironment& environment) {
   return true;
 }
 
-SlotSet run_plan(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions,
-                 const oper::Plan& plan, const std::vector<protocol::Slot>& slots,
-                 SlotSet& started) {
+SlotSet run_plan(const RepairEnvironment& environment, Sessions& sessions, const oper::Plan& plan,
+                 const std::vector<protocol::Slot>& slots, SlotSet& started) {
   if (list_plan_nodes(plan).size() > kMaxBoundNodes)
     throw RepairStop{.reason = fmt::format("the plan involves more than {} nodes", kMaxBoundNodes)};
-  PlanRunner runner(environment, topology, sessions, plan);
+  PlanRunner runner(environment, sessions, plan);
   SlotSet completed;
   for (std::size_t i = 0; i < slots.size() && !runner.has_new_epoch(); ++i) {
     started.set(slots[i]);

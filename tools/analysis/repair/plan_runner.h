@@ -35,14 +35,12 @@ class Backoff {
 // completed slots. The plan was verified with the diagnosed config epochs, so once it changes one,
 // the other slots are left for a new diagnosis. Adds each slot to `started` before its first step.
 // ERRORS: throws RepairStop, which ends the round, if a step or a safety check fails.
-SlotSet run_plan(const RepairEnvironment& environment, const Topology& topology, Sessions& sessions,
-                 const oper::Plan& plan, const std::vector<protocol::Slot>& slots,
-                 SlotSet& started);
+SlotSet run_plan(const RepairEnvironment& environment, Sessions& sessions, const oper::Plan& plan,
+                 const std::vector<protocol::Slot>& slots, SlotSet& started);
 
 // Returns the slots in which a node has keys, although it neither owns nor imports them.
 // REQUIRES: `plan` is make_locate_repair()'s plan for that node. ERRORS: throws RepairStop.
 std::vector<protocol::Slot> locate_hidden_keys(const RepairEnvironment& environment,
-                                               const Topology& topology, Sessions& sessions,
-                                               const oper::Plan& plan);
+                                               Sessions& sessions, const oper::Plan& plan);
 
 }  // namespace slotlab::repair

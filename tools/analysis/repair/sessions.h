@@ -22,6 +22,7 @@ class Sessions {
  public:
   Sessions(Transport& transport, const Topology& topology)
       : transport_(transport), topology_(topology) {}
+  const Topology& topology() const { return topology_; }
 
   // Pipelines the commands. Error replies are made printable. `grace` extends the timeout.
   std::vector<protocol::Reply> call_all(const std::string& node,

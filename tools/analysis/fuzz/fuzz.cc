@@ -144,11 +144,7 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
   CheckTarget& target = finding.target = std::move(scenario);
   target.has_expectations = false;
   CheckResult& result = finding.result;
-  result.verdict = sim::Verdict::violated;
-  result.answer = Answer::fail;
-  result.status = Status::failed;
   result.assumptions = target.assumptions;
-  result.unexpected.resize(target.properties.size());
   result.timelines.resize(target.properties.size());
   for (const sim::Property& property : target.properties) {
     sim::PropertyResult& verdict = result.search.properties.emplace_back();
@@ -161,6 +157,7 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
   violated.verdict = sim::Verdict::violated;
   violated.run = failure.run;
   violated.found_by = sim::SearchStage::walk;
+  draw_conclusions(target, result);
   const sim::Budget budget{.interrupt = options.budget.interrupt};  // it is quick: no time limit
   summarize_violations(target, budget, result);
   explain_violations(target, budget, result);

@@ -15,8 +15,7 @@ async function postToServer(request) {
   return { error: { text: "no answer from `slotlab learn`; start it again", line: 0 } };
 }
 
-const waiting = new Map(); // request id -> its resolve function
-let lastRequestId = 0;
+const waiting = []; // the resolve function of each request; the worker answers in order
 let workerStarted = null; // the promise of startWorker(), from the first request on
 
 async function startWorker() {
@@ -25,20 +24,15 @@ async function startWorker() {
   const module = await WebAssembly.compile(await new Response(bytes).arrayBuffer());
   const code = new Blob([byId("worker").textContent], { type: "text/javascript" });
   const worker = new Worker(URL.createObjectURL(code));
-  worker.onmessage = ({ data }) => {
-    waiting.get(data.id)?.(data.response);
-    waiting.delete(data.id);
-  };
+  worker.onmessage = ({ data: response }) => waiting.shift()(response);
   worker.postMessage({ module });
   return worker;
 }
 
 async function postToWorker(request) {
   const worker = await (workerStarted ??= startWorker());
-  return new Promise((resolve) => {
-    waiting.set(++lastRequestId, resolve);
-    worker.postMessage({ id: lastRequestId, request });
-  });
+  worker.postMessage({ request });
+  return new Promise((resolve) => waiting.push(resolve));
 }
 
 // Resolves to the response, or rejects with {text, line, column}.

@@ -66,9 +66,9 @@ onmessage = async ({ data }) => {
   }
   try {
     await started;
-    postMessage({ id: data.id, response: handleRequest(data.request) });
+    postMessage(handleRequest(data.request));
   } catch (error) {
     // The engine trapped or exited and cannot continue.
-    postMessage({ id: data.id, response: { error: { text: String(error), line: 0 } } });
+    postMessage({ error: { text: String(error), line: 0 } });
   }
 };

@@ -2,7 +2,7 @@
 // drawn the cards, and each waiting message above its receiver. Lengths are in pixels.
 
 import { byId, el, hues, setChildren, svg } from "./dom.js";
-import { labelMessage } from "./narration.js";
+import { isFault, labelFrame } from "./sequence.js";
 
 const SAME_COLUMN = 40; // the greatest distance between the centres of elements in one column
 const REPLICATION_INSET = 22; // of the line from a card's left edge
@@ -13,13 +13,13 @@ const findCard = (name) => document.querySelector(`.card[data-node="${CSS.escape
 export const identifyMessage = ({ from, to, connection }) => `${from} ${to} ${connection}`;
 const findMessage = (id) => byId("shards").querySelector(`[data-message="${CSS.escape(id)}"]`);
 
-// Returns the centre `x`, `top`, `bottom` and `width` of an element, relative to #routes, the SVG
-// layer on which the lines between the cards are drawn.
+// Returns the centre (`x`, `y`), `top`, `bottom` and `width` of an element, relative to #routes,
+// the SVG layer on which the lines between the cards are drawn.
 function measure(element) {
   const origin = byId("routes").getBoundingClientRect();
   const { left, width, height, y } = element.getBoundingClientRect();
-  const top = y - origin.top;
-  return { x: left - origin.left + width / 2, top, bottom: top + height, width };
+  const [x, top] = [left - origin.left + width / 2, y - origin.top];
+  return { x, y: top + height / 2, top, bottom: top + height, width };
 }
 
 // A vertical line between a replica and its master, if their cards are in one column.
@@ -40,8 +40,7 @@ function drawMessageRoute(message) {
   const side = Math.abs(to.x - from.x) > SAME_COLUMN ? Math.sign(to.x - from.x) : 0;
   const x = from.x + side * from.width * CURVE_OFFSET;
   const y = to.top > from.top ? from.bottom : from.top;
-  const middle = (to.top + to.bottom) / 2;
-  const d = `M${x} ${y} Q${x} ${middle} ${to.x - (side * to.width) / 2} ${middle}`;
+  const d = `M${x} ${y} Q${x} ${to.y} ${to.x - (side * to.width) / 2} ${to.y}`;
   return svg("path", { d, class: element.className.replace("message", "") });
 }
 
@@ -62,30 +61,27 @@ function drawRedirectionRoute() {
 export const drawRoutes = ({ nodes, messages }) => setChildren(byId("routes"),
   nodes.map(drawReplicationRoute), messages.map(drawMessageRoute), drawRedirectionRoute());
 
-// Returns the CSS translation that moves the centre of the box `to` onto that of `from`.
+// Returns the CSS translation that moves the centre of the element `to` onto that of `from`.
 function offsetBetween(from, to) {
-  const centre = (box) => [box.left + box.width / 2, box.top + box.height / 2];
-  const [[x, y], [toX, toY]] = [centre(from), centre(to)];
-  return `${x - toX}px ${y - toY}px`;
+  const [a, b] = [from, to].map(measure);
+  return `${a.x - b.x}px ${a.y - b.y}px`;
 }
 
 // Moves the message or command of `frame`, one event, to its receiver. Resolves on arrival.
 // Operators and clients have no card, so their commands start at the time controls (#time).
 export async function animateArrival(frame, duration) {
   const receiver = findCard(frame.to);
-  if (!receiver || !["deliver", "step"].includes(frame.kind)) return;
-  const isDelivery = frame.kind === "deliver";
+  if (!receiver || isFault(frame)) return;
   const waiting = ["bus", "replication", "migration"]
     .map((connection) => findMessage(identifyMessage({ ...frame, connection }))).find(Boolean);
-  const start = (isDelivery && waiting) || findCard(frame.from) || byId("time");
-  const label = isDelivery ? labelMessage({ ...frame, text: frame.description }).join("")
-    : frame.description.slice(0, 40);
+  const start = (frame.kind === "deliver" && waiting) || findCard(frame.from) || byId("time");
+  const label = labelFrame(frame, 40);
   const moving = el("span", { class: `moving ${hues.get(frame.from) ?? ""}` }, label);
   document.body.append(moving);
   const target = receiver.getBoundingClientRect();
   moving.style.left = `${target.left + (target.width - moving.offsetWidth) / 2}px`;
   moving.style.top = `${target.top + (target.height - moving.offsetHeight) / 2}px`;
-  const translate = [offsetBetween(start.getBoundingClientRect(), target), "0 0"];
+  const translate = [offsetBetween(start, receiver), "0 0"];
   if (start === waiting) waiting.style.visibility = "hidden";
   await moving.animate({ translate }, { duration, easing: "ease-in-out" }).finished;
   moving.remove();
@@ -95,7 +91,6 @@ export async function animateArrival(frame, duration) {
 export function animateDeparture(message) {
   const element = findMessage(identifyMessage(message));
   if (!element) return;
-  const boxes = [findCard(message.from), element].map((each) => each.getBoundingClientRect());
-  element.animate({ translate: [offsetBetween(...boxes), "0 0"], opacity: [0.2, 1] },
-    { duration: 450, easing: "ease-out" });
+  const translate = [offsetBetween(findCard(message.from), element), "0 0"];
+  element.animate({ translate, opacity: [0.2, 1] }, { duration: 450, easing: "ease-out" });
 }

@@ -10,9 +10,9 @@ const DIAGRAM_WIDTH = 800;
 
 // All consoles share the column "you". A fault of several nodes ("A+B") is drawn at the first.
 const findActor = (name) => (name.startsWith("console") ? "you" : name.split("+")[0]);
-const isFault = (frame) => !["deliver", "step"].includes(frame.kind);
-const labelFrame = (frame) => frame.kind === "deliver"
-  ? labelMessage({ ...frame, text: frame.description }).join("") : frame.description.slice(0, 60);
+export const isFault = (frame) => !["deliver", "step"].includes(frame.kind);
+export const labelFrame = (frame, max = 60) => frame.kind === "deliver"
+  ? labelMessage({ ...frame, text: frame.description }).join("") : frame.description.slice(0, max);
 
 function drawDot(frame, x, y, diagramWidth) {
   const side = x > diagramWidth / 2 ? -1 : 1; // the label extends towards the middle

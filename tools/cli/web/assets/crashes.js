@@ -4,26 +4,26 @@
 
 import { byId, el, hues, keepFocus, nodeName, rich, setChildren } from "./dom.js";
 import { play } from "./controls.js";
-import { callEngine, catalog } from "./engine.js";
-import { startSession, app, enqueue, isSolved, select } from "./state.js";
+import { callEngine } from "./engine.js";
+import { startSession, app, enqueue, getLevelText, isSolved, select } from "./state.js";
 import { toSentence } from "./task.js";
 
 const CRASH_CLASSES = { FAIL: "bad", PASS: "good", "NO FAILURE FOUND": "plain" }; // else "warn"
 const CRASH_CAPTION = "Point for the meaning; click a failure to replay it.";
 const crashMaps = new Map(); // by request: {rows, count, isRunning}
 
-function describeCrashCell({ answer, meaning, delays }) {
+function describeCrashCell({ answer, meaning, delays }) { // returns its CSS class and sentence
   const count = `${delays} ${delays === 1 ? "delay" : "delays"}`;
   const extent = answer === "FAIL" ? `needs ${count}` : `searched with ${count}`;
-  return toSentence(delays === null ? meaning : `${meaning} (${extent})`);
+  const text = toSentence(delays === null ? meaning : `${meaning} (${extent})`);
+  return { kind: CRASH_CLASSES[answer] ?? "warn", text };
 }
 
 function makeCrashRequest() {
   const { level, place } = app;
   // The procedure is the one that the learner has written, or else the level's own steps.
   const text = app.passedProcedure ?? level.steps.map(([, line]) => line).join("\n");
-  const source = catalog.levels[Number(place.level) || 0].text;
-  return { op: "crashes", level: source, dialect: place.dialect, text };
+  return { op: "crashes", level: getLevelText(), dialect: place.dialect, text };
 }
 
 // Sends one request per cell, so that the cells appear one by one and the learner's commands can
@@ -59,8 +59,7 @@ const replayCrash = (cell, title) => enqueue(async () => {
   const response = await callEngine({ op: "open", ...source, lines: cell.lines });
   const { info, root, current } = app;
   const ownSession = app.crashReplay?.ownSession ?? { source: app.source, info, root, current };
-  const kind = CRASH_CLASSES[cell.answer] ?? "warn";
-  app.crashReplay = { cell, title, kind, text: describeCrashCell(cell), ownSession };
+  app.crashReplay = { cell, title, ...describeCrashCell(cell), ownSession };
   startSession(source, response);
   select(app.root);
   app.onChange();
@@ -78,8 +77,7 @@ function drawCrashCell(row, column, label) {
   if (!cell) return el("td");
   const who = hues.has(row.process) ? row.process : `The ${row.process}`; // only nodes have a hue
   const title = `${who} ${row.kind} ${label ? `before step ${label}` : "after the last step"}`;
-  const kind = CRASH_CLASSES[cell.answer] ?? "warn";
-  const text = describeCrashCell(cell);
+  const { kind, text } = describeCrashCell(cell);
   const caption = (content) => () => (byId("crash-caption").textContent = content);
   return el("td", {}, el("button", {
     class: kind, title: `${title}. ${text}`, "data-key": `crash ${title}`,

@@ -3,11 +3,9 @@
 
 import { byId, store } from "./dom.js";
 import { play } from "./controls.js";
-import { callEngine, catalog } from "./engine.js";
-import { app, enqueue, select, startSession } from "./state.js";
+import { callEngine } from "./engine.js";
+import { app, enqueue, getLevelText, select, startSession } from "./state.js";
 import { giveFeedback, toSentence } from "./task.js";
-
-const getLevelText = () => catalog.levels[app.place.level].text;
 
 // Checks the learner's procedure, shows the verdict, and plays the counterexample if there is one.
 export const checkProcedure = () => enqueue(async () => {

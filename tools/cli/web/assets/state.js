@@ -7,7 +7,7 @@
 // lead to it from its parent: any lines without a visible effect, and then `line`.
 
 import { hues, loadStored, store } from "./dom.js";
-import { callEngine } from "./engine.js";
+import { callEngine, catalog } from "./engine.js";
 
 export const app = {
   place: {}, // the URL parameters that open this session, such as {level: "3"}
@@ -31,6 +31,7 @@ export const app = {
 // Whether a part of the page is visible. A level can hide parts; solving it reveals the state.
 export const shows = (part) =>
   !app.level?.hide.includes(part) || (part === "state" && isSolved());
+export const getLevelText = () => catalog.levels[Number(app.place.level) || 0].text; // 0: sandbox
 export const getOwnEntry = () => (app.crashReplay?.ownSession ?? app).current;
 export const isSolved = () => Boolean(app.passedProcedure || getOwnEntry().progress?.solved);
 // The numbers of the solved levels. flat() gives an array even if the stored value is not one.

@@ -49,7 +49,7 @@ void TestRunner::prepare_cluster(std::uint64_t seed) {
     supervisor_->prepare_command(args);
   };
   options.on_reply = [this](const serve::LogEntry& entry) { log_->record_reply(entry); };
-  frontend_.emplace(std::move(options), serve::FrontendOptions{.interrupt = options_.interrupt});
+  frontend_.emplace(std::move(options), serve::FrontendOptions{});
   args_ = expand_placeholders(options_.program, server(), directory_.path().string());
 }
 

@@ -19,7 +19,6 @@
 
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
-#include "sim/os/clock.h"
 #include "sim/os/descriptors.h"
 #include "tools/cluster/serve/control.h"
 #include "tools/cluster/serve/ports.h"
@@ -108,7 +107,7 @@ class SocketFrontend::Impl final : public Transport {
 
   ProgramResult run_program(const ProgramOptions& options) {
     program_.emplace(io_, options, [this] { process_work(); });
-    const ProgramResult result = program_->run(options_.interrupt);
+    const ProgramResult result = program_->run(server_->options().interrupt);
     program_.reset();
     return result;
   }

@@ -3,7 +3,6 @@
 // arrival. The replies to the commands of one socket read are sent in one write.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -23,7 +22,6 @@ struct FrontendOptions {
   std::function<void(const std::string&)> on_input_reply = [](const std::string&) {};
   // Receives the error message of a failed command from `input`, before on_input_reply is called.
   std::function<void(const std::string&)> on_input_error = [](const std::string&) {};
-  const std::atomic<bool>* interrupt = nullptr;  // when set, run_program() returns `timed_out`
 };
 
 struct ProgramOptions {
@@ -53,7 +51,7 @@ class SocketFrontend {
   // Serves until SIGINT or SIGTERM, or until the end of an input stream.
   void run();
 
-  // Starts a program and serves until it ends.
+  // Starts a program and serves until it ends. The server's `interrupt` counts as a timeout.
   // ERRORS: throws InputError if it cannot be started.
   ProgramResult run_program(const ProgramOptions& options);
   void kill_program();  // to be called from a callback during run_program()

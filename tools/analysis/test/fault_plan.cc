@@ -37,7 +37,7 @@ std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t
   add("program killed before the command", {inject(FaultKind::abort)});
   add("program killed after the command", {inject(FaultKind::abort)}, Timing::after);
   add("connection closed before the command", {CommandFault{.kind = CommandFault::Kind::reject}});
-  add("reply dropped", {inject(FaultKind::drop_reply)});
+  add("reply dropped", {CommandFault{.kind = CommandFault::Kind::drop_reply}});
   add("gossip stalls", {serve::SetPace{sim::milliseconds(0)}});  // commands take no cluster time
   if (options.inject_hangs) {
     add("reply never arrives", {CommandFault{.kind = CommandFault::Kind::hang}});

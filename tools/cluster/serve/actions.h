@@ -70,8 +70,7 @@ using Action = std::variant<InjectFault, CommandFault, StepOperator, SetClock, S
 // Runs an action when the Nth client command arrives, as in "at 5 crash B". These actions name no
 // node, because they apply to that command itself:
 //   "at 5 abort"       InjectFault with FaultKind::abort: kills the program that sent it
-//   "at 5 drop-reply"  InjectFault with FaultKind::drop_reply
-//   "at 5 close"       CommandFault with Kind::reject; likewise "at 5 hang"
+//   "at 5 close"       CommandFault with Kind::reject; likewise "at 5 hang" and "at 5 drop-reply"
 struct FaultTrigger {
   enum class Timing : std::uint8_t {
     before,  // before the command executes

@@ -143,7 +143,7 @@ ControlRequest parse_block(ArgReader& args) {
 
 // Parses a fault of `at` that affects the triggering command itself; nullopt for other names.
 std::optional<Action> parse_connection_fault(const std::string& name) {
-  if (name == "drop-reply") return InjectFault{{.kind = FaultKind::drop_reply}};
+  if (name == "drop-reply") return CommandFault{.kind = CommandFault::Kind::drop_reply};
   if (name == "close") return CommandFault{.kind = CommandFault::Kind::reject};
   if (name == "hang") return CommandFault{.kind = CommandFault::Kind::hang};
   return std::nullopt;

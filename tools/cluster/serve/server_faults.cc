@@ -93,9 +93,7 @@ void ClusterServer::fire(ScheduledTrigger& scheduled, ConnectionId id) {
       if (!transport_.kill_program()) throw cluster::FaultError("no program is running");
       // Closing the connection keeps the killed program's command from being executed.
       if (trigger.timing == FaultTrigger::Timing::before) close_connection(id, /*abruptly=*/false);
-    } else if (injection != nullptr && injection->fault.kind == sim::FaultKind::drop_reply) {
-      disturb_current_command(id, CommandFault::Kind::drop_reply);
-    } else if (command_fault != nullptr && command_fault->node.empty()) {  // "at 5 close" or "hang"
+    } else if (command_fault != nullptr && command_fault->node.empty()) {  // as in "at 5 close"
       disturb_current_command(id, command_fault->kind);
     } else {
       apply_action(*this, trigger.action);

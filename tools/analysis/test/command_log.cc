@@ -40,7 +40,7 @@ bool may_mutate(const protocol::Args& args) {
   for (const char* name : {"CLIENT KILL", "CLIENT PAUSE", "CLIENT UNBLOCK", "CLIENT UNPAUSE"}) {
     if (is_call_of(args, name)) return true;  // it acts on other clients, or on replicas
   }
-  if (equals_ignore_case(args[0], "FUNCTION") && args.size() > 1)
+  if (is_call_of(args, "FUNCTION", 1))
     return !equals_ignore_case(args[1], "DUMP") && !equals_ignore_case(args[1], "LIST");
   if (!equals_ignore_case(args[0], "CLUSTER")) return !kReadOnly.contains(to_lower(args[0]));
   if (is_call_of(args, "CLUSTER MIGRATION", 1)) return !equals_ignore_case(args[2], "STATUS");
@@ -56,7 +56,7 @@ bool is_unmodelled_write(const ToolCommand& command) {
 std::optional<protocol::Slot> find_command_slot(const protocol::Args& args) {
   if (is_call_of(args, "CLUSTER SETSLOT", 1)) return protocol::parse_slot(args[2]);
   // MIGRATE host port key|"" database timeout ... [KEYS key...]
-  if (args.size() < 6 || !equals_ignore_case(args[0], "MIGRATE")) return std::nullopt;
+  if (!is_call_of(args, "MIGRATE", 5)) return std::nullopt;
   if (!args[3].empty()) return protocol::key_slot(args[3]);
   for (std::size_t i = 1; i + 1 < args.size(); ++i) {
     if (equals_ignore_case(args[i], "KEYS")) return protocol::key_slot(args[i + 1]);
@@ -88,8 +88,7 @@ std::optional<std::size_t> CommandLog::find_node(const std::string& host,
 }
 
 const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& args) {
-  const std::vector<cluster::Endpoint>& nodes = server_.cluster().endpoints();
-  ToolCommand command{.node = nodes[node].name, .args = {}, .is_mutating = may_mutate(args)};
+  ToolCommand command{.node = server_.name(node), .args = {}, .is_mutating = may_mutate(args)};
   for (std::size_t i = 0; i < args.size(); ++i) {
     if (i >= kMaxRecordedArgs || args[i].size() > kMaxRecordedBytes) {
       command.args.emplace_back("...");
@@ -97,7 +96,7 @@ const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& ar
       break;
     }
     const auto peer = i + 1 < args.size() ? find_node(args[i], args[i + 1]) : std::nullopt;
-    command.args.push_back(peer ? nodes[*peer].name : substitute_names(args[i]));
+    command.args.push_back(peer ? server_.name(*peer) : substitute_names(args[i]));
     if (peer) i += is_call_of(args, "CLUSTER MEET") ? 2U : 1U;  // skip the port and MEET's bus port
   }
   return commands_.emplace_back(std::move(command));

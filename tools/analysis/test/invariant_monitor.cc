@@ -1,7 +1,5 @@
 #include "tools/analysis/test/invariant_monitor.h"
 
-#include "models/protocol/slot_ranges.h"
-
 namespace slotlab::test {
 
 std::vector<scenario::CheckSpec> list_named_checks(const scenario::Scenario& scenario) {

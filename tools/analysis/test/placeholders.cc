@@ -7,6 +7,7 @@
 #include <cctype>
 #include <map>
 
+#include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 
 namespace slotlab::test {
@@ -18,10 +19,8 @@ using PlaceholderValues = std::map<std::string, std::string>;
 void add_hash_tags(const scenario::NodeSpec& node, PlaceholderValues& values) {
   for (const scenario::KeysInSlot& keys : node.keys) {
     for (const auto& key : keys.names) {
-      const std::size_t open = key.value.find('{'), close = key.value.find('}', open);
-      if (close == std::string::npos) continue;
-      const std::string tag = key.value.substr(open + 1, close - open - 1);
-      values.emplace(tag, "{" + tag + "}");
+      const std::string tag(protocol::hash_tag(key.value));
+      if (tag != key.value) values.emplace(tag, "{" + tag + "}");
     }
   }
 }

@@ -7,7 +7,6 @@
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/server_text.h"
-#include "models/protocol/slot_ranges.h"
 
 namespace slotlab::test {
 namespace {
@@ -46,8 +45,8 @@ std::string encode_topology(const ClusterSnapshot& snapshot) {
   return out;
 }
 
-std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRange> slots,
-                                                    const ClusterSnapshot& snapshot) {
+protocol::SlotRanges add_assigned_slots(protocol::SlotRanges slots,
+                                        const ClusterSnapshot& snapshot) {
   for (const NodeSnapshot& node : snapshot.nodes) {
     if (!node.view) continue;
     for (const protocol::NodeLine& line : node.view->nodes) {
@@ -82,7 +81,7 @@ std::string describe_roles(const ClusterSnapshot& snapshot) {
     } else if (node.view->myself().slots.empty()) {
       text += node.view->nodes.size() == 1 ? " alone" : " without slots";
     } else {
-      const std::vector<protocol::SlotRange> ranges = merge_ranges(node.view->myself().slots);
+      const protocol::SlotRanges ranges = merge_ranges(node.view->myself().slots);
       for (std::size_t shown = 0; shown < std::min(ranges.size(), kMaxRangesShown); ++shown) {
         text += " " + protocol::format_slot_range(ranges[shown]);
       }

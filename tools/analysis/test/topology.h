@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "models/properties/snapshot.h"
+#include "models/protocol/slot_ranges.h"
 
 namespace slotlab::test {
 
@@ -16,8 +17,8 @@ using properties::NodeSnapshot;
 std::string encode_topology(const ClusterSnapshot& snapshot);
 
 // Returns `slots` and the slots that any view assigns, as ascending, disjoint ranges.
-std::vector<protocol::SlotRange> add_assigned_slots(std::vector<protocol::SlotRange> slots,
-                                                    const ClusterSnapshot& snapshot);
+protocol::SlotRanges add_assigned_slots(protocol::SlotRanges slots,
+                                        const ClusterSnapshot& snapshot);
 
 // Returns the name of each node's master, or "" for a node that is not known to be a replica.
 std::vector<std::string> list_masters(const ClusterSnapshot& snapshot);

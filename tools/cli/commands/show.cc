@@ -216,7 +216,7 @@ ExitStatus show_file(const ShowOptions& options) {
   if (saved && (options.dialect || options.seed)) {
     throw InputError("show: --dialect and --seed require a scenario file; a trace records its own");
   }
-  if (saved && saved->driver == serve::kSessionDriver) return show_session(*saved, options);
+  if (saved && saved->driver == sim::kSessionDriver) return show_session(*saved, options);
   if (!options.servers.empty()) {
     throw InputError("show: --server applies only to a session of 'serve --server'; omit it");
   }

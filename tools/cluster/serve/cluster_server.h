@@ -115,6 +115,7 @@ class ClusterServer {
   void reset();  // restores the initial state and disconnects all clients
 
   std::size_t node_count() const { return options_.scenario.nodes.size(); }
+  const std::string& name(std::size_t node) const { return scenario().nodes[node].name.value; }
   sim::Status status(std::size_t node) const { return cluster_->status(name(node)); }
   std::vector<protocol::Identity> list_identities() const;  // with the initial IDs
   NodeBackend& nodes() const { return *nodes_; }
@@ -187,7 +188,6 @@ class ClusterServer {
   void log_command(ConnectionId id, std::size_t node, const Args& args);
   void log_reply(const Client& client, const NodeOutput& output, bool injected);
   void record_reply(ConnectionId id, const Client& client, const std::string& reply);
-  const std::string& name(std::size_t node) const { return scenario().nodes[node].name.value; }
 
   ClusterServerOptions options_;
   Transport& transport_;

@@ -70,11 +70,10 @@ Json nodes_to_json(const ClusterServer& server) {
 Json make_log_reply(const ClusterServer& server, const std::string& node) {
   Json entries = Json::array();
   for (const LogEntry& entry : server.log()) {
-    const std::string& name = server.scenario().nodes[entry.node].name.value;
-    if (!node.empty() && node != name) continue;
+    if (!node.empty() && node != server.name(entry.node)) continue;
     entries.push_back({{"number", entry.number},
                        {"ms", static_cast<double>(entry.at.us) / 1000},
-                       {"node", name},
+                       {"node", server.name(entry.node)},
                        {"connection", entry.connection},
                        {"command", to_upper(entry.args[0])},
                        {"args", entry.args},

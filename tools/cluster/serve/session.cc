@@ -88,7 +88,7 @@ void replay_client_input(ClusterServer& server, const sim::EventId& event) {
   if (!client) return;
   if (event.kind == sim::EventKind::connect) {
     for (std::size_t node = 0; node < server.node_count(); ++node) {
-      if (server.scenario().nodes[node].name.value == event.peer) server.connect(*client, node);
+      if (server.name(node) == event.peer) server.connect(*client, node);
     }
   } else if (event.kind == sim::EventKind::disconnect) {
     server.disconnect(*client);
@@ -109,7 +109,7 @@ sim::Trace make_session_trace(const ClusterServer& server, const std::string& te
   SIM_ASSERT(options.record);
   sim::Trace trace;
   trace.scenario_path = options.scenario.file;
-  trace.driver = kSessionDriver;
+  trace.driver = sim::kSessionDriver;
   trace.seed = options.seed;
   trace.settings = {{kDialect, options.dialect},
                     {kClock, options.manual_clock ? "manual" : "auto"},

@@ -11,8 +11,6 @@
 
 namespace slotlab::serve {
 
-using sim::kSessionDriver;
-
 // `text` is the content of the scenario file. REQUIRES: the session was recorded.
 sim::Trace make_session_trace(const ClusterServer& server, const std::string& text);
 

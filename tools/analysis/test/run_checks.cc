@@ -48,14 +48,14 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
 }
 
 ClusterSnapshot RunChecks::observe_views() {
-  ClusterSnapshot members = monitor_.select_members(monitor_.take_snapshot());
+  ClusterSnapshot members = monitor_.take_members(/*key_slots=*/{});
   invariants_.observe(members, position_);
   return members;
 }
 
 void RunChecks::observe_views_and_keys() {
   using properties::kNoKeyLoss, properties::kNoOrphanedKeys;
-  const ClusterSnapshot members = monitor_.select_members(snapshot_with_keys());
+  const ClusterSnapshot members = monitor_.take_members(traffic_.key_slots());
   invariants_.observe(members, position_);
   if (!are_all_running(members)) return;  // a key may be on a node that cannot be read
   const properties::SnapshotResult orphan = monitor_.evaluate(kNoOrphanedKeys, members);

@@ -103,8 +103,8 @@ void Monitor::sample_premises() {
   }
 }
 
-ClusterSnapshot Monitor::take_members() {
-  return select_members(take_snapshot(values_.list_slots()));
+ClusterSnapshot Monitor::take_members(const std::vector<protocol::Slot>& key_slots) {
+  return membership_.select_members(take_snapshot(key_slots));
 }
 
 ClusterSnapshot Monitor::take_final_members() {
@@ -113,10 +113,6 @@ ClusterSnapshot Monitor::take_final_members() {
     if (verdicts_.do_down_nodes_stay_down() && node.status == sim::Status::down)
       node.status = sim::Status::permanently_down;
   }
-  return select_members(std::move(snapshot));
-}
-
-ClusterSnapshot Monitor::select_members(ClusterSnapshot snapshot) const {
   return membership_.select_members(std::move(snapshot));
 }
 

@@ -55,9 +55,9 @@ class Monitor {
 
   // Returns all nodes with their keys in `key_slots`, including those that Redis 8 hides.
   ClusterSnapshot take_snapshot(const std::vector<protocol::Slot>& key_slots = {});
-  ClusterSnapshot select_members(ClusterSnapshot snapshot) const;
-  // Returns a snapshot of the members, which includes their keys in the slots of checked keys.
-  ClusterSnapshot take_members();
+  // Likewise, but only the members. The default slots are those of the checked keys.
+  ClusterSnapshot take_members(const std::vector<protocol::Slot>& key_slots);
+  ClusterSnapshot take_members() { return take_members(values_.list_slots()); }
   // Evaluates a property in the state `members`, which is a result of take_members().
   SnapshotResult evaluate(const std::string& property, const ClusterSnapshot& members) const {
     return verdicts_.evaluate_property(property, members);

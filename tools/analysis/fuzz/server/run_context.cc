@@ -189,7 +189,7 @@ std::set<std::string> RunContext::list_members_with_untracked_keys() {
 
 bool RunContext::is_member(const std::string& node) {
   if (!loop.foreign_nodes.contains(node)) return true;
-  return cluster::is_member(node, monitor.select_members(monitor.take_snapshot()));
+  return cluster::is_member(node, monitor.take_members(/*key_slots=*/{}));
 }
 
 void RunContext::observe_reply(const cluster::Exchange& exchange) {

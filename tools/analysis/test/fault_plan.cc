@@ -49,7 +49,7 @@ std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t
     add(node + " restarts", {inject(FaultKind::crash, node), recover(FaultKind::crash, node)});
     add(node + " pauses", {inject(FaultKind::pause, node), wait, recover(FaultKind::pause, node)});
   }
-  if (!command.is("MIGRATE") || command.args.size() < 2) return out;
+  if (!command.is_migrate() || command.args.size() < 2) return out;
   const std::string& target = command.args[1];  // the log has a node name in place of the address
   for (const std::string& node : {command.node, target}) {
     if (options.scenario.node(node) == nullptr) continue;
@@ -62,7 +62,7 @@ std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t
 // Returns a command without its slots, keys and numbers: "B: CLUSTER SETSLOT node B".
 std::string describe_shape(const ToolCommand& command) {
   std::string shape = command.node + ": " + command.args[0];
-  if (command.is("MIGRATE") && command.args.size() > 1) return shape + " " + command.args[1];
+  if (command.is_migrate() && command.args.size() > 1) return shape + " " + command.args[1];
   if (!command.is("CLUSTER")) return shape;
   for (const std::string& arg : std::span(command.args).subspan(1)) {
     if (!read_number<std::uint64_t>(arg)) shape += " " + arg;

@@ -76,7 +76,7 @@ void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
   if (!command.is_mutating) return;
   position_ = {Origin::command, number};
   last_slot_ = find_command_slot(args);
-  const bool may_set_ttl = !command.is("MIGRATE") && !command.is("CLUSTER");
+  const bool may_set_ttl = !command.is_migrate() && !command.is("CLUSTER");
   if (may_set_ttl) traffic_.watch_ttls();
   affects_keys_ = !last_slot_ || std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
   remaining_samples_ = affects_keys_ ? kSamplesPerMutation : 1;

@@ -45,6 +45,7 @@ struct ToolCommand {
     return node == other.node && args == other.args;
   }
   bool is(std::string_view name) const { return equals_ignore_case(args.front(), name); }
+  bool is_migrate() const { return is("MIGRATE"); }
   auto members() {
     return std::tie(node, args, error, executed, is_mutating, is_truncated, is_unmodelled);
   }

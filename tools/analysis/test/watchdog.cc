@@ -19,7 +19,7 @@ void Watchdog::record_progress() {
 void Watchdog::record_command(const ToolCommand& command, const protocol::Args& args) {
   constexpr std::size_t kMaxRecentRequests = 1000;
   const bool is_restore = to_upper(args[0]).starts_with("RESTORE");  // or RESTORE-ASKING
-  if (!command.is("CLUSTER") && !command.is("MIGRATE") && !is_restore) return;
+  if (!command.is("CLUSTER") && !command.is_migrate() && !is_restore) return;
   // This uses `args`, because the arguments in `command` may be truncated.
   const std::uint64_t hash = std::hash<std::string>()(command.node + protocol::format_quoted(args));
   if (recent_requests_.size() >= kMaxRecentRequests) recent_requests_.clear();

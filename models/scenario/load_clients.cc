@@ -92,14 +92,12 @@ SessionSpec read_session(const Value& value, Sourced<std::string> name,
   if (out.program.size() > kMaxCommands) {
     program.fail(fmt::format("more than {} commands", kMaxCommands));
   }
-  if (const auto option = map.find("map")) {
-    const MapReader slots = option->open_map();
-    for (std::size_t i = 0; i < slots.size(); ++i) {
-      const protocol::SlotRange range = read_range(slots.item(i), slots.key(i).text);
-      if (range.first != range.last)
-        slots.fail_at_key(i, "a client's slot map takes single slots, not ranges");
-      out.map.emplace_back(range.first, read_reference(slots.item(i), nodes, "node").value);
-    }
+  const MapReader slots = map.open_map_or_empty("map");
+  for (std::size_t i = 0; i < slots.size(); ++i) {
+    const protocol::SlotRange range = read_range(slots.item(i), slots.key(i).text);
+    if (range.first != range.last)
+      slots.fail_at_key(i, "a client's slot map takes single slots, not ranges");
+    out.map.emplace_back(range.first, read_reference(slots.item(i), nodes, "node").value);
   }
   if (const auto option = map.find("seed-nodes")) {
     for (const Value& each : option->list_or_one("a node")) {
@@ -112,10 +110,9 @@ SessionSpec read_session(const Value& value, Sourced<std::string> name,
   return out;
 }
 
-bool is_taken(const Scenario& scenario, const std::string& name) {
-  return name == "clients" || scenario.node(name) != nullptr ||
-         std::any_of(scenario.operators.begin(), scenario.operators.end(),
-                     [&](const OperatorSpec& op) { return op.name.value == name; });
+bool is_taken(const Scenario& scenario, const Sourced<std::string>& name) {
+  return name.value == "clients" || scenario.node(name.value) != nullptr ||
+         std::ranges::count(scenario.operators, name, &OperatorSpec::name) > 0;
 }
 
 }  // namespace
@@ -134,8 +131,8 @@ ClientsSpec read_clients(const MapReader& top, const Scenario& scenario) {
   if (by_name.size() > kMaxSessions)
     sessions.fail(fmt::format("more than {} sessions", kMaxSessions));
   for (std::size_t i = 0; i < by_name.size(); ++i) {
-    Sourced<std::string> name = read_name(by_name.key(i), by_name, i);
-    if (is_taken(scenario, name.value)) {
+    Sourced<std::string> name = read_name(by_name, i);
+    if (is_taken(scenario, name)) {
       by_name.fail_at_key(
           i, quote_input(name.value) + " is already in use; choose another session name");
     }

@@ -36,8 +36,7 @@ void read_slots(const Value& value, NodeSpec& node) {
       if (node.anchor) item.fail("'anchor' is given twice");
       node.anchor = true;
     } else {
-      const std::string token = item.text("a slot, a range such as 0-5460, or 'anchor'");
-      node.slots.push_back({.value = read_range(item, token), .at = item.at()});
+      node.slots.push_back({.value = read_range(item, item.text()), .at = item.at()});
     }
   }
 }
@@ -64,11 +63,10 @@ void read_key_names(const Value& value, KeysInSlot& keys) {
 void read_keys(const Value& value, NodeSpec& node) {
   const MapReader map = value.open_map();
   for (std::size_t i = 0; i < map.size(); ++i) {
-    KeysInSlot keys;
+    KeysInSlot& keys = node.keys.emplace_back();
     const Value item = map.item(i);
     keys.slot = {.value = parse_slot(item, map.key(i).text), .at = map.key(i).at};
     read_key_names(item, keys);
-    node.keys.push_back(std::move(keys));
   }
 }
 
@@ -238,6 +236,19 @@ void check_slots_and_ids(const std::string& file, const std::vector<NodeSpec>& n
   }
 }
 
+// 'A' suppresses A's heartbeats to all nodes, and [A, B] those from A to B.
+SuppressionSpec read_suppression(const Value& value, const std::vector<std::string>& nodes) {
+  if (!value.is_list()) return {.from = read_reference(value, nodes, "node"), .to = {}};
+  const std::vector<Value> pair = value.list("a node of the pair");
+  if (pair.size() != 2) value.expected("a node, or a pair such as [A, B]");
+  SuppressionSpec suppression{.from = read_reference(pair[0], nodes, "node"),
+                              .to = read_reference(pair[1], nodes, "node")};
+  if (suppression.from == *suppression.to) {
+    pair[1].expected(fmt::format("a node other than {}", suppression.from.value));
+  }
+  return suppression;
+}
+
 }  // namespace
 
 void check_nodes(const std::string& file, const std::vector<NodeSpec>& nodes) {
@@ -259,7 +270,8 @@ SlotRange read_range(const Value& value, const std::string& token) {
   return range;
 }
 
-Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t i) {
+Sourced<std::string> read_name(const MapReader& map, std::size_t i) {
+  const Key& key = map.key(i);
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
   bool valid = !key.text.empty() && key.text.size() <= 16 && is_letter(key.text[0]);
   valid = valid && std::ranges::all_of(key.text, is_name_character);
@@ -303,17 +315,14 @@ std::vector<Sourced<std::string>> read_dialects(const MapReader& top) {
 }
 
 std::vector<RuleSetting> read_rules(const MapReader& top) {
-  const auto value = top.find("rules");
   std::vector<RuleSetting> rules;
-  if (!value) return rules;
-  const MapReader map = value->open_map();
-  const std::vector<std::string> known = rule_names();
+  const MapReader map = top.open_map_or_empty("rules");
   for (std::size_t i = 0; i < map.size(); ++i) {
     const std::string& name = map.key(i).text;
     const auto rule = protocol::find_rule(name);
     if (!rule) {
       map.fail_at_key(i, fmt::format("unknown rule {} ('slotlab list' shows them){}",
-                                     quote_input(name), did_you_mean(name, known)));
+                                     quote_input(name), did_you_mean(name, rule_names())));
     }
     rules.push_back({.rule = {.value = *rule, .at = map.key(i).at}, .enabled = map.item(i).flag()});
   }
@@ -330,29 +339,12 @@ std::vector<NodeSpec> read_cluster(const MapReader& top) {
   if (map.size() > kMaxNodes) value.fail(fmt::format("'cluster': more than {} nodes", kMaxNodes));
   std::vector<NodeSpec> nodes;
   for (std::size_t i = 0; i < map.size(); ++i) {
-    nodes.push_back(read_node(map.item(i), read_name(map.key(i), map, i)));
+    nodes.push_back(read_node(map.item(i), read_name(map, i)));
   }
   check_nodes(value.file(), nodes);
   name_keys(nodes);
   return nodes;
 }
-
-namespace {
-
-// 'A' suppresses A's heartbeats to all nodes, and [A, B] those from A to B.
-SuppressionSpec read_suppression(const Value& value, const std::vector<std::string>& nodes) {
-  if (!value.is_list()) return {.from = read_reference(value, nodes, "node"), .to = {}};
-  const std::vector<Value> pair = value.list("a node of the pair");
-  if (pair.size() != 2) value.expected("a node, or a pair such as [A, B]");
-  SuppressionSpec suppression{.from = read_reference(pair[0], nodes, "node"),
-                              .to = read_reference(pair[1], nodes, "node")};
-  if (suppression.from == *suppression.to) {
-    pair[1].expected(fmt::format("a node other than {}", suppression.from.value));
-  }
-  return suppression;
-}
-
-}  // namespace
 
 NetworkSpec read_network(const MapReader& top, const Scenario& scenario) {
   NetworkSpec network;

@@ -55,7 +55,7 @@ oper::Step read_send(const MapReader& map, const Value& send,
 oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
                              const std::vector<std::string>& nodes) {
   oper::Step step;
-  oper::MigrateKeys move;
+  oper::MigrateKeys& move = step.move.emplace();
   move.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
                .at = slot.at()};
   slot.text();  // For the schema: expand_step() also accepts a range.
@@ -70,7 +70,6 @@ oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
         static_cast<oper::OnDuplicate>(duplicates->choice({"fail", "keep-source", "keep-target"}));
   }
   step.to = move.from;
-  step.move = std::move(move);
   return step;
 }
 
@@ -207,20 +206,14 @@ void check_selectable_slots(const Value& tool, const Scenario& scenario) {
       "this tool selects slots and could move an anchor slot; remove 'anchor' from the cluster");
 }
 
-void read_rebalance(const MapReader& map, const std::vector<std::string>& nodes, ToolSpec& tool) {
+void read_rebalance(const MapReader& map, const Scenario& scenario, ToolSpec& tool) {
   reject_keys(map, {"slot", "slots", "from", "to"},
               "not allowed; rebalance selects the slots and nodes");
-  if (const auto weights = map.find("weights")) {
-    const MapReader by_node = weights->open_map();
-    for (std::size_t i = 0; i < by_node.size(); ++i) {
-      const Sourced<std::string> node = read_name(by_node.key(i), by_node, i);
-      if (std::find(nodes.begin(), nodes.end(), node.value) == nodes.end()) {
-        by_node.fail_at_key(i, fmt::format("unknown node {}; expected {}", quote_input(node.value),
-                                           format_alternatives(nodes)));
-      }
-      tool.weights.emplace_back(node.value,
-                                static_cast<std::uint16_t>(by_node.item(i).number(0, 1000)));
-    }
+  const MapReader weights = map.open_map_or_empty("weights");
+  for (std::size_t i = 0; i < weights.size(); ++i) {
+    read_name(weights, i);  // rejects a malformed name
+    const std::string node = read_node_key(weights, i, scenario).value;
+    tool.weights.emplace_back(node, static_cast<std::uint16_t>(weights.item(i).number(0, 1000)));
   }
   map.read_number("threshold", 0, 100, tool.threshold);
   map.read_flag("use-empty-masters", tool.use_empty_masters);
@@ -258,7 +251,7 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
     reject_keys(map, {"search-multiple-owners"}, "redis-trib 3.0 has no such option");
   }
   if (tool.kind == oper::ToolKind::rebalance) {
-    read_rebalance(map, nodes, tool);
+    read_rebalance(map, scenario, tool);
     check_selectable_slots(name, scenario);
     return tool;
   }
@@ -435,8 +428,7 @@ std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& s
     if (map.size() == 0) several->expected("at least one operator");
     if (map.size() > 8) several->fail("more than 8 operators");
     for (std::size_t i = 0; i < map.size(); ++i) {
-      operators.push_back(
-          read_operator(map.item(i), read_name(map.key(i), map, i), scenario, named, is_fair));
+      operators.push_back(read_operator(map.item(i), read_name(map, i), scenario, named, is_fair));
     }
   }
   for (const OperatorSpec& op : operators) {

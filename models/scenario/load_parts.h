@@ -12,7 +12,8 @@
 namespace slotlab::scenario {
 
 // Reads a name of at most 16 letters, digits, '-' and '_' that starts with a letter.
-Sourced<std::string> read_name(const Key& key, const MapReader& map, std::size_t i);
+Sourced<std::string> read_name(const MapReader& map, std::size_t i);
+Sourced<std::string> read_node_key(const MapReader& map, std::size_t i, const Scenario& scenario);
 // Parses "7" or "0-5460".
 protocol::SlotRange read_range(const Value& value, const std::string& token);
 // Reads one of `names`. `noun` describes them in errors, such as "node".

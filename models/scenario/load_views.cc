@@ -40,7 +40,10 @@ class ViewReader {
   ViewSpec read() {
     view_.current_epoch = epoch("current-epoch");
     view_.last_vote_epoch = epoch("last-vote-epoch");
-    read_epochs();
+    const MapReader epochs = map_.open_map_or_empty("epochs");
+    for (std::size_t i = 0; i < epochs.size(); ++i) {
+      view_.epochs.emplace_back(read_peer_key(epochs, i), epochs.item(i).number(0, UINT32_MAX));
+    }
     view_.owners = read_slot_entries("owners", true);
     view_.migrating = read_slot_entries("migrating", false);
     view_.importing = read_slot_entries("importing", false);
@@ -53,10 +56,10 @@ class ViewReader {
   }
 
  private:
-  // The name of a node takes precedence over 'none'.
-  bool is_none(const Value& value) const {
-    const std::string name = value.text("the name of a node, or 'none'");
-    return scenario_.node(name) == nullptr && name == "none";
+  // Returns "" for 'none', which is not a valid name.
+  std::string read_node(const Value& value, bool allow_none) const {
+    if (allow_none && value.text("the name of a node, or 'none'") == "none") return "";
+    return read_reference(value, scenario_.node_names(), "node").value;
   }
 
   std::optional<protocol::Epoch> epoch(const char* key) const {
@@ -65,20 +68,9 @@ class ViewReader {
     return value->number(0, UINT32_MAX);
   }
 
-  void read_epochs() {
-    const auto value = map_.find("epochs");
-    if (!value) return;
-    const MapReader map = value->open_map();
-    for (std::size_t i = 0; i < map.size(); ++i) {
-      view_.epochs.emplace_back(read_peer_key(map, i), map.item(i).number(0, UINT32_MAX));
-    }
-  }
-
   std::vector<ViewSpec::SlotEntry> read_slot_entries(const char* key, bool allow_none) const {
     std::vector<ViewSpec::SlotEntry> out;
-    const auto value = map_.find(key);
-    if (!value) return out;
-    const MapReader map = value->open_map();
+    const MapReader map = map_.open_map_or_empty(key);
     for (std::size_t i = 0; i < map.size(); ++i) {
       const Value item = map.item(i);
       ViewSpec::SlotEntry entry;
@@ -88,9 +80,7 @@ class ViewReader {
         const protocol::Slot slot = std::max(other.slots.value.first, entry.slots.value.first);
         map.fail_at_key(i, fmt::format("slot {} is given twice", slot));
       }
-      if (!allow_none || !is_none(item)) {
-        entry.node = read_reference(item, scenario_.node_names(), "node").value;
-      }
+      entry.node = read_node(item, allow_none);
       out.push_back(std::move(entry));
     }
     return out;
@@ -98,16 +88,11 @@ class ViewReader {
 
   void read_roles() {
     view_.masters = read_peers("masters");
-    const auto value = map_.find("replicas");
-    if (!value) return;
-    const MapReader map = value->open_map();
+    const MapReader map = map_.open_map_or_empty("replicas");
     for (std::size_t i = 0; i < map.size(); ++i) {
       const std::string name = read_peer_key(map, i);
       const Value entry = map.item(i);
-      std::string master;
-      if (!is_none(entry)) {
-        master = read_reference(entry, scenario_.node_names(), "node").value;
-      }
+      const std::string master = read_node(entry, /*allow_none=*/true);
       if (master == name) entry.fail(quote_input(name) + " cannot be a replica of itself");
       if (std::ranges::count(view_.masters, name) > 0) {
         map.fail_at_key(i, quote_input(name) + " is also listed under 'masters'");
@@ -131,11 +116,7 @@ class ViewReader {
 
   // Returns key `i`, which must be the name of another node.
   std::string read_peer_key(const MapReader& map, std::size_t i) const {
-    const std::string& name = map.key(i).text;
-    if (scenario_.node(name) == nullptr) {
-      map.fail_at_key(i, fmt::format("unknown node {}; expected {}", quote_input(name),
-                                     format_alternatives(scenario_.node_names())));
-    }
+    const std::string name = read_node_key(map, i, scenario_).value;
     if (name == view_.node.value) map.fail_at_key(i, format_self_reference_error(name));
     return name;
   }
@@ -173,18 +154,18 @@ ViewSpec& find_or_add_view(Scenario& scenario, const NodeSpec& node) {
 
 }  // namespace
 
+Sourced<std::string> read_node_key(const MapReader& map, std::size_t i, const Scenario& scenario) {
+  const Key& key = map.key(i);
+  if (scenario.node(key.text) != nullptr) return {.value = key.text, .at = key.at};
+  map.fail_at_key(i, fmt::format("unknown node {}; expected {}", quote_input(key.text),
+                                 format_alternatives(scenario.node_names())));
+}
+
 std::vector<ViewSpec> read_views(const MapReader& top, const Scenario& scenario) {
   std::vector<ViewSpec> views;
-  const auto value = top.find("views");
-  if (!value) return views;
-  const MapReader map = value->open_map();
+  const MapReader map = top.open_map_or_empty("views");
   for (std::size_t i = 0; i < map.size(); ++i) {
-    const Key& key = map.key(i);
-    if (scenario.node(key.text) == nullptr) {
-      map.fail_at_key(i, fmt::format("unknown node {}; expected {}", quote_input(key.text),
-                                     format_alternatives(scenario.node_names())));
-    }
-    views.push_back(ViewReader(map.item(i), {.value = key.text, .at = key.at}, scenario).read());
+    views.push_back(ViewReader(map.item(i), read_node_key(map, i, scenario), scenario).read());
   }
   return views;
 }

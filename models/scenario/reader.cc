@@ -102,12 +102,12 @@ MapReader Value::map(const std::vector<std::string>& keys) const {
 
 MapReader Value::open_map() const {
   if (!is_map()) expected("a map");
-  return MapReader(*tree_, *this, schema_);
+  return MapReader(*this, schema_);
 }
 
 std::optional<Value> MapReader::find(std::string_view key) const {
   for (std::size_t i = 0; i < size(); ++i) {
-    if (tree_->keys[i].text == key) return item(i);
+    if (value_.tree().keys[i].text == key) return item(i);
   }
   return std::nullopt;
 }
@@ -118,8 +118,13 @@ Value MapReader::require(std::string_view key) const {
   value_.fail(fmt::format("{}: key '{}' is missing", value_.label(), key));
 }
 
+MapReader MapReader::open_map_or_empty(std::string_view key) const {
+  static const Tree kEmptyMap = {.kind = Tree::Kind::map, .at = {}};
+  return find(key).value_or(Value(kEmptyMap, at(), value_.file(), "")).open_map();
+}
+
 Value MapReader::item(std::size_t i) const {
-  const Tree& value = tree_->items[i];
+  const Tree& value = value_.tree().items[i];
   const Position at = value.kind == Tree::Kind::null ? key(i).at : value.at;
   const std::string& name = key(i).text;
   return Value(value, at, value_.file(), quote_input(name),

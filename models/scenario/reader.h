@@ -62,11 +62,11 @@ class Value {
 
 class MapReader {
  public:
-  MapReader(const Tree& tree, const Value& value, SchemaNode* schema)
-      : tree_(&tree), value_(value), schema_(schema) {}
+  MapReader(const Value& value, SchemaNode* schema) : value_(value), schema_(schema) {}
   std::optional<Value> find(std::string_view key) const;
   // ERRORS: throws InputError if the key is missing.
   Value require(std::string_view key) const;
+  MapReader open_map_or_empty(std::string_view key) const;  // empty if the key is missing
   // These two leave `target` unchanged if the key is missing.
   void read_flag(std::string_view key, bool& target) const {
     if (const auto value = find(key)) target = value->flag();
@@ -76,15 +76,14 @@ class MapReader {
                    Number& target) const {
     if (const auto value = find(key)) target = static_cast<Number>(value->number(min, max));
   }
-  std::size_t size() const { return tree_->items.size(); }
-  const Key& key(std::size_t i) const { return tree_->keys[i]; }
+  std::size_t size() const { return value_.tree().items.size(); }
+  const Key& key(std::size_t i) const { return value_.tree().keys[i]; }
   // Returns the value of key `i`, labelled with that key.
   Value item(std::size_t i) const;
   Position at() const { return value_.at(); }
   [[noreturn]] void fail_at_key(std::size_t i, const std::string& message) const;
 
  private:
-  const Tree* tree_;
   Value value_;
   SchemaNode* schema_;
 };

@@ -235,12 +235,9 @@ oper::Command parse_command(const Value& value, const std::vector<std::string>& 
 }
 
 Slot parse_slot(const Value& value, const std::string& token) {
-  const auto slot = protocol::parse_slot(token);
-  if (!slot) {
-    value.fail(fmt::format("{}: {} is not a slot; slots are 0 to 16383", value.label(),
-                           quote_input(token)));
-  }
-  return *slot;
+  if (const auto slot = protocol::parse_slot(token)) return *slot;
+  value.fail(
+      fmt::format("{}: {} is not a slot; slots are 0 to 16383", value.label(), quote_input(token)));
 }
 
 }  // namespace slotlab::scenario

@@ -41,9 +41,7 @@ struct ListedNode {
 using OwnerTable = std::vector<const ListedNode*>;  // by slot; null if unassigned
 
 // A parsed dump, indexed by node id.
-struct Dump {
-  std::string file;
-  protocol::NodesText text;
+struct Dump : NodesTable {
   std::map<std::string, const NodeLine*> lines = {};  // by id
   const NodeLine* me = nullptr;
   OwnerTable owner = OwnerTable(kSlots);
@@ -59,15 +57,11 @@ struct Dump {
                    message);
 }
 
-bool is_hexadecimal(const std::string& id) {
-  return id.find_first_not_of("0123456789abcdef") == std::string::npos;
-}
-
 // Stores pointers to the lines, so it must be called after `dump` has reached its final address.
 void index(Dump& dump) {
   for (const NodeLine& line : dump.text.nodes) {
     if (line.handshake) continue;
-    if (!is_hexadecimal(line.id)) {
+    if (line.id.find_first_not_of("0123456789abcdef") != std::string::npos) {
       fail(dump.file, line.line,
            "expected an id of 40 hexadecimal digits, found '" + line.id + "'");
     }
@@ -86,7 +80,7 @@ void index(Dump& dump) {
 class DumpImporter {
  public:
   DumpImporter(std::vector<NodesTable> input, const ImportOptions& options) : options_(options) {
-    for (NodesTable& each : input) dumps_.push_back({each.file, std::move(each.text)});
+    for (NodesTable& each : input) dumps_.push_back({std::move(each)});
     for (const SlotRange& range : options.slots) {
       for (std::size_t slot = range.first; slot <= range.last; ++slot) requested_[slot] = true;
     }
@@ -238,8 +232,6 @@ class DumpImporter {
     }
   }
 
-  bool is_open(std::size_t slot) const { return open_.contains(static_cast<protocol::Slot>(slot)); }
-
   bool is_disputed(std::size_t slot) const {
     return std::any_of(dumps_.begin(), dumps_.end(),
                        [&](const Dump& dump) { return dump.owner[slot] != owner_[slot]; });
@@ -254,26 +246,27 @@ class DumpImporter {
   // Returns each open slot individually, and disputed or requested slots as ranges that are uniform
   // in every view. A master's remaining slots are represented by its anchor slot.
   std::vector<SlotRange> compute_modelled_ranges() {
+    std::set<protocol::Slot> open;
     for (const Dump& dump : dumps_) {
-      for (const protocol::OpenSlot& each : dump.me->migrating) open_.insert(each.slot);
-      for (const protocol::OpenSlot& each : dump.me->importing) open_.insert(each.slot);
+      for (const protocol::OpenSlot& each : dump.me->migrating) open.insert(each.slot);
+      for (const protocol::OpenSlot& each : dump.me->importing) open.insert(each.slot);
     }
     std::vector<SlotRange> ranges;
     std::size_t undisputed = 0, unassigned = 0;
     bool can_extend = false;  // the last range ends at the previous slot and may be extended
-    for (std::size_t slot = 0; slot < kSlots; ++slot) {
-      if (!is_open(slot) && !requested_[slot] && !is_disputed(slot)) {
+    for (protocol::Slot slot = 0; slot < kSlots; ++slot) {
+      if (!open.contains(slot) && !requested_[slot] && !is_disputed(slot)) {
         (owner_[slot] ? undisputed : unassigned) += 1;
         if (owner_[slot]) has_anchor_.insert(owner_[slot]);
         can_extend = false;
         continue;
       }
-      if (can_extend && !is_open(slot) && matches_previous_slot(slot)) {
-        ranges.back().last = static_cast<protocol::Slot>(slot);
+      if (can_extend && !open.contains(slot) && matches_previous_slot(slot)) {
+        ranges.back().last = slot;
       } else {
-        ranges.push_back({static_cast<protocol::Slot>(slot), static_cast<protocol::Slot>(slot)});
+        ranges.push_back({slot, slot});
       }
-      can_extend = !is_open(slot);
+      can_extend = !open.contains(slot);
     }
     if (undisputed > 0) {
       add_note(fmt::format(
@@ -306,15 +299,11 @@ class DumpImporter {
     return spec;
   }
 
-  static Epoch max_config_epoch(const Dump& dump) {
-    Epoch max = 0;
-    for (const auto& [id, line] : dump.lines) max = std::max(max, line->epoch);
-    return max;
-  }
-
   // The current epoch is in nodes.conf only.
   static Epoch compute_current_epoch(const Dump& dump) {
-    return std::max(dump.text.current_epoch.value_or(0), max_config_epoch(dump));
+    Epoch max = dump.text.current_epoch.value_or(0);
+    for (const auto& [id, line] : dump.lines) max = std::max(max, line->epoch);
+    return max;
   }
 
   void set_current_epoch() {
@@ -330,14 +319,13 @@ class DumpImporter {
       add_note(fmt::format(
           "The current epoch of {} is not in its dump; assuming {}, the greatest config epoch "
           "that it knows.",
-          get_name(dump.me->id), max_config_epoch(dump)));
+          get_name(dump.me->id), compute_current_epoch(dump)));
     }
   }
 
   void add_view(const ListedNode& viewer, const std::vector<SlotRange>& ranges) {
     const Dump& dump = viewer.select_view();
     ViewSpec view;
-    view.node = {.value = viewer.name, .at = {}};
     if (compute_current_epoch(dump) != cluster_epoch_)
       view.current_epoch = compute_current_epoch(dump);
     for (const auto& [id, peer] : nodes_) {
@@ -362,9 +350,9 @@ class DumpImporter {
       const Epoch voted = dump.text.last_vote_epoch.value_or(0);
       if (voted > 0) view.last_vote_epoch = voted;
     }
-    ViewSpec empty_view;
-    empty_view.node = view.node;
-    if (!(view == empty_view)) out_.scenario.views.push_back(std::move(view));
+    if (view == ViewSpec()) return;
+    view.node = {.value = viewer.name, .at = {}};
+    out_.scenario.views.push_back(std::move(view));
   }
 
   void add_open_slots(const Dump& dump, const std::vector<protocol::OpenSlot>& open_slots,
@@ -405,7 +393,6 @@ class DumpImporter {
   std::vector<Dump> dumps_;
   std::map<std::string, ListedNode> nodes_;  // by id
   OwnerTable owner_ = OwnerTable(kSlots);
-  std::set<protocol::Slot> open_;
   std::vector<bool> requested_ = std::vector<bool>(kSlots);
   std::set<const ListedNode*> has_anchor_;
   Epoch cluster_epoch_ = 0;

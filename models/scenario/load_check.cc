@@ -61,56 +61,29 @@ void read_expectation(const Value& value, sim::Modality modality, ExpectSpec& ex
   expect.severity = sim::parse_severity(choices[choice]);
 }
 
-class ExpectReader {
- public:
-  explicit ExpectReader(const Scenario& scenario) : scenario_(scenario) {
-    for (const CheckSpec& check : scenario.checks) names_.push_back(check.name());
-    for (const auto& dialect : scenario.dialects) dialects_.push_back(dialect.value);
-  }
-
-  // `dialect` is empty for the expectations of all dialects.
-  void read(const Value& value, const std::string& dialect) {
-    const MapReader map = value.open_map();
-    for (std::size_t i = 0; i < map.size(); ++i) {
-      const std::string& key = map.key(i).text;
-      const auto check = std::find(names_.begin(), names_.end(), key);
-      if (check != names_.end()) {
-        const auto check_index = static_cast<std::size_t>(check - names_.begin());
-        out.push_back({.check = {.value = key, .at = map.key(i).at}, .dialect = dialect});
-        read_expectation(map.item(i), scenario_.checks[check_index].modality, out.back());
-      } else if (dialect.empty() && protocol::find_dialect(key)) {
-        if (std::find(dialects_.begin(), dialects_.end(), key) == dialects_.end()) {
-          map.fail_at_key(i, quote_input(key) + " is not among the dialects of this scenario");
-        }
-        read(map.item(i), key);
-      } else {
-        map.fail_at_key(i, fmt::format("{} is not checked; expected {}{}", quote_input(key),
-                                       format_alternatives(names_), did_you_mean(key, names_)));
+// `dialect` is empty for the expectations of all dialects.
+void read_expect_map(const Value& value, const Scenario& scenario, const std::string& dialect,
+                     std::vector<ExpectSpec>& out) {
+  const MapReader map = value.open_map();
+  for (std::size_t i = 0; i < map.size(); ++i) {
+    const std::string& key = map.key(i).text;
+    const auto check = std::ranges::find(scenario.checks, key, &CheckSpec::name);
+    if (check != scenario.checks.end()) {
+      out.push_back({.check = {.value = key, .at = map.key(i).at}, .dialect = dialect});
+      read_expectation(map.item(i), check->modality, out.back());
+    } else if (dialect.empty() && protocol::find_dialect(key)) {
+      if (std::ranges::count(scenario.dialects, key, &Sourced<std::string>::value) == 0) {
+        map.fail_at_key(i, quote_input(key) + " is not among the dialects of this scenario");
       }
+      read_expect_map(map.item(i), scenario, key, out);
+    } else {
+      std::vector<std::string> names;
+      for (const CheckSpec& each : scenario.checks) names.push_back(each.name());
+      map.fail_at_key(i, fmt::format("{} is not checked; expected {}{}", quote_input(key),
+                                     format_alternatives(names), did_you_mean(key, names)));
     }
   }
-
-  void check_complete(const Value& value) const {
-    for (const std::string& name : names_) {
-      for (const std::string& dialect : dialects_) {
-        const bool has_verdict = std::any_of(out.begin(), out.end(), [&](const ExpectSpec& e) {
-          return e.check.value == name && (e.dialect.empty() || e.dialect == dialect);
-        });
-        if (!has_verdict) {
-          value.fail(
-              fmt::format("'expect' has no verdict for {} in {}", quote_input(name), dialect));
-        }
-      }
-    }
-  }
-
-  std::vector<ExpectSpec> out;
-
- private:
-  const Scenario& scenario_;
-  std::vector<std::string> names_;
-  std::vector<std::string> dialects_;
-};
+}
 
 // Returns the properties that 'expect' names for all dialects, each with its typical modality.
 std::vector<CheckSpec> read_expected_checks(const Value& expect,
@@ -142,8 +115,7 @@ std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenari
     const auto expect = top.find("expect");
     return expect ? read_expected_checks(*expect, known) : make_default_checks(scenario);
   }
-  const Value& value = *listed;
-  const MapReader map = value.map(kModalities);
+  const MapReader map = listed->map(kModalities);
   std::vector<CheckSpec> checks;
   for (std::size_t i = 0; i < map.size(); ++i) {
     const Value list = map.item(i);
@@ -158,16 +130,25 @@ std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenari
       add_check(item, {read_property(item, known), /*then=*/{}, modality}, checks);
     }
   }
-  if (checks.empty()) value.expected("at least one property, such as always: [slot-has-owner]");
+  if (checks.empty()) listed->expected("at least one property, such as always: [slot-has-owner]");
   return checks;
 }
 
 std::vector<ExpectSpec> read_expects(const MapReader& top, const Scenario& scenario) {
   const Value value = top.require("expect");
-  ExpectReader reader(scenario);
-  reader.read(value, "");
-  reader.check_complete(value);
-  return std::move(reader.out);
+  std::vector<ExpectSpec> expects;
+  read_expect_map(value, scenario, "", expects);
+  for (const CheckSpec& check : scenario.checks) {
+    for (const auto& dialect : scenario.dialects) {
+      const auto applies = [&](const ExpectSpec& e) {
+        return e.check.value == check.name() && (e.dialect.empty() || e.dialect == dialect.value);
+      };
+      if (std::ranges::any_of(expects, applies)) continue;
+      value.fail(fmt::format("'expect' has no verdict for {} in {}", quote_input(check.name()),
+                             dialect.value));
+    }
+  }
+  return expects;
 }
 
 }  // namespace slotlab::scenario

@@ -162,14 +162,13 @@ std::vector<FaultSpec> read_faults(const MapReader& top, const Scenario& scenari
   if (!value) return faults;
   for (const Value& item : value->list("a fault")) {
     if (faults.size() >= 100) item.fail("more than 100 faults");
-    FaultSpec fault;
+    FaultSpec& fault = faults.emplace_back();
     const FaultSyntax& syntax = read_kind(item);
     fault.kind = syntax.kind;
     const MapReader map = item.map(allowed_fault_keys(syntax));
     read_fault_options(map, syntax, scenario, fault);
     map.read_number("max", 1, 254, fault.max_count);
     fault.window = read_window(map, scenario);
-    faults.push_back(std::move(fault));
   }
   return faults;
 }

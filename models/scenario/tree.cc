@@ -85,7 +85,6 @@ class TreeBuilder final : public YAML::EventHandler {
       : lines_(lines), file_(file), escapes_(escapes) {}
 
   Tree root;
-  bool has_value = false;
 
   void OnDocumentStart(const YAML::Mark&) override {}
   void OnDocumentEnd() override {}
@@ -94,32 +93,26 @@ class TreeBuilder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
                 const std::string& value) override {
     reject_tag(mark, tag);
-    Tree scalar;
-    scalar.kind = Tree::Kind::scalar;
-    scalar.text = value;
-    scalar.is_quoted = tag == "!";
-    if (scalar.is_quoted && !mark.is_null() &&
+    const bool is_quoted = tag == "!";
+    if (is_quoted && !mark.is_null() &&
         !is_closed(lines_.from(static_cast<std::size_t>(mark.line),
                                static_cast<std::size_t>(mark.column)))) {
       fail(mark, "unterminated quoted string");
     }
     // Escapes such as "\x1b" can produce characters that the file itself may not contain.
-    if (escapes_ == Escapes::text &&
-        std::any_of(value.begin(), value.end(), is_forbidden_control)) {
+    if (escapes_ == Escapes::text && std::ranges::any_of(value, is_forbidden_control)) {
       fail(mark, "escaped control character; expected plain text");
     }
-    add(mark, std::move(scalar));
+    add(mark, {.kind = Tree::Kind::scalar, .at = {}, .text = value, .is_quoted = is_quoted});
   }
   void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
                        YAML::EmitterStyle::value) override {
-    reject_tag(mark, tag);
-    open(mark, Tree::Kind::list);
+    open(mark, tag, Tree::Kind::list);
   }
   void OnSequenceEnd() override { open_.pop_back(); }
   void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t,
                   YAML::EmitterStyle::value) override {
-    reject_tag(mark, tag);
-    open(mark, Tree::Kind::map);
+    open(mark, tag, Tree::Kind::map);
   }
   void OnMapEnd() override { open_.pop_back(); }
   // The parser calls this before it reports the value that has the anchor.
@@ -144,13 +137,12 @@ class TreeBuilder final : public YAML::EventHandler {
     }
   }
 
-  void open(const YAML::Mark& mark, Tree::Kind kind) {
+  void open(const YAML::Mark& mark, const std::string& tag, Tree::Kind kind) {
+    reject_tag(mark, tag);
     if (open_.size() >= kMaxNesting) {
       fail(mark, fmt::format("nested more than {} deep", kMaxNesting));
     }
-    Tree tree;
-    tree.kind = kind;
-    open_.push_back(add(mark, std::move(tree)));
+    open_.push_back(add(mark, {.kind = kind, .at = {}}));
   }
 
   // Appends a value to the innermost open container. Only that container grows, so the pointers in
@@ -160,7 +152,6 @@ class TreeBuilder final : public YAML::EventHandler {
       fail(mark, fmt::format("more than {} values", kMaxValues));
     }
     value.at = to_position(mark);
-    has_value = true;
     if (open_.empty()) {
       root = std::move(value);
       return &root;
@@ -170,8 +161,7 @@ class TreeBuilder final : public YAML::EventHandler {
       add_key(mark, parent, value);
       return nullptr;
     }
-    parent.items.push_back(std::move(value));
-    return &parent.items.back();
+    return &parent.items.emplace_back(std::move(value));
   }
 
   void add_key(const YAML::Mark& mark, Tree& parent, const Tree& key) {
@@ -209,10 +199,8 @@ Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes)
   try {
     std::istringstream stream{std::string(text)};
     YAML::Parser parser(stream);
-    parser.HandleNextDocument(builder);
-    const bool first = builder.has_value;
     TreeBuilder second(lines, file, escapes);
-    if (first && parser.HandleNextDocument(second)) {
+    if (parser.HandleNextDocument(builder) && parser.HandleNextDocument(second)) {
       throw InputError(
           file, second.root.at,
           "multiple YAML documents: remove '---', or check the indentation of the first line");
@@ -220,8 +208,7 @@ Tree parse_tree(std::string_view text, const std::string& file, Escapes escapes)
   } catch (const YAML::Exception& error) {
     // Only an undefined alias gets here; a defined one was rejected at its anchor.
     const bool alias = error.msg.starts_with(YAML::ErrorMsg::UNKNOWN_ANCHOR);
-    throw InputError(file, builder.to_position(error.mark),
-                     alias ? kNoAliases : "invalid YAML: " + error.msg);
+    builder.fail(error.mark, alias ? kNoAliases : "invalid YAML: " + error.msg);
   }
   return std::move(builder.root);
 }

@@ -60,11 +60,11 @@ class BystanderReducer {
       for (const auto& actor : fault.actors) involve(actor.value);
     }
     classify_bystanders();
-    choose_representatives();
+    const std::string summary = prune_classes();
     if (pruned_.empty()) return std::nullopt;
     Names pruned = full_.node_names();
     std::erase_if(pruned, [&](const std::string& name) { return !is_pruned(name); });
-    return BystanderReduction{make_reduced_scenario(), std::move(pruned), format_summary()};
+    return BystanderReduction{make_reduced_scenario(), std::move(pruned), summary};
   }
 
  private:
@@ -80,10 +80,6 @@ class BystanderReducer {
     return has_failure_detection(full_) || sends_command(full_, {"CLUSTER", "FAILOVER"}) ||
            full_.has_check(properties::kFailoverPossible) ||
            full_.has_check(properties::kFailoverImpossible);
-  }
-
-  static bool targets_any_node(const FaultSpec& fault) {
-    return fault.any && !fault_syntax(fault.kind).targets_operators();
   }
 
   // Records the shard of node `name` as involved.
@@ -125,14 +121,6 @@ class BystanderReducer {
     }
   }
 
-  // Returns a node's initial view without the fields that are specific to that node.
-  ViewSpec comparable_view(const std::string& name) const {
-    const auto pos = std::ranges::find(full_.views, Sourced<std::string>{name}, &ViewSpec::node);
-    ViewSpec comparable = pos == full_.views.end() ? ViewSpec{} : *pos;
-    comparable.node = {};
-    return comparable;
-  }
-
   // Pruning a step that another operator waits for would remove the dependency.
   void involve_by_dependency(const std::optional<Sourced<std::string>>& wait_for) {
     if (!wait_for) return;
@@ -169,23 +157,24 @@ class BystanderReducer {
 
   void involve_by_command(const oper::Step& step) {
     const oper::Command& command = *step.send;
-    if (!is_query(command) && find_command_action(command) != "NODE") involve(step.to.value);
+    const std::string action = find_command_action(command);
+    if (!is_query(command) && action != "NODE") involve(step.to.value);
     for (const oper::CommandArg& arg : command.args) {
       if (arg.is_node()) involve(arg.text);
       const protocol::NodeId id = layout_.directory.by_id(arg.text);
       if (id != protocol::kNoNode) involve(layout_.directory[id].name);
-      const auto epoch = read_digits<Epoch>(arg.text);  // CLUSTER SET-CONFIG-EPOCH
+      const auto epoch = read_digits<Epoch>(arg.text);
       for (const auto& [name, own] : epochs_) {
-        if (epoch == own && command.args.size() > 1 &&
-            equals_ignore_case(command.args[1].text, "SET-CONFIG-EPOCH"))
-          involve(name);
+        if (epoch == own && action == "SET-CONFIG-EPOCH") involve(name);
       }
     }
   }
 
   BystanderSignature compute_signature(const std::string& name) const {
     BystanderSignature signature;
-    signature.view = comparable_view(name);
+    const auto view = std::ranges::find(full_.views, Sourced<std::string>{name}, &ViewSpec::node);
+    if (view != full_.views.end()) signature.view = *view;
+    signature.view.node = {};  // the only field that is specific to the node
     for (std::size_t i = 0; i < full_.operators.size(); ++i) {
       std::size_t before = 0;
       for (oper::Step step : full_.operators[i].steps) {
@@ -210,8 +199,7 @@ class BystanderReducer {
       }
     }
     for (const SessionSpec& session : full_.clients.sessions) {
-      signature.is_seed.push_back(std::ranges::find(session.seed_nodes, name) !=
-                                  session.seed_nodes.end());
+      signature.is_seed.push_back(std::ranges::count(session.seed_nodes, name) > 0);
     }
     return signature;
   }
@@ -235,8 +223,8 @@ class BystanderReducer {
     }
   }
 
-  // Decides how many members of each class to keep.
-  void choose_representatives() {
+  // Returns how many members of each class to keep.
+  std::size_t count_representatives() const {
     // Each permanent fault may disable one gossip relay. If some nodes can communicate only
     // through relays, each fault that clears a link also needs one more: one relay may have
     // received an earlier message while another has not. See
@@ -250,16 +238,14 @@ class BystanderReducer {
     for (const FaultSpec& fault : full_.faults) {
       const bool empties_links =
           can_affect_model_nodes(fault) && fault.kind != sim::FaultKind::pause;
-      const bool disables_relay = targets_any_node(fault) && !fault.recovers;
-      const bool has_sides = fault_syntax(fault.kind).targets_pairs() && !fault.any;
+      const FaultSyntax& syntax = fault_syntax(fault.kind);
+      const bool disables_relay = fault.any && !syntax.targets_operators() && !fault.recovers;
+      const bool has_sides = syntax.targets_pairs() && !fault.any;
       const std::size_t links =
           has_sides ? fault.first_side_size * (fault.actors.size() - fault.first_side_size) : 1;
       if (disables_relay || (needs_relay && empties_links)) relays += fault.max_count * links;
     }
-    for (const auto& [signature, names] : classes_) {
-      kept_.push_back(std::min(names.size(), relays));
-      pruned_.insert(names.begin() + static_cast<std::ptrdiff_t>(kept_.back()), names.end());
-    }
+    return relays;
   }
 
   bool is_pruned(const std::string& name) const { return pruned_.contains(name); }
@@ -302,22 +288,15 @@ class BystanderReducer {
     const auto op = std::ranges::find_if(full_.operators, [&](const OperatorSpec& each) {
       return each.name.value == fault.window->operator_name;
     });
-    const auto widen = [&](std::optional<Sourced<std::string>>& label, int direction) {
+    const auto is_kept = [&](const oper::Step& step) { return !is_pruned(step.to.value); };
+    const auto widen = [&](std::optional<Sourced<std::string>>& label, auto first, auto last) {
       if (!label) return;
-      const auto& steps = op->steps;
-      auto pos = std::ranges::find(steps, *label, &oper::Step::label) - steps.begin();
-      const auto end = std::ssize(steps);
-      while (pos >= 0 && pos < end && is_pruned(steps[static_cast<std::size_t>(pos)].to.value)) {
-        pos += direction;
-      }
-      if (pos < 0 || pos == end) {
-        label.reset();
-      } else {
-        label = steps[static_cast<std::size_t>(pos)].label;
-      }
+      const auto bound = std::ranges::find(first, last, *label, &oper::Step::label);
+      const auto nearest = std::find_if(bound, last, is_kept);
+      label = nearest == last ? std::nullopt : std::optional(nearest->label);
     };
-    widen(fault.window->after, -1);
-    widen(fault.window->before, +1);
+    widen(fault.window->after, op->steps.rbegin(), op->steps.rend());
+    widen(fault.window->before, op->steps.begin(), op->steps.end());
     if (!fault.window->after && !fault.window->before) fault.window.reset();
   }
 
@@ -328,26 +307,27 @@ class BystanderReducer {
       if (!node.replica_of) masters.push_back(node.name.value);
     }
     std::vector<std::string> out;
-    for (std::size_t i = 0; i < masters.size(); ++i) {
-      std::size_t end = i;
-      while (end < masters.size() && names.contains(masters[end])) ++end;
-      if (end - i > 2) {
-        out.push_back(masters[i] + " to " + masters[end - 1]);
+    const auto is_listed = [&](const std::string& name) { return names.contains(name); };
+    for (auto first = masters.begin(); first != masters.end();) {
+      const auto end = std::find_if_not(first, masters.end(), is_listed);
+      if (end - first > 2) {
+        out.push_back(*first + " to " + *std::prev(end));
       } else {
-        out.insert(out.end(), masters.begin() + static_cast<std::ptrdiff_t>(i),
-                   masters.begin() + static_cast<std::ptrdiff_t>(end));
+        out.insert(out.end(), first, end);
       }
-      i = end;
+      first = std::find_if(end, masters.end(), is_listed);
     }
     return fmt::format("{}", fmt::join(out, ", "));
   }
 
-  std::string format_summary() const {
+  // Returns BystanderReduction::summary.
+  std::string prune_classes() {
+    const auto kept = static_cast<std::ptrdiff_t>(count_representatives());
     std::vector<std::string> parts;
-    for (std::size_t i = 0; i < classes_.size(); ++i) {
-      const Names& names = classes_[i].second;
-      const auto middle = names.begin() + static_cast<std::ptrdiff_t>(kept_[i]);
-      if (middle == names.end()) continue;
+    for (const auto& [signature, names] : classes_) {
+      if (std::ssize(names) <= kept) continue;
+      const auto middle = names.begin() + kept;
+      pruned_.insert(middle, names.end());
       parts.push_back(fmt::format("{} (represented by {})", format_names({middle, names.end()}),
                                   format_names({names.begin(), middle})));
     }
@@ -361,7 +341,6 @@ class BystanderReducer {
   Epoch max_epoch_ = 0;
   std::set<std::string> involved_;  // masters
   std::vector<std::pair<BystanderSignature, Names>> classes_;
-  std::vector<std::size_t> kept_;  // representatives per class
   std::set<std::string> pruned_;
 };
 

@@ -37,10 +37,9 @@ std::uint16_t max_migrate_messages(const Scenario& scenario) {
 }
 
 bool is_suppressed(const NetworkSpec& network, const std::string& from, const std::string& to) {
-  return std::any_of(network.suppressed_heartbeats.begin(), network.suppressed_heartbeats.end(),
-                     [&](const SuppressionSpec& each) {
-                       return each.from.value == from && (!each.to || each.to->value == to);
-                     });
+  return std::ranges::any_of(network.suppressed_heartbeats, [&](const SuppressionSpec& each) {
+    return each.from.value == from && (!each.to || each.to->value == to);
+  });
 }
 
 std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bool migrations) {
@@ -102,21 +101,8 @@ sim::Window make_window(const SystemLayout& layout, const WindowSpec& spec) {
   return window;
 }
 
-std::vector<sim::ActorId> resolve_targets(const SystemLayout& layout, const FaultSpec& fault) {
-  std::vector<sim::ActorId> out;
-  for (const auto& name : fault.actors) out.push_back(layout.actors.at(name.value));
-  if (!fault.any) return out;
-  if (fault_syntax(fault.kind).targets_operators()) {
-    for (const auto& op : layout.scenario->operators)
-      out.push_back(layout.actors.at(op.name.value));
-  } else {
-    for (const auto& node : layout.scenario->nodes)
-      out.push_back(layout.actors.at(node.name.value));
-  }
-  return out;
-}
-
-sim::FaultRule make_fault(const SystemLayout& layout, const FaultSpec& fault) {
+sim::FaultRule make_fault(const SystemLayout& layout, const properties::ActorRoles& roles,
+                          const FaultSpec& fault) {
   sim::FaultRule rule;
   rule.kind = fault.kind;
   rule.name = format_fault_name(fault);
@@ -125,8 +111,11 @@ sim::FaultRule make_fault(const SystemLayout& layout, const FaultSpec& fault) {
   rule.crash = fault.power_loss ? sim::CrashKind::power_loss : sim::CrashKind::process_kill;
   rule.max_count = fault.max_count;
   if (fault.window) rule.window = make_window(layout, *fault.window);
-  const std::vector<sim::ActorId> actors = resolve_targets(layout, fault);
-  if (!fault_syntax(fault.kind).targets_pairs()) {
+  const FaultSyntax& syntax = fault_syntax(fault.kind);
+  std::vector<sim::ActorId> actors;
+  for (const auto& name : fault.actors) actors.push_back(layout.actors.at(name.value));
+  if (fault.any) actors = syntax.targets_operators() ? roles.operators : roles.nodes;
+  if (!syntax.targets_pairs()) {
     rule.actors = actors;
     return rule;
   }
@@ -142,6 +131,22 @@ sim::FaultRule make_fault(const SystemLayout& layout, const FaultSpec& fault) {
     }
   }
   return rule;
+}
+
+std::vector<sim::FaultRule> make_faults(const SystemLayout& layout,
+                                        const properties::ActorRoles& roles) {
+  std::vector<sim::FaultRule> faults;
+  for (const OperatorSpec& op : layout.scenario->operators) {
+    if (!op.may_abort) continue;
+    FaultSpec abort_fault;
+    abort_fault.kind = sim::FaultKind::abort;
+    abort_fault.actors = {op.name};
+    faults.push_back(make_fault(layout, roles, abort_fault));
+  }
+  for (const FaultSpec& fault : layout.scenario->faults) {
+    if (sim::is_modelled(fault.kind)) faults.push_back(make_fault(layout, roles, fault));
+  }
+  return faults;
 }
 
 // `wait_for` names an operator or a step. Step labels are unique across operators.
@@ -374,21 +379,6 @@ protocol::Epoch find_greatest_joined_epoch(const std::vector<NodeSpec>& nodes) {
   return greatest;
 }
 
-std::vector<sim::FaultRule> make_faults(const SystemLayout& layout) {
-  std::vector<sim::FaultRule> faults;
-  for (const OperatorSpec& op : layout.scenario->operators) {
-    if (!op.may_abort) continue;
-    FaultSpec abort_fault;
-    abort_fault.kind = sim::FaultKind::abort;
-    abort_fault.actors = {op.name};
-    faults.push_back(make_fault(layout, abort_fault));
-  }
-  for (const FaultSpec& fault : layout.scenario->faults) {
-    if (sim::is_modelled(fault.kind)) faults.push_back(make_fault(layout, fault));
-  }
-  return faults;
-}
-
 CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   if (scenario.script) {
     throw InputError(
@@ -427,7 +417,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   }
   spec.links = make_links(scenario, layout.is_live,
                           compiled.node_settings->migrations != node::AtomicMigration::none);
-  spec.faults = make_faults(layout);
+  spec.faults = make_faults(layout, *compiled.roles);
   compiled.system = std::make_shared<const sim::System>(std::move(spec));
   for (const CheckSpec& check : scenario.checks) {
     compiled.properties.push_back(

@@ -62,6 +62,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options = {
 std::vector<protocol::Epoch> list_initial_epochs(const std::vector<NodeSpec>& nodes);
 protocol::Epoch find_greatest_joined_epoch(const std::vector<NodeSpec>& nodes);
 
+std::vector<protocol::Slot> list_owned_slots(const NodeSpec& node);  // ascending; no anchor slot
 // Returns all slots that the scenario mentions, unordered and possibly with duplicates.
 std::vector<protocol::SlotRange> named_slots(const Scenario& scenario);
 

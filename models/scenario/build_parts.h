@@ -39,7 +39,6 @@ void assign_dialects(SystemLayout& layout, const std::string& dialect);
 // Atomic slot migration is enabled only if it can be used, so it does not affect other scenarios.
 node::AtomicMigration select_migration_mode(const SystemLayout& layout);
 
-std::vector<sim::FaultRule> make_faults(const SystemLayout& layout);
 node::NodeSettings make_node_settings(const SystemLayout& layout);
 // Returns the settings of each node, in file order. Nodes without a dialect share `common`.
 std::vector<node::Settings> assign_node_settings(const SystemLayout& layout,

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 #include "models/node/initial.h"
 #include "models/node/replication_history.h"
@@ -28,67 +29,15 @@ using protocol::SlotRange;
 constexpr std::uint16_t kFirstPort = 7001;
 
 // Generated ids ascend in file order. The order matters in an epoch collision, where the node with
-// the smaller id takes a new epoch.
-std::string generate_id(std::size_t number) {
+// the smaller id takes a new epoch. Adds the result to `used`.
+std::string allocate_id(std::size_t number, std::set<std::string>& used) {
   std::string id;
   for (int i = 0; i < 20; ++i) id += fmt::format("{:02x}", number);
-  return id;
-}
-
-std::string unused_id(std::size_t number, const std::set<std::string>& used) {
-  std::string id = generate_id(number);
-  for (std::size_t other = 0; used.contains(id); ++other) {
+  for (std::size_t other = 0; !used.insert(id).second; ++other) {
     id = fmt::format("{:02x}{:038x}", number, other);
   }
   return id;
 }
-
-// A tool that selects slots may pick any of them, so each is modelled individually.
-void add_all_slots(const Scenario& scenario, std::vector<SlotRange>& named) {
-  for (const NodeSpec& node : scenario.nodes) {
-    for (const auto& range : node.slots) {
-      for (int slot = range.value.first; slot <= range.value.last; ++slot) {
-        named.push_back({static_cast<Slot>(slot), static_cast<Slot>(slot)});
-      }
-    }
-  }
-}
-
-}  // namespace
-
-std::vector<SlotRange> named_slots(const Scenario& scenario) {
-  std::vector<SlotRange> named;
-  for (const NodeSpec& node : scenario.nodes) {
-    for (const auto& range : node.slots) named.push_back(range.value);
-    for (const KeysInSlot& keys : node.keys) named.push_back({keys.slot.value, keys.slot.value});
-  }
-  for (const ViewSpec& view : scenario.views) {
-    for (const auto* entries : {&view.owners, &view.migrating, &view.importing}) {
-      for (const auto& entry : *entries) named.push_back(entry.slots.value);
-    }
-  }
-  for (const OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
-      if (step.move) named.push_back({step.move->slot.value, step.move->slot.value});
-      if (step.send) named.insert(named.end(), step.send->slots.begin(), step.send->slots.end());
-    }
-    if (op.tool && !op.tool->selects_slots()) {
-      named.push_back({op.tool->slot.value, op.tool->slot.value});
-    }
-    if (op.tool && op.tool->selects_slots()) add_all_slots(scenario, named);
-  }
-  for (const SessionSpec& session : scenario.clients.sessions) {
-    for (const client::ProgramItem& item : session.program) {
-      for (const client::Args& command : item.commands) {
-        const Slot slot = protocol::key_slot(client::extract_keys(command).front());
-        named.push_back({slot, slot});
-      }
-    }
-  }
-  return named;
-}
-
-namespace {
 
 // Adds one spare identity per node for CLUSTER RESET HARD.
 void add_spare_identities(protocol::Directory& directory, std::set<std::string>& used) {
@@ -96,8 +45,7 @@ void add_spare_identities(protocol::Directory& directory, std::set<std::string>&
   for (std::size_t i = 0; i < nodes; ++i) {
     protocol::Identity spare = directory.identities[i];
     spare.name += "'";
-    spare.id = unused_id(0x80 + i, used);
-    used.insert(spare.id);
+    spare.id = allocate_id(0x80 + i, used);
     directory.after_reset[i] = NodeId{static_cast<std::uint8_t>(nodes + i)};
     directory.identities.push_back(std::move(spare));
     directory.after_reset.push_back(protocol::kNoNode);
@@ -112,15 +60,13 @@ protocol::Directory make_directory(const Scenario& scenario, const LiveOptions* 
   }
   for (std::size_t i = 0; i < scenario.nodes.size(); ++i) {
     const NodeSpec& node = scenario.nodes[i];
-    protocol::Identity identity;
+    protocol::Identity& identity = directory.identities.emplace_back();
     identity.name = node.name.value;
-    identity.id = node.id ? node.id->value : unused_id(i + 1, used);
+    identity.id = node.id ? node.id->value : allocate_id(i + 1, used);
     identity.actor = sim::ActorId{static_cast<std::uint8_t>(i)};
     identity.port = node.port.value_or(static_cast<std::uint16_t>(kFirstPort + i));
     if (!node.ip.empty()) identity.ip = node.ip;
     identity.hostname = node.hostname;
-    used.insert(identity.id);
-    directory.identities.push_back(std::move(identity));
     directory.after_reset.push_back(protocol::kNoNode);
   }
   if (live != nullptr || sends_command(scenario, {"CLUSTER", "RESET"}))
@@ -133,10 +79,9 @@ std::map<protocol::SlotClass, NodeId> resolve_slot_entries(
     const SystemLayout& layout, const std::vector<ViewSpec::SlotEntry>& entries) {
   std::map<protocol::SlotClass, NodeId> out;
   for (const ViewSpec::SlotEntry& entry : entries) {
-    for (std::size_t i = 0; i < layout.slots.count(); ++i) {
-      const SlotRange range = layout.slots.range(static_cast<protocol::SlotClass>(i));
-      if (!entry.slots.value.contains(range)) continue;
-      out[static_cast<protocol::SlotClass>(i)] = layout.directory.by_name(entry.node);
+    for (protocol::SlotClass i = 0; i < layout.slots.count(); ++i) {
+      if (!entry.slots.value.contains(layout.slots.range(i))) continue;
+      out[i] = layout.directory.by_name(entry.node);
     }
   }
   return out;
@@ -172,14 +117,12 @@ node::InitialCluster initial_cluster(const SystemLayout& layout) {
     node::InitialNode node;
     if (spec.replica_of) node.master = layout.directory.by_name(spec.replica_of->value);
     node.config_epoch = epochs[cluster.nodes.size()];
-    for (std::size_t i = 0; i < layout.slots.count(); ++i) {
-      const SlotRange range = layout.slots.range(static_cast<protocol::SlotClass>(i));
+    for (protocol::SlotClass i = 0; i < layout.slots.count(); ++i) {
+      const SlotRange range = layout.slots.range(i);
       const auto within = [&](const auto& own) { return own.value.contains(range); };
       const auto anchor = layout.anchors.find(spec.name.value);
       const bool is_anchor = anchor != layout.anchors.end() && anchor->second == range.first;
-      if (is_anchor || std::any_of(spec.slots.begin(), spec.slots.end(), within)) {
-        node.owned.push_back(static_cast<protocol::SlotClass>(i));
-      }
+      if (is_anchor || std::ranges::any_of(spec.slots, within)) node.owned.push_back(i);
     }
     cluster.nodes[layout.directory.by_name(spec.name.value)] = std::move(node);
   }
@@ -202,13 +145,11 @@ void add_keys(const SystemLayout& layout, const NodeSpec& spec, node::NodeState&
 
 // Lists the modelled slots, such as "7 plus 3 anchor slots (never migrated)".
 std::string format_modelled_slots(const SystemLayout& layout) {
-  std::set<Slot> anchors;
-  for (const auto& [name, slot] : layout.anchors) anchors.insert(slot);
+  const std::vector<protocol::SlotClass>& anchors = layout.slots.anchors;
   std::vector<std::string> out;
-  for (std::size_t i = 0; i < layout.slots.count(); ++i) {
-    const SlotRange range = layout.slots.range(static_cast<protocol::SlotClass>(i));
-    if (anchors.contains(range.first)) continue;
-    out.push_back(protocol::format_slot_range(range));
+  for (protocol::SlotClass i = 0; i < layout.slots.count(); ++i) {
+    if (std::ranges::count(anchors, i) > 0) continue;
+    out.push_back(protocol::format_slot_range(layout.slots.range(i)));
   }
   const std::string numbered = fmt::format("{}", fmt::join(out, ", "));
   if (anchors.empty()) return out.empty() ? "none" : numbered;
@@ -218,13 +159,58 @@ std::string format_modelled_slots(const SystemLayout& layout) {
 
 }  // namespace
 
+std::vector<Slot> list_owned_slots(const NodeSpec& node) {
+  std::vector<Slot> slots;
+  for (const auto& range : node.slots) {
+    for (int slot = range.value.first; slot <= range.value.last; ++slot) {
+      slots.push_back(static_cast<Slot>(slot));
+    }
+  }
+  std::ranges::sort(slots);
+  return slots;
+}
+
+std::vector<SlotRange> named_slots(const Scenario& scenario) {
+  std::vector<SlotRange> named;
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const auto& range : node.slots) named.push_back(range.value);
+    for (const KeysInSlot& keys : node.keys) named.push_back({keys.slot.value, keys.slot.value});
+  }
+  for (const ViewSpec& view : scenario.views) {
+    for (const auto* entries : {&view.owners, &view.migrating, &view.importing}) {
+      for (const auto& entry : *entries) named.push_back(entry.slots.value);
+    }
+  }
+  for (const OperatorSpec& op : scenario.operators) {
+    for (const oper::Step& step : op.steps) {
+      if (step.move) named.push_back({step.move->slot.value, step.move->slot.value});
+      if (step.send) named.insert(named.end(), step.send->slots.begin(), step.send->slots.end());
+    }
+    if (op.tool && op.tool->selects_slots()) {
+      // It may pick any slot, so each is modelled individually.
+      for (const NodeSpec& node : scenario.nodes) {
+        for (const Slot slot : list_owned_slots(node)) named.push_back({slot, slot});
+      }
+    } else if (op.tool) {
+      named.push_back({op.tool->slot.value, op.tool->slot.value});
+    }
+  }
+  for (const SessionSpec& session : scenario.clients.sessions) {
+    for (const client::ProgramItem& item : session.program) {
+      for (const client::Args& command : item.commands) {
+        const Slot slot = protocol::key_slot(client::extract_keys(command).front());
+        named.push_back({slot, slot});
+      }
+    }
+  }
+  return named;
+}
+
 std::size_t count_commands(const Scenario& scenario, const std::vector<std::string>& args) {
   const auto has_prefix = [&](const oper::Step& step) {
     if (!step.send || step.send->args.size() < args.size()) return false;
-    for (std::size_t i = 0; i < args.size(); ++i) {
-      if (!equals_ignore_case(step.send->args[i].text, args[i])) return false;
-    }
-    return true;
+    const auto prefix = std::span(step.send->args).first(args.size());
+    return std::ranges::equal(prefix, args, equals_ignore_case, &oper::CommandArg::text);
   };
   std::size_t count = 0;
   for (const OperatorSpec& op : scenario.operators) {

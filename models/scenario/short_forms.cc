@@ -129,17 +129,6 @@ std::vector<Slot> select_representatives(SlotRange range, const NamedSlots& name
   return {named.lower_bound(range.first), named.upper_bound(range.last)};
 }
 
-std::vector<Slot> list_owned_slots(const NodeSpec& node) {
-  std::vector<Slot> slots;
-  for (const auto& range : node.slots) {
-    for (int slot = range.value.first; slot <= range.value.last; ++slot) {
-      slots.push_back(static_cast<Slot>(slot));
-    }
-  }
-  std::ranges::sort(slots);
-  return slots;
-}
-
 // SOURCE: the documentation of CLUSTER SETSLOT, "Redis Cluster live resharding explained".
 void add_documented_steps(const Scenario& scenario, Slot slot, const std::string& from,
                           const std::string& to, Position at, oper::Plan& plan) {

@@ -13,7 +13,6 @@
 #include "models/scenario/short_forms.h"
 #include "models/scenario/tree.h"
 #include "sim/base/assert.h"
-#include "sim/base/text.h"
 #include "sim/bounded/summary.h"
 
 namespace slotlab::scenario {
@@ -36,12 +35,10 @@ void add_value_checks(Scenario& scenario) {
     const auto* send = std::get_if<SendAction>(&step.action);
     if (send == nullptr) continue;
     const std::vector<oper::CommandArg>& args = send->command.args;
-    const std::string name = to_upper(args.front().text);
-    const auto is_shared = [&](const oper::CommandArg& arg) {
-      return client_keys.contains(arg.text);
-    };
-    if (may_write_keys(name) && std::ranges::any_of(args, is_shared)) return;
-    has_values = has_values || (may_write_keys(name) && args.size() > 1);
+    if (!may_write_keys(args.front().text)) continue;
+    const auto is_shared = [&](const auto& arg) { return client_keys.contains(arg.text); };
+    if (std::ranges::any_of(args, is_shared)) return;
+    has_values = has_values || args.size() > 1;
   }
   if (has_values) add_check(scenario, sim::Modality::always, properties::kNoLostWrites);
   if (!client_keys.empty()) add_check(scenario, sim::Modality::always, properties::kLinearizable);
@@ -117,8 +114,7 @@ const char* expectation_name(Expectation expectation) {
 }
 
 const NodeSpec* Scenario::node(const std::string& name) const {
-  const auto it = std::find_if(nodes.begin(), nodes.end(),
-                               [&](const NodeSpec& node) { return node.name.value == name; });
+  const auto it = std::ranges::find(nodes, Sourced<std::string>{name}, &NodeSpec::name);
   return it == nodes.end() ? nullptr : &*it;
 }
 
@@ -150,8 +146,7 @@ std::vector<std::string> Scenario::node_names() const {
 const ExpectSpec& Scenario::find_expect(const std::string& check,
                                         const std::string& dialect) const {
   // A dialect that the scenario lists must match by name. Other names match any equivalent dialect.
-  const bool listed =
-      std::ranges::any_of(dialects, [&](const auto& each) { return each.value == dialect; });
+  const bool listed = std::ranges::count(dialects, dialect, &Sourced<std::string>::value) > 0;
   const auto matches = [&](const std::string& name) {
     return listed ? name == dialect : protocol::is_same_dialect(name, dialect);
   };

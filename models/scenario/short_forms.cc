@@ -237,8 +237,7 @@ std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& clus
   const Tree& tree = cluster.tree();
   bool is_sized = false;
   for (std::size_t i = 0; i < tree.keys.size(); ++i) {
-    is_sized =
-        is_sized || (tree.keys[i].text == "masters" && tree.items[i].kind != Tree::Kind::map);
+    if (tree.keys[i].text == "masters") is_sized = tree.items[i].kind != Tree::Kind::map;
   }
   if (!is_sized) return std::nullopt;
   const MapReader map = cluster.map({"masters", "replicas", "keys"});
@@ -257,8 +256,7 @@ std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& clus
     Tree own_keys = {.kind = Tree::Kind::map, .at = at};
     for (std::size_t i = 0; i < keys.keys.size(); ++i) {
       const Slot slot = *protocol::parse_slot(keys.keys[i].text);
-      if (!share.contains(slot)) continue;
-      add_entry(own_keys, keys.keys[i].text, keys.items[i]);
+      if (share.contains(slot)) add_entry(own_keys, keys.keys[i].text, keys.items[i]);
     }
     Tree node = {.kind = Tree::Kind::map, .at = at};
     add_entry(node, "slots", std::move(slots));

@@ -17,9 +17,8 @@
 namespace slotlab::scenario {
 
 std::string format_scalar(const std::string& text) {
-  const bool is_plain = std::all_of(text.begin(), text.end(), [](char c) {
-    return is_name_character(c) || c == ' ' || c == '.';
-  });
+  const bool is_plain = std::ranges::all_of(
+      text, [](char c) { return is_name_character(c) || c == ' ' || c == '.'; });
   const bool edge = text.empty() || text.front() == ' ' || text.front() == '-' ||
                     text.front() == '.' || text.back() == ' ';
   const bool null = text == "null" || text == "Null" || text == "NULL";
@@ -297,8 +296,7 @@ std::string format_targets(const FaultSpec& fault) {
 
 std::string format_fault_entry(const FaultSpec& fault) {
   const FaultSyntax& syntax = fault_syntax(fault.kind);
-  std::vector<std::string> pairs;
-  pairs.push_back(fmt::format("{}: {}", syntax.key, format_targets(fault)));
+  std::vector<std::string> pairs = {fmt::format("{}: {}", syntax.key, format_targets(fault))};
   if (!fault.symmetric) pairs.emplace_back("symmetric: false");
   if (!fault.recovers) pairs.push_back(fmt::format("{}: never", syntax.recovery_key));
   if (fault.power_loss) pairs.emplace_back("power-loss: true");
@@ -382,10 +380,8 @@ std::string format_expects(const Scenario& scenario) {
   std::string out = "expect:\n";
   std::string dialect;
   for (const ExpectSpec& expect : scenario.expects) {
-    if (expect.dialect != dialect) {
-      dialect = expect.dialect;
-      if (!dialect.empty()) out += fmt::format("  {}:\n", dialect);
-    }
+    if (expect.dialect != dialect && !expect.dialect.empty()) out += "  " + expect.dialect + ":\n";
+    dialect = expect.dialect;
     out += fmt::format("  {}{}: {}\n", dialect.empty() ? "" : "  ", expect.check.value,
                        expect.severity ? sim::severity_name(*expect.severity)
                                        : expectation_name(expect.expectation));

@@ -37,6 +37,7 @@ class Register {
   void mark_lost(OpId id);
 
   // Returns the values that the key may hold now, taking pending operations into account.
+  // After a violation, returns those that were possible at that time.
   std::set<RegisterValue> possible_values() const;
   // True if a read returned a value that the key could not hold.
   bool has_invalid_read() const { return invalid_read_; }
@@ -48,8 +49,6 @@ class Register {
   auto members() const {
     return std::tie(mappings_, pending_, invalid_read_, exact_, values_at_violation_);
   }
-  // The possible values at the time of the violation.
-  const std::set<RegisterValue>& values_at_violation() const { return values_at_violation_; }
 
  private:
   bool retire(OpId id, std::set<ReadMapping> remaining);

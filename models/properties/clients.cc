@@ -158,8 +158,8 @@ std::optional<Violation> find_lost_write(const ActorRoles& roles, const sim::Sys
 bool linearizable(const ActorRoles& roles, const sim::SystemView& view) {
   const client::Clients* clients = find_clients(roles, view);
   return clients == nullptr ||
-         std::none_of(clients->state().registers.begin(), clients->state().registers.end(),
-                      [](const auto& each) { return each.second.is_violated(); });
+         std::ranges::none_of(clients->state().registers,
+                              [](const auto& each) { return each.second.is_violated(); });
 }
 
 // Returns "" unless `actor` holds a client history that is too ambiguous to check exactly.
@@ -257,7 +257,7 @@ std::optional<Violation> find_wrong_reply(const ActorRoles& roles, const sim::Sy
   const std::optional<client::WrongReply>& reply = clients.state().first_wrong_reply;
   if (!reply) return violation;  // a rejected write has been observed
   const auto quote = [](const RegisterValue& value) { return value ? "'" + *value + "'" : "nil"; };
-  const auto& valid = clients.state().registers.at(reply->key).values_at_violation();
+  const auto valid = clients.state().registers.at(reply->key).possible_values();
   std::string expected;
   for (const RegisterValue& value : valid)
     expected += (expected.empty() ? "" : " or ") + quote(value);

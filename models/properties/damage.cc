@@ -323,9 +323,8 @@ Rating DamageMonitor::rate_lasting_violation(std::string_view property,
                                              const sim::SystemView& view) const {
   if (property == kSlotsMoved) {
     const bool had_fault = std::ranges::any_of(nodes_, &NodeHistory::had_fault);
-    const bool has_stopped = !std::ranges::all_of(roles_.operators, [&](sim::ActorId id) {
-      return static_cast<const oper::Operator&>(view.actor(id)).is_done();
-    });
+    const auto is_done = [&](sim::ActorId id) { return get_operator(view, id).is_done(); };
+    const bool has_stopped = !std::ranges::all_of(roles_.operators, is_done);
     return classify({.is_unfinished = true, .was_interrupted = had_fault || has_stopped});
   }
   LossFacts facts{.is_partitioned = !is_connected(roles_, view),

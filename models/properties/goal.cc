@@ -17,6 +17,7 @@
 namespace slotlab::properties {
 namespace {
 
+using node::DurableState;
 using protocol::NodeId;
 using sim::ActorId;
 using sim::Predicate;
@@ -128,7 +129,8 @@ class Parser {
     }
     const Token subject = consume();
     if (accept(".")) return parse_actor_test(subject);
-    if (subject.text == "owner") return parse_agreed_owner();
+    if (subject.text == "owner")
+      return make_cluster_test(parse_slot_condition(&DurableState::owner));
     if (subject.text == "slots") return parse_slot_count();
     if (subject.text == "joined") return parse_joined();
     if (subject.text == "left") return parse_left();
@@ -145,7 +147,7 @@ class Parser {
   }
 
   // The predicate is true if a node is live, and the view of every live node satisfies `test`.
-  Predicate make_cluster_test(std::function<bool(const node::DurableState&)> test) const {
+  Predicate make_cluster_test(std::function<bool(const DurableState&)> test) const {
     return [roles = roles_, test](const SystemView& v) {
       bool has_live_node = false;
       for (const ActorId actor : roles->nodes) {
@@ -157,14 +159,10 @@ class Parser {
     };
   }
 
-  Predicate parse_agreed_owner() {
-    return make_cluster_test(parse_slot_condition(&node::DurableState::owner));
-  }
-
   Predicate parse_slot_count() {
     const NodeId owner = parse_node_argument();
     const Comparison expected = parse_comparison();
-    return make_cluster_test([=, roles = roles_](const node::DurableState& config) {
+    return make_cluster_test([=, roles = roles_](const DurableState& config) {
       std::uint64_t count = 0;
       for (protocol::SlotClass slot = 0; slot < roles->slots.count(); ++slot) {
         if (config.owner[slot] == owner) count += roles->slots.size(slot);
@@ -176,7 +174,7 @@ class Parser {
   Predicate parse_joined() {
     const NodeId id = parse_node_argument();
     const bool is_member = std::ranges::count(roles_->nodes, roles_->directory[id].actor) > 0;
-    return make_cluster_test([=](const node::DurableState& config) {
+    return make_cluster_test([=](const DurableState& config) {
       const auto record = config.nodes.find(id);
       return is_member && config.nodes.size() > 1 && record != config.nodes.end() &&
              !record->second.handshake;
@@ -194,7 +192,7 @@ class Parser {
       if (identity.actor == actor || has_no_node)
         ids.push_back(roles_->directory.by_id(identity.id));
     }
-    return make_cluster_test([ids](const node::DurableState& config) {
+    return make_cluster_test([ids](const DurableState& config) {
       return std::ranges::none_of(
           ids, [&](NodeId id) { return id != config.me && config.nodes.contains(id); });
     });
@@ -212,10 +210,9 @@ class Parser {
 
   Predicate parse_node_test(ActorId actor) {
     const Token field = consume();
-    if (field.text == "owner") return parse_slot_test(actor, &node::DurableState::owner);
-    if (field.text == "migrating") return parse_slot_test(actor, &node::DurableState::migrating_to);
-    if (field.text == "importing")
-      return parse_slot_test(actor, &node::DurableState::importing_from);
+    if (field.text == "owner") return parse_slot_test(actor, &DurableState::owner);
+    if (field.text == "migrating") return parse_slot_test(actor, &DurableState::migrating_to);
+    if (field.text == "importing") return parse_slot_test(actor, &DurableState::importing_from);
     if (field.text == "epoch") return parse_epoch_test(actor);
     if (field.text == "current-epoch") {
       const Comparison expected = parse_comparison();
@@ -242,40 +239,35 @@ class Parser {
       return [=](const SystemView& v) { return status(v, actor) == expected; };
     }
     if (field.text == "cluster") {
-      const std::size_t expected = parse_keyword_value({"ok", "fail"});
-      return [=](const SystemView& v) {
-        return node_state(v, actor).memory.state_ok == (expected == 0);
-      };
+      const bool is_ok = parse_keyword_value({"ok", "fail"}) == 0;
+      return [=](const SystemView& v) { return node_state(v, actor).memory.state_ok == is_ok; };
     }
     if (field.text == "failed") {
       const NodeId other = parse_node_argument();
       return make_record_test(actor, other, [](const auto& record) { return record.fail; });
     }
-    if (field.text == "key" && snapshot_ != nullptr) return parse_listed_key(actor);
-    if (field.text == "key") {
-      expect("(");
-      const std::string key = consume().text;
-      expect(")");
-      const std::optional<std::string> value =
-          accept("=") ? std::optional(consume().text) : std::nullopt;
-      return [=](const SystemView& v) {
-        const auto& keys = node_state(v, actor).keys;
-        return std::any_of(keys.begin(), keys.end(), [&](const node::Keys& slot) {
-          const auto stored = slot.find(key);
-          return stored != slot.end() && (!value || stored->second == *value);
-        });
-      };
-    }
+    if (field.text == "key") return parse_key_test(actor);
     fail_at(field,
             "expected owner, migrating, importing, epoch, current-epoch, role, master, state, "
             "cluster, failed or key");
   }
 
-  // A snapshot has the names of the keys in some slots, and no values.
-  Predicate parse_listed_key(ActorId actor) {
+  Predicate parse_key_test(ActorId actor) {
     expect("(");
     const Token key = consume();
     expect(")");
+    if (snapshot_ != nullptr) return make_listed_key_test(actor, key);
+    const auto value = accept("=") ? std::optional(consume().text) : std::nullopt;
+    return [=](const SystemView& v) {
+      return std::ranges::any_of(node_state(v, actor).keys, [&](const node::Keys& slot) {
+        const auto stored = slot.find(key.text);
+        return stored != slot.end() && (!value || stored->second == *value);
+      });
+    };
+  }
+
+  // A snapshot has the names of the keys in some slots, and no values.
+  Predicate make_listed_key_test(ActorId actor, const Token& key) const {
     const auto node =
         std::ranges::find(snapshot_->nodes, names_[sim::index(actor)], &NodeSnapshot::name);
     const auto keys = node->keys.find(protocol::key_slot(key.text));
@@ -286,7 +278,7 @@ class Parser {
     return [is_stored](const SystemView&) { return is_stored; };
   }
 
-  Predicate parse_slot_test(ActorId actor, protocol::SlotMap node::DurableState::* field) {
+  Predicate parse_slot_test(ActorId actor, protocol::SlotMap DurableState::* field) {
     return [actor, test = parse_slot_condition(field)](const SystemView& v) {
       return test(node_state(v, actor).config);
     };
@@ -314,15 +306,15 @@ class Parser {
   }
 
   // Parses "(SLOTS) = NODE" or "(SLOTS) != NODE", which must be true of every slot.
-  std::function<bool(const node::DurableState&)> parse_slot_condition(
-      protocol::SlotMap node::DurableState::* field) {
+  std::function<bool(const DurableState&)> parse_slot_condition(
+      protocol::SlotMap DurableState::* field) {
     expect("(");
     const std::vector<protocol::SlotClass> slots = parse_slot_classes();
     expect(")");
     const bool equal = !accept("!=");
     if (equal) expect("=");
     const NodeId expected = parse_node_value();
-    return [=](const node::DurableState& config) {
+    return [=](const DurableState& config) {
       return std::ranges::all_of(slots, [&](protocol::SlotClass slot) {
         return ((config.*field)[slot] == expected) == equal;
       });
@@ -341,7 +333,7 @@ class Parser {
   template <class Test>
   static Predicate make_record_test(ActorId actor, std::optional<NodeId> peer, Test test) {
     return [=](const SystemView& v) {
-      const node::DurableState& config = node_state(v, actor).config;
+      const DurableState& config = node_state(v, actor).config;
       const auto record = config.nodes.find(peer.value_or(config.me));
       return record != config.nodes.end() && test(record->second);
     };

@@ -35,21 +35,12 @@ bool is_unowned(const ActorRoles& roles, const sim::SystemView& view, SlotClass 
 }
 
 // Returns the first violation that `check` finds in a slot class.
-template <class Check>
-std::optional<Violation> check_each_slot(const ActorRoles& roles, const sim::SystemView& view,
-                                         Check check) {
+template <auto check>
+std::optional<Violation> check_each_slot(const ActorRoles& roles, const sim::SystemView& view) {
   for (std::size_t slot = 0; slot < roles.slots.count(); ++slot) {
     if (auto violation = check(roles, view, static_cast<SlotClass>(slot))) return violation;
   }
   return std::nullopt;
-}
-
-std::optional<Violation> find_unowned_slot(const ActorRoles& roles, const sim::SystemView& view) {
-  return check_each_slot(roles, view, check_owner);
-}
-
-std::optional<Violation> find_disputed_slot(const ActorRoles& roles, const sim::SystemView& view) {
-  return check_each_slot(roles, view, check_agreement);
 }
 
 std::optional<SlotClass> find_contested_slot(const ActorRoles& roles, const DurableState& a,
@@ -220,7 +211,7 @@ std::vector<PropertyInfo> list_ownership_properties() {
        .defaults = kToolTest,
        .projection = encode_slots_and_keys,
        .holds = slot_has_owner,
-       .find = find_unowned_slot,
+       .find = check_each_slot<check_owner>,
        .message = "{slots} {has} no owner"},
       {.name = kOneOwner,
        .description = "No two live masters claim the same slot with the same config epoch.",
@@ -243,7 +234,7 @@ std::vector<PropertyInfo> list_ownership_properties() {
        .backends = kEverywhere,
        .defaults = kToolTest,
        .projection = encode_slots_and_keys,
-       .find = find_disputed_slot,
+       .find = check_each_slot<check_agreement>,
        .message = "{slots}: {node} sees {0} as the owner, {peer} sees {1}"},
       {.name = kNoOpenSlots,
        .description = "No slot is in migrating or importing state.",

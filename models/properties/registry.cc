@@ -112,12 +112,8 @@ bool PropertyInfo::is_true(const ActorRoles& roles, const sim::SystemView& view)
 std::optional<Violation> PropertyInfo::find_violation(const ActorRoles& roles,
                                                       const sim::SystemView& view) const {
   SIM_ASSERT(has_predicate(), std::string(name));
-  std::optional<Violation> violation;
-  if (find != nullptr) {
-    violation = find(roles, view);
-  } else if (!holds(roles, view)) {
-    violation = Violation{};
-  }
+  if (find == nullptr && holds(roles, view)) return std::nullopt;
+  std::optional<Violation> violation = find != nullptr ? find(roles, view) : Violation{};
   if (violation) violation->property = name;
   return violation;
 }

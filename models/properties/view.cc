@@ -35,16 +35,8 @@ bool is_in_other_cluster(const ActorRoles& roles, const sim::SystemView& view, s
 }
 
 const node::DurableState* effective_config(const sim::SystemView& view, sim::ActorId id) {
-  switch (status(view, id)) {
-    case sim::Status::up:
-    case sim::Status::paused:
-      return &node_state(view, id).config;
-    case sim::Status::down:
-      return &node_state(view, id).written;
-    case sim::Status::permanently_down:
-      break;
-  }
-  return nullptr;
+  if (is_live(view, id)) return &node_state(view, id).config;
+  return status(view, id) == sim::Status::down ? &node_state(view, id).written : nullptr;
 }
 
 Violation at_slot(const ActorRoles& roles, protocol::SlotClass slot, Violation violation) {

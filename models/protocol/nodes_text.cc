@@ -120,8 +120,7 @@ ParseError read_node_line(std::string_view line, NodeLine& out) {
 
 ParseError read_vars(const std::vector<std::string_view>& fields, NodesText& out) {
   for (std::size_t i = 1; i < fields.size(); i += 2) {
-    const auto value = i + 1 < fields.size() ? read_number<std::uint64_t>(fields[i + 1])
-                                             : std::optional<std::uint64_t>{};
+    const auto value = read_number<std::uint64_t>(i + 1 < fields.size() ? fields[i + 1] : "");
     if (!value) return fmt::format("a number after '{}'", fields[i]);
     if (fields[i] == "currentEpoch") out.current_epoch = value;
     if (fields[i] == "lastVoteEpoch") out.last_vote_epoch = value;
@@ -149,10 +148,8 @@ NodesText parse_nodes_text(std::string_view text, const std::string& file) {
     if (first == "vars") {
       error = read_vars(split_whitespace(line), out);
     } else {
-      NodeLine node;
-      node.line = number;
-      error = read_node_line(line, node);
-      out.nodes.push_back(std::move(node));
+      error = read_node_line(line, out.nodes.emplace_back());
+      out.nodes.back().line = number;
     }
     if (!error.empty()) {
       throw InputError(file, {.line = number, .column = 1}, "expected " + error);

@@ -79,9 +79,8 @@ void append_line(std::string& out, char type, std::string_view text) {
 }
 
 void append_size(std::string& out, char type, std::int64_t size) {
-  const fmt::format_int digits(size);
   out += type;
-  out.append(digits.data(), digits.size());
+  append_number(out, size);
   out += "\r\n";
 }
 
@@ -95,19 +94,11 @@ void append_bulk(std::string& out, char type, std::string_view prefix, std::stri
 void append_items(std::string& out, const Reply& reply, int version) {
   const auto size = static_cast<std::int64_t>(reply.items.size());
   const Reply::WireType shape = version == 2 ? Reply::WireType::plain : reply.wire_type;
-  switch (shape) {
-    case Reply::WireType::map:
-      append_size(out, '%', size / 2);
-      break;
-    case Reply::WireType::set:
-      append_size(out, '~', size);
-      break;
-    case Reply::WireType::push:
-      append_size(out, '>', size);
-      break;
-    default:
-      append_size(out, '*', size);
-  }
+  char type = '*';
+  if (shape == Reply::WireType::map) type = '%';
+  if (shape == Reply::WireType::set) type = '~';
+  if (shape == Reply::WireType::push) type = '>';
+  append_size(out, type, shape == Reply::WireType::map ? size / 2 : size);
   for (const Reply& item : reply.items) append_reply(out, item, version);
 }
 
@@ -116,13 +107,6 @@ void append_items(std::string& out, const Reply& reply, int version) {
 void RequestReader::feed(std::string_view bytes) {
   if (pos_ > buffer_.size() / 2) buffer_.erase(0, std::exchange(pos_, 0));
   buffer_ += bytes;
-}
-
-// REQUIRES: all buffered input has been parsed.
-void RequestReader::reset_buffer() {
-  buffer_.clear();
-  pos_ = 0;
-  if (buffer_.capacity() > kMaxRetainedBytes) buffer_.shrink_to_fit();
 }
 
 // Returns the next line without its terminator, or nullopt if it is incomplete.
@@ -184,7 +168,9 @@ bool RequestReader::read_bulk() {
 std::optional<Args> RequestReader::next() {
   while (args_left_ == 0) {
     if (pending_bytes() == 0) {
-      reset_buffer();
+      buffer_.clear();
+      pos_ = 0;
+      if (buffer_.capacity() > kMaxRetainedBytes) buffer_.shrink_to_fit();
       return std::nullopt;
     }
     if (buffer_[pos_] == '*') {
@@ -217,12 +203,9 @@ std::optional<Args> split_quoted(std::string_view line) {
 }
 
 std::string format_quoted(const Args& args) {
-  std::string out;
-  for (const std::string& arg : args) {
-    if (&arg != &args.front()) out += ' ';
-    out += format_quoted(std::string_view(arg));
-  }
-  return out;
+  Args quoted;
+  for (const std::string_view arg : args) quoted.push_back(format_quoted(arg));
+  return join_with_spaces(quoted);
 }
 
 void append_request(std::string& out, const Args& args) {

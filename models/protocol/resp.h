@@ -39,7 +39,6 @@ class RequestReader {
  private:
   std::optional<std::string_view> read_line(std::string_view overflow_error);
   std::optional<Args> read_inline_command();
-  void reset_buffer();
   bool read_multibulk_header();  // returns false if more input is needed
   bool read_bulk();
 

@@ -53,8 +53,7 @@ void SlotMap::replace(NodeId from, NodeId to) {
   for (Run& run : runs_) {
     if (run.node == from) run.node = to;
   }
-  const auto same = [](const Run& a, const Run& b) { return a.node == b.node; };
-  runs_.erase(std::unique(runs_.begin(), runs_.end(), same), runs_.end());
+  runs_.erase(std::ranges::unique(runs_, {}, &Run::node).begin(), runs_.end());
 }
 
 void SlotMap::encode(sim::Encoder& out) const {

@@ -41,7 +41,6 @@ SlotClasses SlotClasses::partition(const std::vector<SlotRange>& distinguished,
                                    const std::optional<std::vector<SlotRange>>& covered) {
   const std::vector<bool> is_covered = covered_slots(covered);
   std::vector<bool> is_boundary(kSlots + 1u, false);  // slots that must start a new class
-  is_boundary[0] = true;
   for (const SlotRange& range : distinguished) {
     SIM_ASSERT(range.first <= range.last && range.last < kSlots);
     is_boundary[range.first] = true;
@@ -147,14 +146,12 @@ bool SlotSet::overlaps(const SlotSet& other) const {
 }
 
 void append_slots(std::string& out, const SlotClasses& classes, const SlotSet& set) {
-  bool needs_comma = false;
   std::size_t end = 0;
   for (std::size_t first = set.next(0); first < classes.count(); first = set.next(end)) {
+    if (end > 0) out += ',';
     end = std::min(set.next_missing(first), classes.gap_after(first));
     const Slot start = classes.range(static_cast<SlotClass>(first)).first;
     const Slot last = classes.range(static_cast<SlotClass>(end - 1)).last;
-    if (needs_comma) out += ',';
-    needs_comma = true;
     append_number(out, start);
     if (last != start) append_number(out += '-', last);
   }

@@ -50,7 +50,7 @@ class Master final : public sim::Actor {
   Master(MigrateCore parameters, std::uint8_t self, std::vector<std::uint8_t> epochs)
       : parameters_(parameters),
         self_(self),
-        current_epoch_(*std::max_element(epochs.begin(), epochs.end())),
+        current_epoch_(std::ranges::max(epochs)),
         epoch_(std::move(epochs)) {}
 
   std::unique_ptr<sim::Actor> clone() const override { return std::make_unique<Master>(*this); }
@@ -142,8 +142,7 @@ class Master final : public sim::Actor {
         migrating_ = kB;
         return true;
       case 4: {
-        const std::uint8_t greatest =
-            std::max(current_epoch_, *std::max_element(epoch_.begin(), epoch_.end()));
+        const std::uint8_t greatest = std::max(current_epoch_, std::ranges::max(epoch_));
         if (parameters_.bump && importing_ != kNone &&
             (epoch_[self_] == 0 || epoch_[self_] != greatest)) {
           epoch_[self_] = ++current_epoch_;
@@ -227,15 +226,8 @@ class Admin final : public sim::Actor {
     return next_;
   }
   std::uint8_t target() const {
-    switch (step()) {
-      case 1:
-      case 4:
-        return kB;
-      case 6:
-        return static_cast<std::uint8_t>(next_ - 4);  // C for the 6th command, then D, ...
-      default:
-        return kA;
-    }
+    if (step() == 6) return static_cast<std::uint8_t>(next_ - 4);  // C, then D, ...
+    return step() == 1 || step() == 4 ? kB : kA;
   }
   MigrateCore parameters_;
   std::uint8_t next_ = 1;
@@ -286,20 +278,24 @@ std::vector<sim::Property> make_properties(std::uint8_t nodes) {
     }
     return true;
   };
-  const auto fixed_explanation = [](const char* text) {
-    return [text](const sim::SystemView&) { return std::string(text); };
-  };
-  return {{"slot-has-owner",
-           sim::Modality::always,
-           owned,
-           {},
-           fixed_explanation("the slot has no owner")},
+  const auto explain_unowned = [](const auto&) { return "the slot has no owner"; };
+  const auto explain_dispute = [](const auto&) { return "the nodes do not agree on one owner"; };
+  return {{"slot-has-owner", sim::Modality::always, owned, {}, explain_unowned},
           {"two-owners-one-epoch", sim::Modality::sometimes, two_owners, {}, {}},
-          {"agreement",
-           sim::Modality::eventually_always,
-           agreed,
-           {},
-           fixed_explanation("the nodes do not agree on one owner")}};
+          {"agreement", sim::Modality::eventually_always, agreed, {}, explain_dispute}};
+}
+
+[[noreturn]] void throw_syntax_error(std::string_view text, const std::string& expected) {
+  throw InputError("migrate-core/" + std::string(text) + ": expected " + expected);
+}
+
+// Removes `token` (including its leading '-') from the front of `rest`, if it is there.
+bool consume_token(std::string_view& rest, std::string_view token) {
+  if (!rest.starts_with(token)) return false;
+  const std::string_view after = rest.substr(token.size());
+  if (!after.empty() && after.front() != '-') return false;
+  rest = after;
+  return true;
 }
 
 }  // namespace
@@ -341,23 +337,6 @@ std::unique_ptr<sim::SystemSpace> make_migrate_core(const MigrateCore& parameter
       std::make_shared<const sim::System>(std::move(spec)), std::move(properties),
       sim::SystemSpaceOptions{.drop_inert = parameters.drop_inert});
 }
-
-namespace {
-
-[[noreturn]] void throw_syntax_error(std::string_view text, const std::string& expected) {
-  throw InputError("migrate-core/" + std::string(text) + ": expected " + expected);
-}
-
-// Removes `token` (including its leading '-') from the front of `rest`, if it is there.
-bool consume_token(std::string_view& rest, std::string_view token) {
-  if (!rest.starts_with(token)) return false;
-  const std::string_view after = rest.substr(token.size());
-  if (!after.empty() && after.front() != '-') return false;
-  rest = after;
-  return true;
-}
-
-}  // namespace
 
 MigrateCore parse_migrate_core(std::string_view text) {
   MigrateCore core;

@@ -12,19 +12,6 @@
 
 namespace slotlab::textbook {
 
-namespace {
-
-unsigned parse_count(std::string_view model, std::string_view text) {
-  const auto count = read_number<unsigned>(text);
-  if (!count) {
-    throw InputError(fmt::format(
-        "{}/{}: expected a number of resource managers, 1 to 12, as in {}/3", model, text, model));
-  }
-  return *count;
-}
-
-}  // namespace
-
 std::vector<TextbookModel> textbook_models() {
   return {
       {"handover", "MEMBERS-HANDOVERS[-CONTROL]", "abstract model of the handover proposal"},
@@ -45,7 +32,10 @@ std::unique_ptr<sim::Space> make_textbook_space(std::string_view spec, bool drop
     return make_migrate_core_space(parameters, drop_inert);
   }
   if (name == "two-phase-commit") {
-    return make_two_phase_commit_space(parse_count(name, parameters));
+    if (const auto count = read_number<unsigned>(parameters))
+      return make_two_phase_commit_space(*count);
+    throw InputError(fmt::format(
+        "{0}/{1}: expected a number of resource managers, 1 to 12, as in {0}/3", name, parameters));
   }
   if (name == "peterson") {
     if (slash == std::string_view::npos) return make_peterson_space();

@@ -93,24 +93,16 @@ class TwoPhaseCommit {
 
   std::string describe(const State&, Action taken) const {
     const std::uint64_t rm = (taken.bits & 0xff) + 1;
-    switch (static_cast<Step>(taken.bits >> 8)) {
-      case Step::tm_commit:
-        return "the transaction manager commits";
-      case Step::tm_abort:
-        return "the transaction manager aborts";
-      case Step::tm_receive_prepared:
-        return fmt::format("the transaction manager learns that resource manager {} is prepared",
-                           rm);
-      case Step::rm_prepare:
-        return fmt::format("resource manager {} prepares", rm);
-      case Step::rm_choose_to_abort:
-        return fmt::format("resource manager {} chooses to abort", rm);
-      case Step::rm_receive_commit:
-        return fmt::format("resource manager {} receives Commit", rm);
-      case Step::rm_receive_abort:
-        return fmt::format("resource manager {} receives Abort", rm);
-    }
-    return {};
+    // Indexed by Step.
+    constexpr const char* kTexts[] = {
+        "the transaction manager commits",
+        "the transaction manager aborts",
+        "the transaction manager learns that resource manager {} is prepared",
+        "resource manager {} prepares",
+        "resource manager {} chooses to abort",
+        "resource manager {} receives Commit",
+        "resource manager {} receives Abort"};
+    return fmt::format(fmt::runtime(kTexts[taken.bits >> 8]), rm);
   }
 
   std::vector<sim::StateProperty<State>> properties() const {
@@ -118,13 +110,10 @@ class TwoPhaseCommit {
       return fmt::format("one resource manager has committed and another aborted: {:b}, {:b}",
                          s.committed, s.aborted);
     };
-    const unsigned all_managers = all_managers_;
-    return {sim::always<State>(
-                "consistent", [](const State& s) { return s.committed == 0 || s.aborted == 0; },
-                explain_conflict),
-            sim::sometimes<State>("all-commit", [all_managers](const State& s) {
-              return s.committed == all_managers;
-            })};
+    const auto is_consistent = [](const State& s) { return s.committed == 0 || s.aborted == 0; };
+    const auto all_commit = [all = all_managers_](const State& s) { return s.committed == all; };
+    return {sim::always<State>("consistent", is_consistent, explain_conflict),
+            sim::sometimes<State>("all-commit", all_commit)};
   }
 
  private:

@@ -31,8 +31,7 @@ Slot command_slot(const ProgramItem& item, const PendingCommand& pending) {
 }
 
 Op make_op(const Args& command, std::size_t key) {
-  if (command[0] == "SET") return {.kind = OpKind::write, .value = command[2]};
-  if (command[0] == "MSET") return {.kind = OpKind::write, .value = command[2 + 2 * key]};
+  if (command[0].ends_with("SET")) return {.kind = OpKind::write, .value = command[2 + 2 * key]};
   return {.kind = command[0] == "DEL" ? OpKind::remove : OpKind::read, .value = {}};
 }
 
@@ -176,9 +175,8 @@ void Clients::take(sim::StepCode code, sim::Effects& effects) {
 }
 
 void Clients::begin_item(std::size_t session) {
-  std::vector<PendingCommand> pending = remaining_commands(session);
-  for (PendingCommand& each : pending) begin_ops(session, each);
-  state_.sessions[session].pending = std::move(pending);
+  state_.sessions[session].pending = remaining_commands(session);
+  for (PendingCommand& each : state_.sessions[session].pending) begin_ops(session, each);
 }
 
 // Records the invocation of a command, or of a whole transaction, in the history.

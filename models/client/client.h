@@ -151,10 +151,7 @@ class Clients final : public sim::Actor {
   void fail_command(std::size_t session, PendingCommand& pending, const std::string& reason,
                     sim::Effects& effects);
   void check_reply(std::size_t session, PendingCommand& pending, const protocol::Reply& reply);
-  void check_result(std::size_t session, const std::string& key, OpId id,
-                    const RegisterValue& observed, const std::string& command_name);
   PendingCommand* find_pending(std::size_t session, std::uint8_t command);
-  void count_redirect(std::size_t session, PendingCommand& pending, bool moved);
   std::string replace_addresses(std::string_view text) const;
 
   ClientsSpecPtr spec_;

@@ -94,10 +94,8 @@ void ReadMapping::join(const Join& candidate) {
   OpCluster& cluster = clusters_[candidate.cluster];
   LogicalTime begin = candidate.begin;
   if (cluster.writer != kNoOpId) {
-    begin = std::max(begin, cluster.writer_began);
-    effective_.insert(cluster.writer);
-    cluster.writer = kNoOpId;
-    cluster.writer_began = 0;
+    begin = std::max(begin, std::exchange(cluster.writer_began, LogicalTime{0}));
+    effective_.insert(std::exchange(cluster.writer, kNoOpId));
   }
   if (candidate.removes) cluster.removed = now_;
   if (candidate.remover != kNoOpId) {

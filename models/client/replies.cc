@@ -40,8 +40,8 @@ RegisterValue to_register_value(const Reply& reply) {
   return reply.text;
 }
 
-std::uint8_t saturate(std::uint8_t number, unsigned limit) {
-  return static_cast<std::uint8_t>(std::min<unsigned>(number, std::min(limit, 255u)));
+void increment_up_to(std::uint8_t& counter, unsigned limit) {
+  if (counter < std::min(limit, 255u)) ++counter;
 }
 
 }  // namespace
@@ -98,17 +98,6 @@ void Clients::on_reply(const Request& request, const Reply& reply, sim::Effects&
   }
 }
 
-void Clients::count_redirect(std::size_t session, PendingCommand& pending, bool moved) {
-  Session& current = state_.sessions[session];
-  // The counter saturates, so a client that retries forever produces a cycle of states.
-  pending.redirects =
-      saturate(static_cast<std::uint8_t>(pending.redirects + 1), spec_->max_redirects + 1u);
-  current.peak_redirects = std::max(current.peak_redirects, pending.redirects);
-  if (moved && spec_->max_moved < 255) {
-    current.moved = saturate(static_cast<std::uint8_t>(current.moved + 1), spec_->max_moved + 1u);
-  }
-}
-
 // Resets the command, or the whole transaction, so that the next attempt follows the slot map.
 void Clients::prepare_retry(std::size_t session, PendingCommand& pending) {
   pending.node = kUnknownNode;
@@ -124,7 +113,10 @@ bool Clients::follow_redirect(std::size_t session, PendingCommand& pending,
   const Policy& policy = spec_->sessions[session].policy;
   const bool moved = !redirection.is_ask;
   const std::uint8_t node = find_redirect_target(spec_->nodes, redirection.address);
-  count_redirect(session, pending, moved);
+  // The counters saturate, so a client that retries forever produces a cycle of states.
+  increment_up_to(pending.redirects, spec_->max_redirects + 1u);
+  current.peak_redirects = std::max(current.peak_redirects, pending.redirects);
+  if (moved && spec_->max_moved < 255) increment_up_to(current.moved, spec_->max_moved + 1u);
   if (node == kUnknownNode) return false;
   prepare_retry(session, pending);
   if (!policy.follows_unknown && !current.known_nodes.contains(node)) return true;
@@ -171,11 +163,9 @@ void Clients::on_reply_lost(const Request& request, sim::Effects& effects) {
     if (maybe_executed) begin_ops(session, *pending);  // The first attempt stays pending.
     prepare_retry(session, *pending);
     effects.note("no reply; will retry the command");
-    return;
-  }
-  if (maybe_executed) {
+  } else if (maybe_executed) {
     effects.note("no reply; the outcome is unknown");
-    current.errors = saturate(static_cast<std::uint8_t>(current.errors + 1), 254);
+    increment_up_to(current.errors, 254);
     finish(session, request.command);
   } else {
     fail_command(session, *pending, "no reply", effects);
@@ -190,8 +180,7 @@ void Clients::fail_command(std::size_t session, PendingCommand& pending, const s
   } else {
     effects.note("command failed: " + replace_addresses(reason));
   }
-  Session& current = state_.sessions[session];
-  current.errors = saturate(static_cast<std::uint8_t>(current.errors + 1), 254);
+  increment_up_to(state_.sessions[session].errors, 254);
   for (const auto& [key, id] : pending.ops) state_.registers.at(key).reject(id);
   finish(session, pending.command);
 }
@@ -225,22 +214,18 @@ void Clients::check_reply(std::size_t session, PendingCommand& pending, const Re
     const std::size_t keys = extract_keys(current.commands[i]).size();
     for (std::size_t k = 0; k < keys; ++k, ++op) {
       const auto& [key, id] = pending.ops[op];
+      Register& history = state_.registers.at(key);
       if (result.is_error()) {
-        state_.registers.at(key).reject(id);
+        history.reject(id);
         continue;
       }
       const bool is_array = current.commands[i][0] == "MGET" && k < result.items.size();
       const RegisterValue observed = to_register_value(is_array ? result.items[k] : result);
-      check_result(session, key, id, observed, current.commands[i][0]);
+      if (history.is_violated() || history.complete(id, observed)) continue;
+      if (!state_.first_wrong_reply)
+        state_.first_wrong_reply = WrongReply{session, current.commands[i][0], key, observed};
     }
   }
-}
-
-void Clients::check_result(std::size_t session, const std::string& key, OpId id,
-                           const RegisterValue& observed, const std::string& command_name) {
-  Register& reg = state_.registers.at(key);
-  if (reg.is_violated() || reg.complete(id, observed) || state_.first_wrong_reply) return;
-  state_.first_wrong_reply = WrongReply{session, command_name, key, observed};
 }
 
 // Updates the slot map from a CLUSTER SLOTS reply, in which each range lists its master first.

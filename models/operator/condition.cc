@@ -176,22 +176,12 @@ std::optional<Condition> parse_operands(Test test, std::string_view rest) {
 }  // namespace
 
 std::string flatten_reply(const Reply& reply) {
-  switch (reply.type) {
-    case Reply::Type::integer:
-      return std::to_string(reply.number);
-    case Reply::Type::nil:
-      return "nil";
-    case Reply::Type::array: {
-      std::string out;
-      for (const Reply& item : reply.items) out += (out.empty() ? "" : " ") + flatten_reply(item);
-      return out;
-    }
-    case Reply::Type::status:
-    case Reply::Type::error:
-    case Reply::Type::bulk:
-      return reply.text;
-  }
-  return {};
+  if (reply.type == Reply::Type::integer) return std::to_string(reply.number);
+  if (reply.type == Reply::Type::nil) return "nil";
+  if (reply.type != Reply::Type::array) return reply.text;
+  std::string out;
+  for (const Reply& item : reply.items) out += (out.empty() ? "" : " ") + flatten_reply(item);
+  return out;
 }
 
 void record_reported_epoch(std::string_view reply, ReportedEpochs& epochs) {

@@ -32,9 +32,8 @@ SlotRoles classify_masters(Planner& planner, const std::vector<NodeSnapshot>& sn
   for (const std::size_t node : planner.masters()) {
     if (snapshots[node].migrating_to != kNoNodeIndex) {
       out.migrating.push_back(node);
-    } else if (snapshots[node].importing_from != kNoNodeIndex) {
-      out.importing.push_back(node);
-    } else if (out.owner != node && planner.key_count(node) > 0) {
+    } else if (snapshots[node].importing_from != kNoNodeIndex ||
+               (out.owner != node && planner.key_count(node) > 0)) {
       out.importing.push_back(node);
     }
   }
@@ -72,8 +71,7 @@ void choose_owner(Planner& planner, SlotRoles& roles) {
 }
 
 bool has_any_keys(Planner& planner, const std::vector<std::size_t>& nodes) {
-  return std::any_of(nodes.begin(), nodes.end(),
-                     [&](std::size_t node) { return planner.key_count(node) > 0; });
+  return std::ranges::any_of(nodes, [&](std::size_t node) { return planner.key_count(node) > 0; });
 }
 
 // Case 2: migrates the keys of all importing nodes to the owner and closes the slot everywhere.
@@ -94,15 +92,14 @@ void fix_multiple_importers(Planner& planner, const std::vector<NodeSnapshot>& s
                             const SlotRoles& roles) {
   const std::size_t from = roles.migrating.front();
   const std::size_t target = snapshots[from].migrating_to;
-  const bool target_is_importing =
-      std::find(roles.importing.begin(), roles.importing.end(), target) != roles.importing.end();
+  const bool target_is_importing = std::ranges::count(roles.importing, target) > 0;
   if (target_is_importing) {
     planner.move_slot(from, target, true);
   } else {
     planner.set_stable(from);
   }
   for (const std::size_t node : roles.importing) {
-    if (!target_is_importing || node != target) planner.set_stable(node);
+    if (node != target) planner.set_stable(node);
   }
 }
 
@@ -123,11 +120,9 @@ void fix_coverage(const Tool& tool, Planner& planner) {
 // unassigned.
 void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSnapshot>& snapshots) {
   SlotRoles roles = classify_masters(planner, snapshots);
-  bool covered = std::ranges::any_of(snapshots, &NodeSnapshot::owns);
-  if (!roles.owner) {
-    choose_owner(planner, roles);
-    covered = true;
-  }
+  // choose_owner() also covers the slot.
+  const bool covered = !roles.owner || std::ranges::any_of(snapshots, &NodeSnapshot::owns);
+  if (!roles.owner) choose_owner(planner, roles);
   const std::size_t migrating = roles.migrating.size(), importing = roles.importing.size();
   const bool only_migrating = migrating == 1 && importing == 0;
   const bool may_close =

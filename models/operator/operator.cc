@@ -237,32 +237,24 @@ void Operator::advance_cursor(const Reply& reply, const StepResult& result, sim:
 void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
   state_.cursor = {};
   for (const std::string& prefix : current_step().ignored_errors) {
-    if (error.rfind(prefix, 0) != 0) continue;
+    if (!error.starts_with(prefix)) continue;
     effects.note("the tool ignores this error");
     finish_step(kSuccess);
     return;
   }
-  switch (current_step().error_policy.on_error) {
-    case OnError::stop:
-      break;
-    case OnError::proceed:
-      effects.note("continues after an error");
-      finish_step({.status = StepResult::Status::error,
-                   .text = config_->binding.replace_ids_with_names(error)});
-      return;
-    case OnError::retry:
-      if (consume_retry()) {
-        effects.note("will retry");
-        return;
-      }
-      break;
-  }
-  if (restart_probing()) {
+  const OnError policy = current_step().error_policy.on_error;
+  if (policy == OnError::proceed) {
+    effects.note("continues after an error");
+    finish_step({.status = StepResult::Status::error,
+                 .text = config_->binding.replace_ids_with_names(error)});
+  } else if (policy == OnError::retry && consume_retry()) {
+    effects.note("will retry");
+  } else if (restart_probing()) {
     effects.note("probes the cluster again");
-    return;
+  } else {
+    state_.error = error;
+    end(Progress::refused);
   }
-  state_.error = error;
-  end(Progress::refused);
 }
 
 void Operator::on_call_failed(sim::ActorId, const sim::Message& request, sim::Effects& effects) {

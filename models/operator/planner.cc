@@ -4,10 +4,9 @@ namespace slotlab::oper {
 
 void Planner::send(std::size_t node, std::vector<CommandArg> args, OnError on_error,
                    std::vector<std::string> ignored_errors) {
-  Step step = make_command_step(tool_.nodes[node].name, std::move(args));
+  Step& step = plan_.steps.emplace_back(make_command_step(tool_.nodes[node].name, std::move(args)));
   step.error_policy = {.on_error = on_error, .on_no_reply = OnNoReply::stop};
   step.ignored_errors = std::move(ignored_errors);
-  plan_.steps.push_back(std::move(step));
 }
 
 void Planner::setslot(std::size_t node, const char* action, std::size_t other, OnError on_error,

@@ -12,8 +12,7 @@ namespace slotlab::oper {
 
 namespace {
 
-struct Balance {
-  NodeSlots allocation;
+struct Balance : NodeSlots {
   std::int64_t surplus = 0;  // current slot count minus target; negative for a deficit
 };
 
@@ -23,8 +22,7 @@ std::int64_t count_slots(const std::vector<NodeSlots>& allocations) {
   return count;
 }
 
-bool exceeds_threshold(const Balance& entry, std::int64_t expected, std::uint8_t threshold) {
-  const auto actual = static_cast<std::int64_t>(entry.allocation.slots.size());
+bool exceeds_threshold(std::int64_t actual, std::int64_t expected, std::uint8_t threshold) {
   if (actual == 0) return expected > 1;
   return std::abs(100 * actual - 100 * expected) > threshold * actual;
 }
@@ -45,13 +43,11 @@ void distribute_remainder(std::vector<Balance>& nodes) {
 // Moves the lowest `count` slots of `source` to `target`.
 void transfer_slots(Balance& source, Balance& target, std::int64_t count,
                     std::vector<SlotMove>& moves) {
-  std::vector<protocol::Slot>& slots = source.allocation.slots;
-  for (std::int64_t i = 0; i < count; ++i) {
-    moves.push_back({.slot = slots[static_cast<std::size_t>(i)],
-                     .from = source.allocation.node,
-                     .to = target.allocation.node});
+  const auto end = source.slots.begin() + static_cast<std::ptrdiff_t>(count);
+  for (auto slot = source.slots.begin(); slot != end; ++slot) {
+    moves.push_back({.slot = *slot, .from = source.node, .to = target.node});
   }
-  slots.erase(slots.begin(), slots.begin() + static_cast<std::ptrdiff_t>(count));
+  source.slots.erase(source.slots.begin(), end);
   source.surplus -= count;
   target.surplus += count;
 }
@@ -80,12 +76,10 @@ std::vector<SlotMove> compute_reshard_moves(std::vector<NodeSlots> sources, std:
   std::vector<SlotMove> moves;
   for (std::size_t i = 0; i < sources.size() && total > 0; ++i) {
     const std::int64_t part = count * static_cast<std::int64_t>(sources[i].slots.size());
-    const std::int64_t quota = i == 0 ? (part + total - 1) / total : part / total;
-    for (std::int64_t n = 0; n < quota && moves.size() < count; ++n) {
-      if (n >= static_cast<std::int64_t>(sources[i].slots.size())) break;
-      moves.push_back({.slot = sources[i].slots[static_cast<std::size_t>(n)],
-                       .from = sources[i].node,
-                       .to = to});
+    std::int64_t quota = i == 0 ? (part + total - 1) / total : part / total;
+    for (const protocol::Slot slot : sources[i].slots) {
+      if (quota-- == 0 || moves.size() == count) break;
+      moves.push_back({.slot = slot, .from = sources[i].node, .to = to});
     }
   }
   return moves;
@@ -101,11 +95,10 @@ std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes,
   std::vector<Balance> balances;
   bool unbalanced = false;
   for (NodeSlots& entry : nodes) {
-    Balance balance{.allocation = std::move(entry)};
-    const std::int64_t expected = total * balance.allocation.weight / weight;
-    unbalanced = unbalanced || exceeds_threshold(balance, expected, threshold);
-    balance.surplus = static_cast<std::int64_t>(balance.allocation.slots.size()) - expected;
-    balances.push_back(std::move(balance));
+    const std::int64_t actual = std::ssize(entry.slots);
+    const std::int64_t expected = total * entry.weight / weight;
+    unbalanced = unbalanced || exceeds_threshold(actual, expected, threshold);
+    balances.push_back({std::move(entry), actual - expected});
   }
   if (!unbalanced) return moves;
   distribute_remainder(balances);
@@ -123,10 +116,7 @@ std::vector<SlotMove> compute_rebalance_moves(std::vector<NodeSlots> nodes,
 
 void plan_multi_slot(const Tool& tool, Planner& planner,
                      const std::vector<NodeSnapshot>& snapshots) {
-  const bool open = std::any_of(snapshots.begin(), snapshots.end(), [](const NodeSnapshot& entry) {
-    return entry.replied && entry.open;
-  });
-  if (open) {
+  if (std::ranges::any_of(snapshots, &NodeSnapshot::open)) {
     return planner.fail(
         fmt::format("Please fix your cluster problems before {}",
                     tool.kind == ToolKind::rebalance ? "rebalancing" : "resharding"));
@@ -138,8 +128,7 @@ void plan_multi_slot(const Tool& tool, Planner& planner,
     planner.fail("The specified node is not known or not a master");
   } else {
     std::erase_if(allocations, [&](const NodeSlots& entry) {
-      return entry.node == tool.to ||
-             std::find(tool.sources.begin(), tool.sources.end(), entry.node) == tool.sources.end();
+      return entry.node == tool.to || std::ranges::count(tool.sources, entry.node) == 0;
     });
     planner.move_slots(compute_reshard_moves(std::move(allocations), tool.to, tool.count));
   }

@@ -1,8 +1,6 @@
 // Probing, and planning for single-slot reshards and controllers.
 #include "models/operator/tool.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "models/operator/planner.h"
@@ -137,15 +135,13 @@ Plan make_atomic_migration(ToolVersion version, const std::vector<protocol::Slot
 Plan make_probe_steps(const Tool& tool) {
   Plan steps;
   for (const protocol::Identity& node : tool.nodes) {
-    for (const bool count : {false, true}) {
-      if (count && tool.selects_slots()) continue;  // key counts are not needed
-      Step step =
-          count ? make_command_step(node.name, {"CLUSTER", "COUNTKEYSINSLOT", slot_arg(tool.slot)})
-                : make_command_step(node.name, {"CLUSTER", "NODES"});
-      step.label.value = fmt::format("{} of {}", count ? "keys" : "view", node.name);
+    const auto probe = [&](const std::string& subject, std::vector<CommandArg> args) {
+      Step& step = steps.emplace_back(make_command_step(node.name, std::move(args)));
+      step.label.value = subject + " of " + node.name;
       step.error_policy = kContinueOnFailure;
-      steps.push_back(std::move(step));
-    }
+    };
+    probe("view", {"CLUSTER", "NODES"});
+    if (!tool.selects_slots()) probe("keys", {"CLUSTER", "COUNTKEYSINSLOT", slot_arg(tool.slot)});
   }
   return steps;
 }
@@ -163,18 +159,17 @@ void record_probe_reply(const Tool& tool, std::size_t probe, const std::string& 
   }
 }
 
-ToolPlan compute_plan(const Tool& tool, const std::vector<NodeSnapshot>& snapshots) {
-  std::vector<NodeSnapshot> all = snapshots;
-  all.resize(tool.nodes.size());
-  Planner planner(tool, all);
+ToolPlan compute_plan(const Tool& tool, std::vector<NodeSnapshot> snapshots) {
+  snapshots.resize(tool.nodes.size());
+  Planner planner(tool, snapshots);
   if (tool.selects_slots()) {
-    plan_multi_slot(tool, planner, all);
+    plan_multi_slot(tool, planner, snapshots);
   } else if (tool.kind == ToolKind::reshard) {
-    plan_reshard(tool, planner, all);
+    plan_reshard(tool, planner, snapshots);
   } else if (tool.kind == ToolKind::controller) {
-    plan_controller(tool, planner, all);
+    plan_controller(tool, planner, snapshots);
   } else {
-    plan_fix(tool, planner, all);
+    plan_fix(tool, planner, snapshots);
   }
   return planner.finish();
 }

@@ -102,6 +102,6 @@ struct ToolPlan {
 // Computes the tool's next steps from the probe results.
 // SOURCE: redis-cli 7.0.15, clusterManagerMoveSlot and clusterManagerFixOpenSlot in
 // src/redis-cli.c; redis-trib.rb 3.0.7, move_slot and fix_open_slot.
-ToolPlan compute_plan(const Tool& tool, const std::vector<NodeSnapshot>& snapshots);
+ToolPlan compute_plan(const Tool& tool, std::vector<NodeSnapshot> snapshots);
 
 }  // namespace slotlab::oper

@@ -52,20 +52,30 @@ class Network {
   std::string read(StreamId connection);
   bool is_open(StreamId connection) const { return !ends_.at(connection).end_of_input; }
   void close(StreamId connection);
+  // Returns the connections on which data or a closure has arrived since their last read().
   const std::set<StreamId>& readable() const { return readable_; }
+  // While intercepting, the caller accepts every connection that a program opens, in place of its
+  // destination. accept() returns them, oldest first, and never waits. There is no latency, so
+  // Simulation::settle() completes a request without advancing any clock.
   void set_intercepting(bool intercepting) { intercepting_ = intercepting; }
   std::optional<AcceptedConnection> accept();
+  // Counts the arrivals of data, and the closures, on connections that are not immediate.
   std::uint64_t external_events() const { return external_events_; }
 
   Link link(HostId from, HostId to) const;
   void set_link(HostId from, HostId to, Link link);
+  // Discards the next data that `listener` sends to `client`, and resets that connection.
   void drop_next_reply(SocketAddress listener, HostId client) {
     dropped_replies_.emplace(listener, client);
   }
+  // Keeps the segments of present and future connections to `port` in flight, in both directions.
   void hold_port(std::uint16_t port, bool held);
+  // Returns the streams from one host to another by increasing ID. A connection exists until both
+  // sockets are closed. The pointers are valid until the next non-const call.
   std::vector<const Stream*> streams(HostId from, HostId to) const;
-  const Stream* find_stream(StreamId stream) const;
-  void deliver(StreamId stream);  // its oldest segment. REQUIRES: there is one.
+  const Stream* find_stream(StreamId stream) const;  // null if it no longer exists
+  void deliver(StreamId stream);                     // its oldest segment. REQUIRES: there is one.
+  // Fails both sockets with ECONNRESET, and discards the segments in flight.
   void reset(StreamId stream);
 
  private:

@@ -146,34 +146,6 @@ bool Simulation::is_open(StreamId connection) const { return network_.is_open(co
 
 void Simulation::close(StreamId connection) { network_.close(connection); }
 
-const std::set<StreamId>& Simulation::readable() const { return network_.readable(); }
-
-void Simulation::set_intercepting(bool intercepting) { network_.set_intercepting(intercepting); }
-
-std::optional<AcceptedConnection> Simulation::accept() { return network_.accept(); }
-
-std::uint64_t Simulation::external_events() const { return network_.external_events(); }
-
-Link Simulation::link(HostId from, HostId to) const { return network_.link(from, to); }
-
-void Simulation::set_link(HostId from, HostId to, Link link) { network_.set_link(from, to, link); }
-
-void Simulation::drop_next_reply(std::uint16_t port, HostId client, IpAddress ip) {
-  network_.drop_next_reply({ip, port}, client);
-}
-
-void Simulation::hold_port(std::uint16_t port, bool held) { network_.hold_port(port, held); }
-
-std::vector<const Stream*> Simulation::streams(HostId from, HostId to) const {
-  return network_.streams(from, to);
-}
-
-const Stream* Simulation::find_stream(StreamId stream) const {
-  return network_.find_stream(stream);
-}
-
-void Simulation::reset(StreamId stream) { network_.reset(stream); }
-
 std::uint64_t Simulation::digest() const {
   std::uint64_t result = network_.digest();
   for (HostId host = 0; host < hosts_.size(); ++host) {

@@ -16,7 +16,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -121,31 +120,10 @@ class Simulation {
   std::string read(StreamId connection);    // removes and returns the bytes that have arrived
   bool is_open(StreamId connection) const;  // false once refused, reset or closed by the peer
   void close(StreamId connection);          // invalidates the ID
-  // Returns the connections on which data or a closure has arrived since their last read().
-  const std::set<StreamId>& readable() const;
-  // While intercepting, the caller accepts every connection that a program opens, in place of its
-  // destination. accept() returns them, oldest first, and never waits. There is no latency, so
-  // settle() completes a request without advancing any clock.
-  void set_intercepting(bool intercepting);
-  std::optional<AcceptedConnection> accept();
-  // Counts the arrivals of data, and the closures, on connections that are not immediate.
-  std::uint64_t external_events() const;
 
-  // Network control. These functions run no process: call settle() to let the receivers react.
-
-  Link link(HostId from, HostId to) const;
-  void set_link(HostId from, HostId to, Link link);
-  // Discards the next data that the listener on `port` sends to `client`, and resets that
-  // connection.
-  void drop_next_reply(std::uint16_t port, HostId client, IpAddress ip = kSharedIp);
-  // Keeps the segments of present and future connections to `port` in flight, in both directions.
-  void hold_port(std::uint16_t port, bool held);
-  // Returns the streams from one host to another by increasing ID. A connection exists until both
-  // sockets are closed. The pointers are valid until the next non-const call.
-  std::vector<const Stream*> streams(HostId from, HostId to) const;
-  const Stream* find_stream(StreamId stream) const;  // null if it no longer exists
-  // Fails both sockets with ECONNRESET, and discards the segments in flight.
-  void reset(StreamId stream);
+  // For faults and interception. It runs no process: call settle() to let the receivers react.
+  Network& network() { return network_; }
+  const Network& network() const { return network_; }
 
   // Snapshots.
 

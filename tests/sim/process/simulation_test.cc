@@ -94,21 +94,21 @@ TEST_F(Guests, SeeStepsOfTheWallClockWithoutWaking) {
 TEST_F(Guests, LoseHeldSegmentsInAReset) {
   const HostId server = start("serve"), client = start("send");
   sim_.advance(seconds(1));
-  sim_.hold_port(80, true);
+  sim_.network().hold_port(80, true);
   sim_.advance(seconds(10));
-  const Stream& stream = *sim_.streams(client, server).at(0);
+  const Stream& stream = *sim_.network().streams(client, server).at(0);
   ASSERT_EQ(stream.in_flight.size(), 1u);
-  sim_.reset(stream.id);
+  sim_.network().reset(stream.id);
   sim_.settle();
   EXPECT_EQ(sim_.output(server), "[hello]Connection reset by peer");
 }
 
 TEST_F(Guests, CanBeIntercepted) {
   EXPECT_EQ(run("send").code, ECONNREFUSED);
-  sim_.set_intercepting(true);
+  sim_.network().set_intercepting(true);
   const HostId client = start("send");
   sim_.advance(seconds(1));
-  const AcceptedConnection accepted = sim_.accept().value();
+  const AcceptedConnection accepted = sim_.network().accept().value();
   EXPECT_EQ(std::pair(accepted.initiator, int{accepted.port}), std::pair(client, 80));
   EXPECT_EQ(sim_.read(accepted.connection), "hello");
 }
@@ -116,12 +116,12 @@ TEST_F(Guests, CanBeIntercepted) {
 TEST_F(Guests, ReceiveDataAfterAOneWayPartition) {
   const HostId server = start("serve"), client = start("send");
   sim_.advance(seconds(1));
-  sim_.set_link(server, client, {.blocked = true});
+  sim_.network().set_link(server, client, {.blocked = true});
   sim_.advance(seconds(10));
-  sim_.set_link(client, server, {.blocked = true});
+  sim_.network().set_link(client, server, {.blocked = true});
   sim_.advance(seconds(10));
   EXPECT_EQ(sim_.output(server), "[hello][hello]");
-  sim_.set_link(client, server, {});
+  sim_.network().set_link(client, server, {});
   sim_.settle();
   EXPECT_EQ(sim_.output(server), "[hello][hello][hello]");
 }

@@ -110,7 +110,7 @@ void ServerGroup::start_all() {
     servers_ = started_->servers;
     return;
   }
-  simulation_.set_intercepting(true);  // connections that servers open go to the replay
+  simulation_.network().set_intercepting(true);  // connections that servers open go to the replay
   for (const ActorId node : model_.nodes()) {
     ReplayedServer& server = at(node);
     server.host =
@@ -290,7 +290,7 @@ Socket ServerGroup::connect(ActorId node, Port port) {
 }
 
 std::vector<InterceptedConnection> ServerGroup::accept(Port port) {
-  while (const auto accepted = simulation_.accept()) {
+  while (const auto accepted = simulation_.network().accept()) {
     InterceptedConnection connection{{.stream = accepted->connection}, sim::kNoActor};
     Port kind = Port::client;
     for (const ActorId node : model_.nodes()) {

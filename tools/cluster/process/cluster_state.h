@@ -35,7 +35,7 @@ struct ProcessCluster::State {
   std::map<std::string, Member> members;
   std::map<ConnectionKey, ClientConnection> connections;
   CallTable calls;
-  // The value of Simulation::external_events() when replies were last read.
+  // The value of Network::external_events() when replies were last read.
   std::uint64_t seen_external_events = 0;
   std::vector<ServerFailure> failures;
   std::size_t seen_terminations = 0;  // how many Simulation::terminations() failures() has read

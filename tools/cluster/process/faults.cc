@@ -79,9 +79,9 @@ template <class T>
 bool set_links(ProcessCluster& cluster, const sim::Fault& fault, T Link::* attribute, T value) {
   bool changed = false;
   const auto set = [&](HostId from, HostId to) {
-    Link link = cluster.simulation().link(from, to);
+    Link link = cluster.network().link(from, to);
     changed |= std::exchange(link.*attribute, value) != value;
-    cluster.simulation().set_link(from, to, link);
+    cluster.network().set_link(from, to, link);
   };
   const auto [actor, peer] = find_ends(cluster, fault);
   set(actor, peer);
@@ -138,15 +138,15 @@ const std::vector<ProcessCluster::Injector> ProcessCluster::Injector::kTable = {
     {sim::FaultKind::drop_reply,
      [](ProcessCluster& cluster, const sim::Fault& fault) {
        const HostId caller = find_ends(cluster, fault).second;
-       cluster.simulation().drop_next_reply(cluster.find_setup(fault.actor).endpoint.port, caller,
-                                            cluster.find_member(fault.actor).ip);
+       const std::uint16_t port = cluster.find_setup(fault.actor).endpoint.port;
+       cluster.network().drop_next_reply({cluster.find_member(fault.actor).ip, port}, caller);
      }},
     {sim::FaultKind::reset,
      [](ProcessCluster& cluster, const sim::Fault& fault) {
        const auto [from, to] = find_ends(cluster, fault);
        std::vector<sim::process::StreamId> ids;  // collected first, since reset() may erase streams
-       for (const auto* stream : cluster.simulation().streams(from, to)) ids.push_back(stream->id);
-       for (const sim::process::StreamId id : ids) cluster.simulation().reset(id);
+       for (const auto* stream : cluster.network().streams(from, to)) ids.push_back(stream->id);
+       for (const sim::process::StreamId id : ids) cluster.network().reset(id);
      }},
 };
 

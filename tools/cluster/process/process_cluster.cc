@@ -85,8 +85,8 @@ std::optional<protocol::Reply> ProcessCluster::read_reply(const std::string& nod
 }
 
 void ProcessCluster::collect_replies() {
-  if (state_->seen_external_events == simulation_.external_events()) return;  // no new input
-  state_->seen_external_events = simulation_.external_events();
+  if (state_->seen_external_events == network().external_events()) return;  // no new input
+  state_->seen_external_events = network().external_events();
   std::vector<ConnectionKey> closed;
   for (auto& [key, connection] : state_->connections) {
     const std::string& node = key.first;
@@ -105,7 +105,7 @@ CallId ProcessCluster::send_async(const std::string& node, protocol::Args args,
   const ConnectionKey key{node, connection};
   const auto it = state_->connections.find(key);
   if (it != state_->connections.end() && it->second.pending_replies == 0 &&
-      simulation_.find_stream(it->second.stream)->receiver_closed) {
+      network().find_stream(it->second.stream)->receiver_closed) {
     disconnect(node, connection);
   }
   ClientConnection& client = state_->connections[key];
@@ -171,8 +171,8 @@ std::optional<StoredKeys> ProcessCluster::read_stored_keys(const std::string& no
 
 bool ProcessCluster::is_partitioned(const std::string& node) const {
   return std::ranges::any_of(endpoints(), [&](const Endpoint& peer) {
-    return peer.name != node && (simulation_.link(host(node), host(peer.name)).blocked ||
-                                 simulation_.link(host(peer.name), host(node)).blocked);
+    return peer.name != node && (simulation_.network().link(host(node), host(peer.name)).blocked ||
+                                 simulation_.network().link(host(peer.name), host(node)).blocked);
   });
 }
 

@@ -102,6 +102,7 @@ class ProcessCluster final : public Cluster {
   // Gives access to raw client connections, clocks, files, process IDs, reseeding
   // and digest(). Faults and snapshots must go through the cluster.
   sim::process::Simulation& simulation() { return simulation_; }
+  sim::process::Network& network() { return simulation_.network(); }
   sim::process::HostId host(const std::string& node_or_tool) const;
 
   // The complete state, including tools, connections and pending calls.

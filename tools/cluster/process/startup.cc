@@ -93,7 +93,7 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
   // If gossip would change the initial state, bus traffic is held back until finish_setup(). A long
   // node timeout keeps the nodes from suspecting each other meanwhile.
   const bool blocks_gossip = !options_.starts_without_files && is_changed_by_gossip(scenario);
-  for (const Endpoint& node : endpoints()) simulation_.hold_port(get_bus_port(node), blocks_gossip);
+  for (const Endpoint& node : endpoints()) network().hold_port(get_bus_port(node), blocks_gossip);
   sim::Random random = sim::Random(options_.simulation.seed).stream("startup");
   // Start masters first: a replica that cannot reach its master waits a second before retrying.
   // Random gaps give the servers' timers different phases.
@@ -138,7 +138,7 @@ void ProcessCluster::finish_setup(bool blocks_gossip) {
     if (!blocks_gossip) continue;
     const std::string option = "cluster-node-timeout";
     run_setup_command(*this, node.name, {"CONFIG", "SET", option, config.at(option)});
-    simulation_.hold_port(get_bus_port(node), false);
+    network().hold_port(get_bus_port(node), false);
   }
 }
 

@@ -198,7 +198,8 @@ class BinaryBackend final : public NodeBackend {
 
   std::deque<NodeOutput>& collect_output() override {  // new replies, closures and exits
     operators_->deliver_replies();
-    for (const StreamId stream : std::set(simulation().readable())) {  // a copy: read() erases
+    for (const StreamId stream :
+         std::set(simulation().network().readable())) {  // a copy: read() erases
       if (session_.clients.contains(stream)) read(stream);
     }
     while (session_.seen_terminations < simulation().terminations().size()) {

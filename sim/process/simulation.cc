@@ -75,17 +75,11 @@ void Simulation::remove_file(HostId host, const std::string& path) {
   kernel_.remove(machine(host), path);
 }
 
-std::optional<std::string> Simulation::read_file(HostId host, const std::string& path) const {
+std::optional<std::string> Simulation::read_file(HostId host, const std::string& path,
+                                                 bool synced) const {
   const Inode* const inode = kernel_.find(machine(host), path);
   if (inode == nullptr || inode->is_directory) return std::nullopt;
-  return std::string(kernel_.view(inode->data));
-}
-
-std::optional<std::string> Simulation::read_synced_file(HostId host,
-                                                        const std::string& path) const {
-  const Inode* const inode = kernel_.find(machine(host), path);
-  if (inode == nullptr || inode->is_directory) return std::nullopt;
-  return std::string(kernel_.view(inode->synced));
+  return std::string(kernel_.view(synced ? inode->synced : inode->data));
 }
 
 std::vector<std::string> Simulation::list_files(HostId host) const {

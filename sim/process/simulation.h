@@ -89,9 +89,9 @@ class Simulation {
 
   void write_file(HostId host, const std::string& path, std::string_view contents);  // and syncs
   void remove_file(HostId host, const std::string& path);                            // if it exists
-  std::optional<std::string> read_file(HostId host, const std::string& path) const;
-  // Returns what the file would contain after a power loss.
-  std::optional<std::string> read_synced_file(HostId host, const std::string& path) const;
+  // If `synced`, returns what the file would contain after a power loss.
+  std::optional<std::string> read_file(HostId host, const std::string& path,
+                                       bool synced = false) const;
   std::vector<std::string> list_files(HostId host) const;  // recursive and sorted
 
   // Time.

@@ -280,7 +280,8 @@ class ServerRun {
       return names_.has_id(id) ? names_.find_name(id) : id;
     };
     const auto file = servers_.simulation().read_file(servers_.host(node), "nodes.conf");
-    const auto synced = servers_.simulation().read_synced_file(servers_.host(node), "nodes.conf");
+    const auto synced =
+        servers_.simulation().read_file(servers_.host(node), "nodes.conf", /*synced=*/true);
     auto fields = replay::describe_nodes_conf(file.value_or(""), /*is_synced=*/false, name_of);
     fields.merge(replay::describe_nodes_conf(synced.value_or(""), /*is_synced=*/true, name_of));
     if (is_up)

@@ -172,9 +172,7 @@ void ServerGroup::crash(ActorId node, sim::CrashKind kind) {
 }
 
 std::string ServerGroup::read_nodes_conf(ActorId node, bool is_synced) const {
-  return (is_synced ? simulation_.read_synced_file(at(node).host, "nodes.conf")
-                    : simulation_.read_file(at(node).host, "nodes.conf"))
-      .value_or("");
+  return simulation_.read_file(at(node).host, "nodes.conf", is_synced).value_or("");
 }
 
 std::vector<DebugTarget> ServerGroup::list_debug_targets() const {

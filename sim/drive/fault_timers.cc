@@ -75,8 +75,11 @@ void FaultTimers::refresh_windows(const std::vector<ActorId>& touched, Instant n
 
 std::optional<Action> FaultTimers::on_fault_due(std::uint32_t rule) {
   Rule& r = rules_[rule];
-  if (world_.system().spec().faults[rule].kind == FaultKind::drop_reply) {
-    choose_caller(rule);
+  const FaultRule& spec = world_.system().spec().faults[rule];
+  if (spec.kind == FaultKind::drop_reply) {
+    --r.uses_left;
+    const ActorId caller = spec.actors[r.random.below(spec.actors.size())];
+    drop_next_reply_[index(caller)] = true;
     return std::nullopt;
   }
   std::vector<Action> targets;
@@ -86,13 +89,6 @@ std::optional<Action> FaultTimers::on_fault_due(std::uint32_t rule) {
   if (targets.empty()) return std::nullopt;
   --r.uses_left;
   return targets[r.random.below(targets.size())];
-}
-
-void FaultTimers::choose_caller(std::uint32_t rule) {
-  Rule& r = rules_[rule];
-  const std::vector<ActorId>& callers = world_.system().spec().faults[rule].actors;
-  --r.uses_left;
-  drop_next_reply_[index(callers[r.random.below(callers.size())])] = true;
 }
 
 bool FaultTimers::consume_reply_drop(Action step) {
@@ -112,10 +108,8 @@ void FaultTimers::refresh_recoveries(Instant now) {
   std::map<Action, TimerHandle> scheduled;
   for (const Action action : world_.enabled_faults()) {
     if (action.kind() != ActionKind::recovery) continue;
-    const auto existing = recoveries_.find(action);
-    if (existing != recoveries_.end()) {
-      scheduled.insert(*existing);
-      recoveries_.erase(existing);
+    if (recoveries_.contains(action)) {
+      scheduled.insert(recoveries_.extract(action));
       continue;
     }
     const Duration delay =

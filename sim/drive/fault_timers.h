@@ -44,7 +44,6 @@ class FaultTimers {
   void refresh_window(std::size_t rule, Instant now);
   void arm(std::size_t rule, Instant now);
   void refresh_recoveries(Instant now);
-  void choose_caller(std::uint32_t rule);
 
   const World& world_;
   const TimedOptions& options_;

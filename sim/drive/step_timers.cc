@@ -67,11 +67,10 @@ void StepTimers::refresh(ActorId id, Instant now) {
   const bool up = world_.system().is_up(world_.environment(), id);
   const std::vector<EnabledStep>& enabled_steps = up ? world_.enabled_steps(id) : kNone;
   const std::uint64_t version = up ? world_.steps_version(id) : 0;
-  if (!timers.dirty && version == timers.version) {
+  if (version == timers.version) {
     arm_taken(id, enabled_steps, now);
   } else {
     timers.version = version;
-    timers.dirty = false;
     arm_all(id, enabled_steps, now);
   }
   timers.taken.clear();
@@ -112,7 +111,7 @@ void StepTimers::arm_all(ActorId id, const std::vector<EnabledStep>& enabled_ste
 
 void StepTimers::refresh_all(Instant now) {
   for (std::size_t a = 0; a < actors_.size(); ++a) {
-    actors_[a].dirty = true;
+    actors_[a].version.reset();  // `armed` may be stale even if the version is unchanged.
     refresh(ActorId{static_cast<std::uint8_t>(a)}, now);
   }
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "sim/drive/event_schedule.h"
@@ -42,10 +43,9 @@ class StepTimers {
     bool overdue = false;     // Expired while the actor was paused; not scheduled.
   };
   struct Timers {
-    std::uint64_t version = 0;    // Last seen version of the steps; 0 if the actor is not up.
-    std::vector<Timer> armed;     // Sorted by step code.
-    std::vector<StepCode> taken;  // Steps taken since the last refresh().
-    bool dirty = true;            // `armed` may be stale even if the version is unchanged.
+    std::optional<std::uint64_t> version;  // Of the steps as last seen; 0 if the actor is not up.
+    std::vector<Timer> armed;              // Sorted by step code.
+    std::vector<StepCode> taken;           // Steps taken since the last refresh().
   };
   // Returns the position of the step's timer in `armed`, or its insertion point.
   std::vector<Timer>::iterator find_position(ActorId id, StepCode code);

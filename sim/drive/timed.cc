@@ -27,30 +27,6 @@ TimedOptions validate_options(TimedOptions options) {
   return options;
 }
 
-// Detects state changes by comparing the canonical encodings of the actors that an event touched.
-class ChangeDetector {
- public:
-  explicit ChangeDetector(const World& world) : world_(world) {
-    for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
-      encodings_.push_back(encode_actor(world.actor(static_cast<ActorId>(a))));
-    }
-  }
-
-  bool detect_changes(const std::vector<ActorId>& touched) {
-    bool any = false;
-    for (const ActorId id : touched) {
-      std::string encoded = encode_actor(world_.actor(id));
-      any = any || encoded != encodings_[index(id)];
-      encodings_[index(id)] = std::move(encoded);
-    }
-    return any;
-  }
-
- private:
-  const World& world_;
-  std::vector<std::string> encodings_;  // Indexed by actor.
-};
-
 }  // namespace
 
 class TimedDriver::Impl {
@@ -67,14 +43,13 @@ class TimedDriver::Impl {
     }
     planned_left_ = options_.plan.size();
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
-      blocked_.push_back(world.process(ActorId{static_cast<std::uint8_t>(a)}).is_blocked());
+      const auto id = static_cast<ActorId>(a);
+      blocked_.push_back(world.process(id).is_blocked());
+      if (options_.quiescence_period) encodings_.push_back(encode_actor(world.actor(id)));
     }
     refresh_all_timers();
-    if (options_.quiescence_period) {
-      changes_.emplace(world);
-      steps_.begin_round();
-      check_round_complete();
-    }
+    steps_.begin_round();
+    check_round_complete();
   }
 
   RunResult run(Duration length, const RecordOptions& record) {
@@ -199,7 +174,7 @@ class TimedDriver::Impl {
       faults_.refresh_windows(touched_, now_);
     }
     for (const auto& [id, code] : event.rearmed) steps_.rearm(id, code, now_);
-    if (changes_ && (changes_->detect_changes(touched_) || fault || consumed_budget)) {
+    if (options_.quiescence_period && (detect_changes() || fault || consumed_budget)) {
       steps_.begin_round();
       settled_since_.reset();
     }
@@ -222,12 +197,24 @@ class TimedDriver::Impl {
     }
   }
 
+  // Returns true if the event has changed the canonical encoding of an actor that it touched.
+  bool detect_changes() {
+    bool any = false;
+    for (const ActorId id : touched_) {
+      std::string encoded = encode_actor(world_.actor(id));
+      any = any || encoded != encodings_[index(id)];
+      encodings_[index(id)] = std::move(encoded);
+    }
+    return any;
+  }
+
   void check_round_complete() {
-    if (changes_ && !settled_since_ && steps_.is_round_complete()) settled_since_ = now_;
+    if (!settled_since_ && steps_.is_round_complete()) settled_since_ = now_;
   }
 
   // Returns the time at which the run becomes quiescent if nothing changes until then.
   std::optional<Instant> quiescence_time() const {
+    if (!options_.quiescence_period) return std::nullopt;
     if (!settled_since_ || planned_left_ > 0 || faults_.has_pending()) return std::nullopt;
     return saturating_add(*settled_since_,
                           std::max(*options_.quiescence_period, options_.latency_max));
@@ -243,9 +230,9 @@ class TimedDriver::Impl {
   std::size_t planned_left_ = 0;
   std::vector<std::size_t> skipped_;
   std::vector<ActorId> touched_;
-  std::vector<bool> blocked_;              // Last seen value for each actor.
-  std::optional<ChangeDetector> changes_;  // Set only if quiescence ends the run.
-  std::optional<Instant> settled_since_;   // End of the timer round after the last change.
+  std::vector<bool> blocked_;             // Last seen value for each actor.
+  std::vector<std::string> encodings_;    // Likewise, but only if quiescence ends the run.
+  std::optional<Instant> settled_since_;  // End of the timer round after the last change.
 };
 
 TimedDriver::TimedDriver(World& world, const TimedOptions& options)

@@ -32,16 +32,14 @@ template <class Payload>
 class EventQueue {
  public:
   TimerHandle push(Instant at, std::uint8_t priority, Payload payload) {
-    std::uint32_t entry = 0;
     if (free_.empty()) {
-      entry = static_cast<std::uint32_t>(entries_.size());
+      free_.push_back(static_cast<std::uint32_t>(entries_.size()));
       entries_.emplace_back();
-    } else {
-      entry = free_.back();
-      free_.pop_back();
     }
+    const std::uint32_t entry = free_.back();
+    free_.pop_back();
     const TimerHandle handle{at, priority, ++last_sequence_, entry};
-    entries_[entry] = {handle, handle.sequence, std::move(payload)};
+    entries_[entry] = {.handle = handle, .payload = std::move(payload)};
     add(handle);
     return handle;
   }
@@ -61,12 +59,8 @@ class EventQueue {
   TimerHandle reschedule(TimerHandle handle, Instant at) {
     SIM_ASSERT(contains(handle));
     HeapEntry& entry = entries_[handle.entry];
-    const bool later = entry.in_heap_at <= at;
     entry.handle = {at, handle.priority, ++last_sequence_, handle.entry};
-    if (!later) {
-      entry.in_heap = entry.handle.sequence;
-      add(entry.handle);
-    }
+    if (at < entry.in_heap_at) add(entry.handle);
     discard_stale();
     return entry.handle;
   }
@@ -105,6 +99,7 @@ class EventQueue {
   };
 
   void add(const TimerHandle& handle) {
+    entries_[handle.entry].in_heap = handle.sequence;
     entries_[handle.entry].in_heap_at = handle.at;
     heap_.push_back(handle);
     std::push_heap(heap_.begin(), heap_.end(), IsLater{});
@@ -122,9 +117,7 @@ class EventQueue {
       if (entry.handle.sequence == first.sequence) return;
       std::pop_heap(heap_.begin(), heap_.end(), IsLater{});
       heap_.pop_back();
-      if (entry.in_heap != first.sequence) continue;
-      entry.in_heap = entry.handle.sequence;
-      add(entry.handle);
+      if (entry.in_heap == first.sequence) add(entry.handle);
     }
   }
 

@@ -7,16 +7,13 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
-#include <memory>
 
 namespace slotlab::sim {
 namespace {
 
 namespace fs = std::filesystem;
 
-std::string format_errno_message(const char* message) {
-  return std::string(message) + ": " + std::strerror(errno);
-}
+std::string format_errno() { return std::string("cannot be written: ") + std::strerror(errno); }
 
 // Replaces a leftover of that name, and never follows a symbolic link. Returns null on failure.
 std::FILE* create_new_file(const std::string& path, FileAccess access) {
@@ -57,13 +54,12 @@ std::optional<std::string> write_file_atomically(const std::string& path, std::s
                                                  FileAccess access) {
   if (const auto reason = find_write_error(path)) return "cannot be written: " + *reason;
   const std::string temp_path = path + ".part-" + std::to_string(::getpid());
-  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(create_new_file(temp_path, access),
-                                                       &std::fclose);
-  if (!file) return format_errno_message("cannot be written");
-  const bool written = std::fwrite(text.data(), 1, text.size(), file.get()) == text.size();
-  const bool closed = std::fclose(file.release()) == 0;
+  std::FILE* const file = create_new_file(temp_path, access);
+  if (file == nullptr) return format_errno();
+  const bool written = std::fwrite(text.data(), 1, text.size(), file) == text.size();
+  const bool closed = std::fclose(file) == 0;
   if (written && closed && std::rename(temp_path.c_str(), path.c_str()) == 0) return std::nullopt;
-  const std::string reason = format_errno_message("cannot be written");
+  const std::string reason = format_errno();
   std::remove(temp_path.c_str());
   return reason;
 }

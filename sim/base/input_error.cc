@@ -17,12 +17,9 @@ std::string format_error_location(const std::string& file, Position at) {
 
 // Ignores case, spaces, hyphens and underscores, so that 'may_abort' matches 'may-abort'.
 std::string normalize_spelling(std::string_view text) {
-  std::string out;
-  for (char c : text) {
-    if (c == ' ' || c == '-' || c == '_') continue;
-    out.push_back(c);
-  }
-  return to_lower(out);
+  std::string out = to_lower(text);
+  std::erase_if(out, [](char c) { return c == ' ' || c == '-' || c == '_'; });
+  return out;
 }
 
 // Edit distance counting insertions, deletions, substitutions and adjacent transpositions.

@@ -7,14 +7,12 @@ namespace slotlab::os {
 
 std::uint64_t monotonic_us() {
   const auto elapsed = std::chrono::steady_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::microseconds>(elapsed).count());
+  return static_cast<std::uint64_t>(elapsed / std::chrono::microseconds(1));
 }
 
 std::uint64_t unix_time_ms() {
   const auto elapsed = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(elapsed).count());
+  return static_cast<std::uint64_t>(elapsed / std::chrono::milliseconds(1));
 }
 
 Milliseconds monotonic_ms() { return static_cast<Milliseconds>(monotonic_us() / 1000); }

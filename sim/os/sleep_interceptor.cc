@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstring>
+#include <ctime>
 #include <iterator>
 
 #include "sim/os/clock.h"
@@ -79,13 +80,6 @@ sim::Duration round_up_duration(sim::Duration remaining) {
   }
 }
 
-// Kernel ABI of clock_nanosleep(clock, flags, request, remain).
-struct KernelTimespec {
-  std::int64_t seconds = 0, nanoseconds = 0;
-};
-constexpr std::uint64_t kMonotonic = 1;     // the clock of monotonic_us()
-constexpr std::uint64_t kAbsoluteTime = 1;  // flag: `request` is an absolute time
-
 }  // namespace
 
 SleepInterceptor::SleepInterceptor() {
@@ -136,21 +130,21 @@ std::optional<SleepInterceptor::Sleep> SleepInterceptor::next() const {
   if ((poll_events() & POLLIN) == 0) return std::nullopt;
   seccomp_notif notification = {};
   if (ioctl(listener_, SECCOMP_IOCTL_NOTIF_RECV, &notification) != 0) return std::nullopt;
-  KernelTimespec time;
+  timespec time = {};  // the `request` of clock_nanosleep(clock, flags, request, remain)
   const iovec local = {.iov_base = &time, .iov_len = sizeof time};
   // The argument points into the child's address space.
   const iovec remote = {.iov_base = reinterpret_cast<void*>(notification.data.args[2]),  // NOLINT
                         .iov_len = sizeof time};
   const auto pid = static_cast<pid_t>(notification.pid);
   const bool is_read = process_vm_readv(pid, &local, 1, &remote, 1, 0) == sizeof time;
-  const bool is_absolute = (notification.data.args[1] & kAbsoluteTime) != 0;
-  const bool is_supported = !is_absolute || notification.data.args[0] == kMonotonic;
-  if (!is_read || !is_supported || time.seconds < 0 || time.seconds > kMaxSeconds) {
+  const bool is_absolute = (notification.data.args[1] & TIMER_ABSTIME) != 0;
+  const bool is_supported = !is_absolute || notification.data.args[0] == CLOCK_MONOTONIC;
+  if (!is_read || !is_supported || time.tv_sec < 0 || time.tv_sec > kMaxSeconds) {
     respond(notification.id, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
     return std::nullopt;
   }
   const auto requested_us =
-      static_cast<std::uint64_t>(time.seconds * 1'000'000 + time.nanoseconds / 1000);
+      static_cast<std::uint64_t>(time.tv_sec * 1'000'000 + time.tv_nsec / 1000);
   const std::uint64_t now = is_absolute ? monotonic_us() : 0;
   const sim::Duration remaining = sim::microseconds(requested_us > now ? requested_us - now : 0);
   if (remaining > kMaxSleep) {
@@ -168,9 +162,7 @@ void SleepInterceptor::release(const Sleep& sleep) const {
 }
 
 void SleepInterceptor::respond(std::uint64_t id, std::uint32_t flags) const {
-  seccomp_notif_resp response = {};
-  response.id = id;
-  response.flags = flags;
+  seccomp_notif_resp response = {.id = id, .val = 0, .error = 0, .flags = flags};
   ioctl(listener_, SECCOMP_IOCTL_NOTIF_SEND, &response);  // may fail if the child has exited
 }
 

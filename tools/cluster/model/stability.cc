@@ -18,10 +18,8 @@ bool is_live(const sim::World& world, sim::ActorId actor) {
 // cluster state and migration jobs. The configuration is copied, because encoding it is slow.
 using ViewSignature = std::pair<node::DurableState, std::string>;
 ViewSignature make_signature(const Node& node) {
-  sim::Encoder out;
-  sim::encode(out, node.state().memory.state_ok);
-  sim::encode(out, node.state().jobs);
-  return {node.state().config, out.str()};
+  const node::NodeState& state = node.state();
+  return {state.config, sim::canonical_bytes(std::tie(state.memory.state_ok, state.jobs))};
 }
 
 // Returns true if no failure detection, handshake or synchronization is visibly in progress.

@@ -37,13 +37,7 @@ inline void put_varint(SendBuffer& out, std::uint32_t value) {
 
 inline void put_string(SendBuffer& out, std::string_view text) {
   put(out, static_cast<std::uint64_t>(text.size()));
-  if (!text.empty()) put_bytes(out, text.data(), text.size());
-}
-
-template <class T>
-void put_vector(SendBuffer& out, const std::vector<T>& values) {
-  static_assert(std::is_trivially_copyable_v<T>);
-  put_string(out, {reinterpret_cast<const char*>(values.data()), values.size() * sizeof(T)});
+  put_bytes(out, text.data(), text.size());
 }
 
 class BufferReader {
@@ -72,12 +66,6 @@ class BufferReader {
     if (count != 0) std::memcpy(to, skip(count), count);
   }
   std::string_view take_string() { return take_bytes(take<std::uint64_t>()); }
-  template <class T>
-  void take_vector(std::vector<T>& values) {
-    const std::string_view bytes = take_string();
-    values.resize(bytes.size() / sizeof(T));
-    if (!bytes.empty()) std::memcpy(values.data(), bytes.data(), bytes.size());
-  }
 
  private:
   const char* skip(std::uint64_t bytes) {

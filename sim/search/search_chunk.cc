@@ -237,7 +237,7 @@ void Search::process_queries(std::vector<BufferReader> queries) {
   });
   for (std::size_t r = 0; r < replies_.size(); ++r) {
     replies_[r].clear();
-    put_vector(replies_[r], new_counts_);
+    put_object(replies_[r], new_counts_);
     put_bytes(replies_[r], bits_[r].begin(), bits_[r].size());
   }
 }
@@ -249,7 +249,7 @@ void Search::process_replies(const std::vector<std::string_view>& replies) {
   std::ranges::fill(new_counts_, 0);
   for (const std::string_view reply : replies) {
     BufferReader reader(reply);
-    reader.take_vector(rank_counts);
+    take_object(reader, rank_counts);
     for (std::size_t i = 0; i < new_counts_.size(); ++i) new_counts_[i] += rank_counts[i];
     bits.push_back(reader.rest());
   }

@@ -14,16 +14,12 @@ namespace {
 using Csr = boost::compressed_sparse_row_graph<boost::directedS>;
 
 // Returns each state's strongly connected component, numbered in reverse topological order.
-std::vector<std::uint32_t> compute_sccs(const EventGraph& graph, const LabelMask& allowed,
-                                        const std::vector<std::uint8_t>& stop, bool with_faults) {
+std::vector<std::uint32_t> compute_sccs(const EventGraph& graph, const Outcome& outcome,
+                                        const LabelMask& allowed) {
   std::vector<std::pair<std::size_t, std::size_t>> edges;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
-    if (stop[s] != 0) continue;
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-      const bool included = with_faults || graph.fault[graph.label[e]] == 0;
-      if (included && allowed[graph.label[e]] != 0 && graph.target[e] != s) {
-        edges.emplace_back(s, graph.target[e]);
-      }
+      if (can_traverse(graph, outcome, allowed, s, e)) edges.emplace_back(s, graph.target[e]);
     }
   }
   const Csr csr(boost::edges_are_sorted, edges.begin(), edges.end(), graph.state_count());
@@ -33,139 +29,108 @@ std::vector<std::uint32_t> compute_sccs(const EventGraph& graph, const LabelMask
   return component;
 }
 
-// Computes the Outcome of one subgraph for one kind of violation.
-class OutcomeBuilder {
- public:
-  OutcomeBuilder(const EventGraph& graph, std::size_t property, ViolationKind violation_kind,
-                 const LabelMask& allowed)
-      : graph_(graph), property_(property), allowed_(allowed), stop_(graph.state_count(), 0) {
-    if (violation_kind == ViolationKind::any_state) {
-      for (std::uint32_t s = 0; s < graph.state_count(); ++s) stop_[s] = violates(s) ? 1 : 0;
-    } else if (violation_kind == ViolationKind::fair_cycle) {
-      const std::vector<std::uint8_t> all_states(graph.state_count(), 1);
-      const FairComponents fair = find_fair_components(graph, all_states);
-      std::vector<std::uint8_t> violating(fair.fair.size(), 0);
-      for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
-        if (violates(s) && fair.is_in_fair_component(s)) violating[fair.component[s]] = 1;
-      }
-      for (std::uint32_t s = 0; s < graph.state_count(); ++s)
-        stop_[s] = violating[fair.component[s]];
+// Flags the states that end a violating run even if they are not in a terminal component.
+std::vector<std::uint8_t> find_stop_states(const EventGraph& graph, std::size_t property,
+                                           ViolationKind kind) {
+  std::vector<std::uint8_t> stop(graph.state_count(), 0);
+  if (kind == ViolationKind::any_state) {
+    for (std::uint32_t s = 0; s < graph.state_count(); ++s) stop[s] = !graph.holds(s, property);
+  } else if (kind == ViolationKind::fair_cycle) {
+    const std::vector<std::uint8_t> all_states(graph.state_count(), 1);
+    const FairComponents fair = find_fair_components(graph, all_states);
+    for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
+      if (stop[s] != 0 || graph.holds(s, property) || !fair.is_in_fair_component(s)) continue;
+      for (const std::uint32_t member : fair.members(fair.component[s])) stop[member] = 1;
     }
-    component_ = compute_sccs(graph, allowed, stop_, false);
-    find_terminal();
   }
+  return stop;
+}
 
-  Outcome outcome() {
-    Outcome outcome;
-    outcome.stop = stop_;
-    const std::uint32_t states = graph_.state_count();
-    outcome.reached.assign(states, 0);
-    outcome.violating.assign(states, 0);
-    outcome.safe.assign(states, 0);
-    for (std::uint32_t s = 0; s < states; ++s) {
-      const bool terminal = terminal_[component_[s]] != 0;
-      const bool violating = stop_[s] != 0 || (terminal && has_violation_[component_[s]] != 0);
-      outcome.violating[s] = violating ? 1 : 0;
-      outcome.safe[s] = terminal && !violating ? 1 : 0;
+// Fills outcome.violating and outcome.safe.
+void classify_run_ends(const EventGraph& graph, std::size_t property, Outcome& outcome) {
+  const LabelMask without_faults = allow_faults(graph, {});
+  const std::vector<std::uint32_t> component = compute_sccs(graph, outcome, without_faults);
+  std::vector<bool> is_terminal(graph.state_count(), true);     // Indexed by component.
+  std::vector<bool> has_violation(graph.state_count(), false);  // Indexed by component.
+  for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
+    if (!graph.holds(s, property)) has_violation[component[s]] = true;
+    for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
+      if (!can_traverse(graph, outcome, without_faults, s, e)) continue;
+      if (component[graph.target[e]] != component[s]) is_terminal[component[s]] = false;
     }
-    mark_reachable(outcome);
-    outcome.must_violate = cannot_reach(outcome, outcome.safe);
-    return outcome;
   }
+  for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
+    const bool terminal = is_terminal[component[s]];
+    const bool violating = outcome.stop[s] != 0 || (terminal && has_violation[component[s]]);
+    outcome.violating.push_back(violating);
+    outcome.safe.push_back(terminal && !violating);
+  }
+}
 
- private:
-  bool violates(std::uint32_t state) const { return !graph_.holds(state, property_); }
+// Returns the reachable states, with their components in topological order.
+std::vector<std::uint32_t> list_reachable_states(const EventGraph& graph, const Outcome& outcome,
+                                                 const LabelMask& allowed) {
+  std::vector<std::uint8_t> reached(graph.state_count(), 0);
+  std::vector<std::uint32_t> states;
+  const auto visit = [&](std::uint32_t state) {
+    if (reached[state] == 0) states.push_back(state);
+    reached[state] = 1;
+  };
+  for (std::uint32_t s = 0; s < graph.initial_count; ++s) visit(s);
+  for (std::size_t i = 0; i < states.size(); ++i) {
+    const std::uint32_t s = states[i];
+    for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
+      if (can_traverse(graph, outcome, allowed, s, e)) visit(graph.target[e]);
+    }
+  }
+  const auto scc = compute_sccs(graph, outcome, allowed);
+  std::ranges::stable_sort(states, std::greater(), [&](std::uint32_t s) { return scc[s]; });
+  return states;
+}
 
-  void find_terminal() {
-    const std::uint32_t states = graph_.state_count();
-    const std::uint32_t count =
-        component_.empty() ? 0 : *std::max_element(component_.begin(), component_.end()) + 1;
-    terminal_.assign(count, 1);
-    has_violation_.assign(count, 0);
-    for (std::uint32_t s = 0; s < states; ++s) {
-      if (violates(s)) has_violation_[component_[s]] = 1;
-      if (stop_[s] != 0) continue;
-      for (std::uint32_t e = graph_.first_edge[s]; e < graph_.first_edge[s + 1]; ++e) {
-        const LabelId label = graph_.label[e];
-        if (allowed_[label] != 0 && graph_.fault[label] == 0 &&
-            component_[graph_.target[e]] != component_[s]) {
-          terminal_[component_[s]] = 0;
+// Flags the reachable states that cannot reach a safe end.
+std::vector<std::uint8_t> find_no_return_states(const EventGraph& graph, const Outcome& outcome,
+                                                const LabelMask& allowed) {
+  std::vector<std::uint8_t> must_violate(graph.state_count(), 0);
+  for (const std::uint32_t s : outcome.order) must_violate[s] = outcome.safe[s] == 0;
+  for (bool changed = true; changed;) {
+    changed = false;
+    for (auto at = outcome.order.rbegin(); at != outcome.order.rend(); ++at) {
+      const std::uint32_t s = *at;
+      for (auto e = graph.first_edge[s]; must_violate[s] != 0 && e < graph.first_edge[s + 1]; ++e) {
+        if (must_violate[graph.target[e]] == 0 && can_traverse(graph, outcome, allowed, s, e)) {
+          must_violate[s] = 0;
+          changed = true;
         }
       }
     }
   }
-
-  void mark_reachable(Outcome& outcome) const {
-    std::vector<std::uint32_t> frontier;
-    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) {
-      outcome.reached[s] = 1;
-      frontier.push_back(s);
-    }
-    for (std::size_t i = 0; i < frontier.size(); ++i) {
-      const std::uint32_t s = frontier[i];
-      outcome.any_violating = outcome.any_violating || outcome.violating[s] != 0;
-      outcome.any_safe = outcome.any_safe || outcome.safe[s] != 0;
-      for (std::uint32_t e = graph_.first_edge[s]; e < graph_.first_edge[s + 1]; ++e) {
-        const std::uint32_t next = graph_.target[e];
-        if (!can_traverse(graph_, outcome, allowed_, s, e) || outcome.reached[next] != 0) continue;
-        outcome.reached[next] = 1;
-        frontier.push_back(next);
-      }
-    }
-    const auto scc = compute_sccs(graph_, allowed_, stop_, true);
-    std::stable_sort(frontier.begin(), frontier.end(),
-                     [&](std::uint32_t a, std::uint32_t b) { return scc[a] > scc[b]; });
-    outcome.order = std::move(frontier);
-  }
-
-  // Flags the reachable states that cannot reach any state in `ends`.
-  std::vector<std::uint8_t> cannot_reach(const Outcome& outcome,
-                                         const std::vector<std::uint8_t>& ends) const {
-    std::vector<std::uint8_t> reaches_end = ends;
-    bool changed = true;
-    while (changed) {
-      changed = false;
-      for (auto at = outcome.order.rbegin(); at != outcome.order.rend(); ++at) {
-        const std::uint32_t s = *at;
-        for (std::uint32_t e = graph_.first_edge[s];
-             reaches_end[s] == 0 && e < graph_.first_edge[s + 1]; ++e) {
-          if (reaches_end[graph_.target[e]] != 0 && can_traverse(graph_, outcome, allowed_, s, e)) {
-            reaches_end[s] = 1;
-            changed = true;
-          }
-        }
-      }
-    }
-    std::vector<std::uint8_t> result(graph_.state_count(), 0);
-    for (const std::uint32_t s : outcome.order) result[s] = reaches_end[s] != 0 ? 0 : 1;
-    return result;
-  }
-
-  const EventGraph& graph_;
-  const std::size_t property_;
-  const LabelMask& allowed_;
-  std::vector<std::uint8_t> stop_;  // Per state: a violating run ends here.
-  std::vector<std::uint32_t> component_;
-  std::vector<std::uint8_t> terminal_;       // Per component.
-  std::vector<std::uint8_t> has_violation_;  // Per component: P is false in some state.
-};
+  return must_violate;
+}
 
 }  // namespace
 
 LabelMask allow_all(const EventGraph& graph) { return LabelMask(graph.event_labels.size(), 1); }
 
 LabelMask allow_faults(const EventGraph& graph, const std::vector<LabelId>& faults) {
-  LabelMask allowed(graph.event_labels.size(), 1);
-  for (std::size_t label = 0; label < allowed.size(); ++label) {
-    if (graph.fault[label] != 0) allowed[label] = 0;
-  }
+  LabelMask allowed;
+  for (const std::uint8_t fault : graph.fault) allowed.push_back(fault == 0);
   for (const LabelId fault : faults) allowed[fault] = 1;
   return allowed;
 }
 
 Outcome compute_outcome(const EventGraph& graph, std::size_t property, ViolationKind violation_kind,
                         const LabelMask& allowed) {
-  return OutcomeBuilder(graph, property, violation_kind, allowed).outcome();
+  Outcome outcome;
+  outcome.stop = find_stop_states(graph, property, violation_kind);
+  classify_run_ends(graph, property, outcome);
+  outcome.order = list_reachable_states(graph, outcome, allowed);
+  outcome.must_violate = find_no_return_states(graph, outcome, allowed);
+  for (const std::uint32_t s : outcome.order) {
+    if (outcome.violating[s] != 0) outcome.any_violating = true;
+    if (outcome.safe[s] != 0) outcome.any_safe = true;
+  }
+  return outcome;
 }
 
 Outcome truncate_at_no_return(Outcome outcome) {

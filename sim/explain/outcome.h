@@ -20,7 +20,7 @@ namespace slotlab::sim {
 
 enum class ViolationKind : std::uint8_t { permanent, any_state, fair_cycle };
 
-// Selects a subgraph. Indexed by label; nonzero if the event may occur.
+// Selects a subgraph. Indexed by label; nonzero if the event may occur. Only faults can be zero.
 using LabelMask = std::vector<std::uint8_t>;
 LabelMask allow_all(const EventGraph& graph);
 LabelMask allow_faults(const EventGraph& graph, const std::vector<LabelId>& faults);
@@ -28,8 +28,7 @@ LabelMask allow_faults(const EventGraph& graph, const std::vector<LabelId>& faul
 // The classification of the states of a subgraph. Self-loops are ignored, and faults may still lead
 // out of a terminal component. All vectors except `order` are flags indexed by state.
 struct Outcome {
-  std::vector<std::uint32_t> order;  // Reachable states, components in topological order.
-  std::vector<std::uint8_t> reached;
+  std::vector<std::uint32_t> order;        // Reachable states, components in topological order.
   std::vector<std::uint8_t> violating;     // A violating run ends here.
   std::vector<std::uint8_t> safe;          // A safe run ends here.
   std::vector<std::uint8_t> must_violate;  // Reachable, and cannot reach a safe end.

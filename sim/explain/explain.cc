@@ -15,6 +15,40 @@ constexpr std::size_t kMaxOrderingPairs = 200'000;  // Above this, `after` candi
 constexpr std::size_t kMaxDecisiveOrderings = 16;   // Limits FaultCase::decisive.
 constexpr std::size_t kMaxFaultSets = 100;          // Limits the candidate sets examined.
 
+// Returns the edges of a run from a state in `from` to a state flagged in `targets` with the fewest
+// faults, then the fewest steps. Returns nullopt if there is no such run.
+std::optional<std::vector<std::uint32_t>> find_cheapest_run(
+    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+    const std::vector<std::uint32_t>& from, const std::vector<std::uint8_t>& targets) {
+  using Cost = std::pair<std::uint32_t, std::uint32_t>;  // (faults, steps)
+  using QueueEntry = std::tuple<Cost, std::uint32_t>;
+  const Cost infinite{kNoGraphIndex, kNoGraphIndex};
+  std::vector<Cost> cost(graph.state_count(), infinite);
+  SearchTree tree(graph.state_count());
+  std::priority_queue<QueueEntry, std::vector<QueueEntry>, std::greater<>> frontier;
+  for (const std::uint32_t s : from) {
+    cost[s] = {0, 0};
+    tree.add_root(s);
+    frontier.emplace(cost[s], s);
+  }
+  while (!frontier.empty()) {
+    const auto [current_cost, s] = frontier.top();
+    frontier.pop();
+    if (current_cost != cost[s]) continue;
+    if (targets[s] != 0) return tree.list_edges_to(s);
+    for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
+      if (!can_traverse(graph, outcome, allowed, s, e)) continue;
+      const Cost next{current_cost.first + graph.fault[graph.label[e]], current_cost.second + 1};
+      const std::uint32_t to = graph.target[e];
+      if (!(next < cost[to])) continue;
+      cost[to] = next;
+      tree.set_parent(to, s, e);
+      frontier.emplace(next, to);
+    }
+  }
+  return std::nullopt;
+}
+
 // Explains the violations for one fault set. It first considers only the events up to the point of
 // no return. If those do not separate violating runs from safe ones, it considers complete runs.
 class CaseExplainer {
@@ -30,20 +64,18 @@ class CaseExplainer {
   }
 
   FaultCase explain() {
-    result_.violating_run = find_cheapest(truncated_.violating);
-    result_.safe_run =
-        complete_.any_safe ? find_cheapest(complete_.safe) : std::vector<std::uint32_t>{};
-    violating_position_ = graph_.find_first_positions(find_cheapest(complete_.violating));
-    for (std::size_t i = 0; i < result_.violating_run.size(); ++i) {
-      // Use the position in the run to the point of no return if that is earlier.
-      std::uint32_t& position = violating_position_[graph_.label[result_.violating_run[i]]];
-      position = std::min(position, static_cast<std::uint32_t>(i));
-    }
-    safe_position_ = graph_.find_first_positions(result_.safe_run);
     if (!complete_.any_safe) {
       result_.exact = true;
       return std::move(result_);
     }
+    violating_position_ = graph_.find_first_positions(find_cheapest(complete_.violating));
+    const std::vector<std::uint32_t> to_no_return = find_cheapest(truncated_.violating);
+    for (std::uint32_t i = 0; i < to_no_return.size(); ++i) {
+      // Use the position in the run to the point of no return if that is earlier.
+      std::uint32_t& position = violating_position_[graph_.label[to_no_return[i]]];
+      position = std::min(position, i);
+    }
+    safe_position_ = graph_.find_first_positions(find_cheapest(complete_.safe));
     const Candidates causes = find_candidates(truncated_);
     if (try_separate(truncated_, causes, kPreferredMaxOrderings)) {
       add_fault_window(causes);
@@ -51,9 +83,8 @@ class CaseExplainer {
     }
     Candidates all = find_candidates(complete_);
     // Among the events after the point of no return, the earliest is closest to the cause.
-    std::stable_sort(all.decisive.begin(), all.decisive.end(), [&](const auto& a, const auto& b) {
-      return std::pair(a.after != kNoLabel, violating_position_[a.before]) <
-             std::pair(b.after != kNoLabel, violating_position_[b.before]);
+    std::ranges::stable_sort(all.decisive, {}, [&](const Ordering& o) {
+      return std::pair(o.after != kNoLabel, violating_position_[o.before]);
     });
     if (!try_separate(complete_, all, 1) && !try_separate(truncated_, causes, SIZE_MAX) &&
         !try_separate(complete_, all, SIZE_MAX)) {
@@ -74,8 +105,7 @@ class CaseExplainer {
   std::vector<std::uint32_t> find_cheapest(const std::vector<std::uint8_t>& targets) const {
     std::vector<std::uint32_t> initial(graph_.initial_count);
     for (std::uint32_t s = 0; s < graph_.initial_count; ++s) initial[s] = s;
-    return find_cheapest_run(graph_, complete_, allowed_, initial, targets)
-        .value_or(result_.violating_run);
+    return find_cheapest_run(graph_, complete_, allowed_, initial, targets).value();
   }
 
   bool is_fault_of_set(LabelId label) const {
@@ -84,14 +114,13 @@ class CaseExplainer {
 
   // Prefers, in this order: an ordering that involves a fault of the set; a `before` event late in
   // the violating run; no `after` event; an `after` event early in the safe run.
-  bool is_tighter(const Ordering& a, const Ordering& b) const {
-    const auto key = [&](const Ordering& o) {
+  void sort_by_tightness(std::vector<Ordering>& orderings) const {
+    std::ranges::sort(orderings, {}, [&](const Ordering& o) {
       const bool alone = o.after == kNoLabel;
-      const bool involved = is_fault_of_set(o.before) || (!alone && is_fault_of_set(o.after));
+      const bool involved = is_fault_of_set(o.before) || is_fault_of_set(o.after);
       return std::tuple(!involved, kNoGraphIndex - violating_position_[o.before], !alone,
                         alone ? 0 : safe_position_[o.after], o.before, o.after);
-    };
-    return key(a) < key(b);
+    });
   }
 
   Candidates find_candidates(const Outcome& outcome) const {
@@ -103,10 +132,9 @@ class CaseExplainer {
         before_labels.size() * graph_.event_labels.size() <= kMaxOrderingPairs;
     std::vector<LabelId> after_labels;
     for (LabelId label = 0; label < graph_.event_labels.size(); ++label) {
-      const bool is_relevant =
-          std::binary_search(before_labels.begin(), before_labels.end(), label) ||
-          std::binary_search(in_all_safe.begin(), in_all_safe.end(), label) ||
-          graph_.fault[label] != 0 || safe_position_[label] != kNoGraphIndex;
+      const bool is_relevant = std::ranges::binary_search(before_labels, label) ||
+                               std::ranges::binary_search(in_all_safe, label) ||
+                               graph_.fault[label] != 0 || safe_position_[label] != kNoGraphIndex;
       if (allowed_[label] != 0 && (try_all_pairs || is_relevant)) after_labels.push_back(label);
     }
     Candidates candidates;
@@ -116,11 +144,8 @@ class CaseExplainer {
       candidates.necessary.push_back(evaluated.ordering);
       if (evaluated.in_no_safe) candidates.decisive.push_back(evaluated.ordering);
     }
-    const auto by_tightness = [&](const Ordering& a, const Ordering& b) {
-      return is_tighter(a, b);
-    };
-    std::sort(candidates.necessary.begin(), candidates.necessary.end(), by_tightness);
-    std::sort(candidates.decisive.begin(), candidates.decisive.end(), by_tightness);
+    sort_by_tightness(candidates.necessary);
+    sort_by_tightness(candidates.decisive);
     return candidates;
   }
 
@@ -141,11 +166,9 @@ class CaseExplainer {
     if (!found || found->size() > max_orderings) return false;
     result_.orderings = std::move(*found);
     result_.exact = true;
-    std::sort(result_.orderings.begin(), result_.orderings.end(),
-              [&](const Ordering& a, const Ordering& b) {
-                return std::tuple(violating_position_[a.before], a) <
-                       std::tuple(violating_position_[b.before], b);
-              });
+    std::ranges::sort(result_.orderings, {}, [&](const Ordering& o) {
+      return std::pair(violating_position_[o.before], o);
+    });
     return true;
   }
 
@@ -159,10 +182,8 @@ class CaseExplainer {
                (reported.after == ordering.after &&
                 necessary.contains({ordering.before, reported.before}));
       };
-      const auto& reported = result_.orderings;
-      const bool is_implied = std::any_of(reported.begin(), reported.end(), implies);
-      if (!is_implied && reported.size() < kPreferredMaxOrderings)
-        result_.orderings.push_back(ordering);
+      if (std::ranges::none_of(result_.orderings, implies)) result_.orderings.push_back(ordering);
+      if (result_.orderings.size() == kPreferredMaxOrderings) return;
     }
   }
 
@@ -170,13 +191,9 @@ class CaseExplainer {
   void add_fault_window(const Candidates& candidates) {
     for (const LabelId fault : result_.faults) {
       const auto add_first = [&](auto matches) {
-        const auto& necessary = candidates.necessary;
-        const auto at = std::find_if(necessary.begin(), necessary.end(), matches);
-        if (at == necessary.end()) return;
-        const auto& reported = result_.orderings;
-        if (std::find(reported.begin(), reported.end(), *at) == reported.end()) {
-          result_.fault_window.push_back(*at);
-        }
+        const auto at = std::ranges::find_if(candidates.necessary, matches);
+        if (at == candidates.necessary.end()) return;
+        if (std::ranges::count(result_.orderings, *at) == 0) result_.fault_window.push_back(*at);
       };
       add_first([&](const Ordering& o) { return o.after == fault; });
       add_first([&](const Ordering& o) {
@@ -268,9 +285,8 @@ void find_run(const EventGraph& graph, const ExplainOptions& options, const Outc
 void find_safe_run(const EventGraph& graph, const Outcome& outcome, const LabelMask& all,
                    Explanation& explanation) {
   if (explanation.point_of_no_return == 0) return;
-  const std::vector<std::uint32_t> prefix(
-      explanation.run.begin(),
-      explanation.run.begin() + static_cast<std::ptrdiff_t>(explanation.point_of_no_return - 1));
+  std::vector<std::uint32_t> prefix = explanation.run;
+  prefix.resize(explanation.point_of_no_return - 1);
   const std::uint32_t from = path_states(graph, prefix).back();
   const auto rest = find_cheapest_run(graph, outcome, all, {from}, outcome.safe);
   if (!rest) return;
@@ -305,38 +321,6 @@ void check_combined_cases(const EventGraph& graph, const Outcome& complete, cons
 
 }  // namespace
 
-std::optional<std::vector<std::uint32_t>> find_cheapest_run(
-    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-    const std::vector<std::uint32_t>& from, const std::vector<std::uint8_t>& targets) {
-  using Cost = std::pair<std::uint32_t, std::uint32_t>;  // (faults, steps)
-  using QueueEntry = std::tuple<Cost, std::uint32_t>;
-  const Cost infinite{kNoGraphIndex, kNoGraphIndex};
-  std::vector<Cost> cost(graph.state_count(), infinite);
-  SearchTree tree(graph.state_count());
-  std::priority_queue<QueueEntry, std::vector<QueueEntry>, std::greater<>> frontier;
-  for (const std::uint32_t s : from) {
-    cost[s] = {0, 0};
-    tree.add_root(s);
-    frontier.emplace(cost[s], s);
-  }
-  while (!frontier.empty()) {
-    const auto [current_cost, s] = frontier.top();
-    frontier.pop();
-    if (current_cost != cost[s]) continue;
-    if (targets[s] != 0) return tree.list_edges_to(s);
-    for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-      if (!can_traverse(graph, outcome, allowed, s, e)) continue;
-      const Cost next{current_cost.first + graph.fault[graph.label[e]], current_cost.second + 1};
-      const std::uint32_t to = graph.target[e];
-      if (!(next < cost[to])) continue;
-      cost[to] = next;
-      tree.set_parent(to, s, e);
-      frontier.emplace(next, to);
-    }
-  }
-  return std::nullopt;
-}
-
 std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions& options) {
   const LabelMask all = allow_all(graph);
   const Outcome outcome = compute_outcome(graph, options.property, options.violation_kind, all);
@@ -348,9 +332,8 @@ std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions
   const Outcome truncated = truncate_at_no_return(outcome);
   explanation.unavoidable = find_unavoidable(graph, truncated, all, truncated.violating);
   const std::vector<std::uint32_t> position = graph.find_first_positions(explanation.run);
-  std::sort(
-      explanation.unavoidable.begin(), explanation.unavoidable.end(),
-      [&](LabelId a, LabelId b) { return std::pair(position[a], a) < std::pair(position[b], b); });
+  std::ranges::sort(explanation.unavoidable, {},
+                    [&](LabelId label) { return std::pair(position[label], label); });
   explanation.cases_complete = add_fault_cases(graph, options, explanation.cases);
   check_combined_cases(graph, outcome, all, explanation);
   return explanation;

@@ -30,7 +30,6 @@ struct FaultCase {
   std::vector<Ordering> fault_window;
   // Orderings that individually hold in every violating run and in no safe run.
   std::vector<Ordering> decisive;
-  std::vector<std::uint32_t> violating_run, safe_run;  // Edges of the cheapest such runs.
 };
 
 struct Explanation {
@@ -63,11 +62,5 @@ struct ExplainOptions {
 // Returns nullopt if no run violates the property.
 // REQUIRES: `options.run`, if set, is a path in the graph.
 std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions& options);
-
-// Returns the edges of a run from a state in `from` to a state flagged in `targets` with the fewest
-// faults, then the fewest steps. Returns nullopt if there is no such run.
-std::optional<std::vector<std::uint32_t>> find_cheapest_run(
-    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-    const std::vector<std::uint32_t>& from, const std::vector<std::uint8_t>& targets);
 
 }  // namespace slotlab::sim

@@ -76,72 +76,60 @@ void evaluate_batch(const EventGraph& graph, const Outcome& outcome, const Label
   }
 }
 
-// The product of the graph with the statuses of a few orderings. A node is a state and a code with
-// one ternary digit per ordering: 0 if neither event occurred, 1 if `before` came first, 2 if
-// `after` came first.
-class Product {
- public:
-  Product(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-          const std::vector<Ordering>& orderings)
-      : graph_(graph), outcome_(outcome), allowed_(allowed), orderings_(orderings) {
-    SIM_ASSERT(can_build_product(graph, orderings.size()),
-               std::string("the product graph is too large"));
-    for (std::size_t i = 0; i < orderings.size(); ++i) codes_ *= 3;
-  }
-
-  // Searches breadth-first and returns the edges to the first node with stop(state, code).
-  template <class Stop>
-  std::optional<std::vector<std::uint32_t>> search(const Stop& stop) const {
-    SearchTree tree(graph_.state_count() * codes_);
-    std::vector<std::uint32_t> frontier;
-    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) frontier.push_back(s * codes_);
-    for (const std::uint32_t node : frontier) tree.add_root(node);
-    for (std::size_t i = 0; i < frontier.size(); ++i) {
-      const std::uint32_t node = frontier[i];
-      const std::uint32_t s = node / codes_;
-      if (stop(s, node % codes_)) return tree.list_edges_to(node);
-      for (std::uint32_t e = graph_.first_edge[s]; e < graph_.first_edge[s + 1]; ++e) {
-        if (!can_traverse(graph_, outcome_, allowed_, s, e)) continue;
-        const std::uint32_t next = graph_.target[e] * codes_ + step(node % codes_, graph_.label[e]);
-        if (tree.contains(next)) continue;
-        tree.set_parent(next, node, e);
-        frontier.push_back(next);
-      }
+// A status code has one ternary digit per ordering: 0 if neither event occurred, 1 if `before` came
+// first, 2 if `after` came first. Returns the code after an event.
+std::uint32_t advance_status_code(const std::vector<Ordering>& orderings, std::uint32_t code,
+                                  LabelId label) {
+  std::uint32_t next = code;
+  std::uint32_t digit_weight = 1;
+  for (const Ordering& ordering : orderings) {
+    if (code / digit_weight % 3 == 0) {
+      if (ordering.before == label) next += digit_weight;
+      if (ordering.after == label) next += 2 * digit_weight;
     }
-    return std::nullopt;
+    digit_weight *= 3;
   }
+  return next;
+}
 
-  bool holds(std::uint32_t code, std::size_t ordering) const {
-    for (std::size_t i = 0; i < ordering; ++i) code /= 3;
-    return code % 3 == 1;
+// Whether the `count` orderings from index `first` on all hold in a status code.
+bool orderings_hold(std::uint32_t code, std::size_t first, std::size_t count) {
+  for (std::size_t i = 0; i < first + count; ++i, code /= 3) {
+    if (i >= first && code % 3 != 1) return false;
   }
-  bool all_hold(std::uint32_t code) const {
-    for (std::size_t i = 0; i < orderings_.size(); ++i) {
-      if (!holds(code, i)) return false;
+  return true;
+}
+
+// Searches the product of the graph with the status codes of a few orderings breadth-first.
+// Returns the edges to the first node with stop(state, code).
+template <class Stop>
+std::optional<std::vector<std::uint32_t>> search_product(const EventGraph& graph,
+                                                         const Outcome& outcome,
+                                                         const LabelMask& allowed,
+                                                         const std::vector<Ordering>& orderings,
+                                                         const Stop& stop) {
+  SIM_ASSERT(can_build_product(graph, orderings.size()), "the product graph is too large");
+  std::uint32_t codes = 1;
+  for (std::size_t i = 0; i < orderings.size(); ++i) codes *= 3;
+  SearchTree tree(graph.state_count() * codes);
+  std::vector<std::uint32_t> frontier;
+  for (std::uint32_t s = 0; s < graph.initial_count; ++s) frontier.push_back(s * codes);
+  for (const std::uint32_t node : frontier) tree.add_root(node);
+  for (std::size_t i = 0; i < frontier.size(); ++i) {
+    const std::uint32_t node = frontier[i];
+    const std::uint32_t s = node / codes;
+    if (stop(s, node % codes)) return tree.list_edges_to(node);
+    for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
+      if (!can_traverse(graph, outcome, allowed, s, e)) continue;
+      const std::uint32_t code = advance_status_code(orderings, node % codes, graph.label[e]);
+      const std::uint32_t next = graph.target[e] * codes + code;
+      if (tree.contains(next)) continue;
+      tree.set_parent(next, node, e);
+      frontier.push_back(next);
     }
-    return true;
   }
-
- private:
-  std::uint32_t step(std::uint32_t code, LabelId label) const {
-    std::uint32_t next = code;
-    std::uint32_t digit_weight = 1;
-    for (const Ordering& ordering : orderings_) {
-      if (code / digit_weight % 3 == 0) {
-        if (ordering.before == label) next += digit_weight;
-        if (ordering.after == label) next += 2 * digit_weight;
-      }
-      digit_weight *= 3;
-    }
-    return next;
-  }
-
-  const EventGraph& graph_;
-  const Outcome& outcome_;
-  const LabelMask& allowed_;
-  const std::vector<Ordering>& orderings_;
-  std::uint32_t codes_ = 1;
-};
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -203,43 +191,35 @@ bool can_build_product(const EventGraph& graph, std::size_t orderings) {
   return orderings <= kMaxProductOrderings && nodes <= kMaxProductNodes;
 }
 
-std::optional<std::vector<std::uint32_t>> find_run_satisfying(
-    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-    const std::vector<std::uint8_t>& targets, const std::vector<Ordering>& orderings) {
-  Product product(graph, outcome, allowed, orderings);
-  return product.search([&](std::uint32_t state, std::uint32_t code) {
-    return targets[state] != 0 && product.all_hold(code);
-  });
-}
-
 bool groups_are_exact(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
                       const std::vector<std::vector<Ordering>>& groups) {
   std::vector<Ordering> all;
   for (const auto& group : groups) all.insert(all.end(), group.begin(), group.end());
-  Product product(graph, outcome, allowed, all);
   const auto predicts_violation = [&](std::uint32_t code) {
     std::size_t at = 0;
     for (const auto& group : groups) {
-      bool holds = true;
-      for (std::size_t i = 0; i < group.size(); ++i) holds = holds && product.holds(code, at + i);
-      if (holds) return true;
+      if (orderings_hold(code, at, group.size())) return true;
       at += group.size();
     }
     return false;
   };
-  return !product.search([&](std::uint32_t state, std::uint32_t code) {
-    return (outcome.violating[state] != 0 && !predicts_violation(code)) ||
-           (outcome.safe[state] != 0 && predicts_violation(code));
-  });
+  return !search_product(graph, outcome, allowed, all,
+                         [&](std::uint32_t state, std::uint32_t code) {
+                           return (outcome.violating[state] != 0 && !predicts_violation(code)) ||
+                                  (outcome.safe[state] != 0 && predicts_violation(code));
+                         });
 }
 
 std::optional<std::vector<Ordering>> find_separating_orderings(
     const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
     const std::vector<Ordering>& necessary) {
+  const auto find_safe_run_with = [&](const std::vector<Ordering>& orderings) {
+    return search_product(graph, outcome, allowed, orderings, [&](auto state, auto code) {
+      return outcome.safe[state] != 0 && orderings_hold(code, 0, orderings.size());
+    });
+  };
   std::vector<Ordering> chosen;
-  while (true) {
-    const auto safe = find_run_satisfying(graph, outcome, allowed, outcome.safe, chosen);
-    if (!safe) break;
+  while (const auto safe = find_safe_run_with(chosen)) {
     if (!can_build_product(graph, chosen.size() + 1)) return std::nullopt;
     const std::vector<std::uint32_t> position = graph.find_first_positions(*safe);
     const auto excludes_run = [&](const Ordering& o) {
@@ -251,16 +231,13 @@ std::optional<std::vector<Ordering>> find_separating_orderings(
     chosen.push_back(*next);
   }
   // Remove the orderings that later choices made redundant.
-  for (std::size_t i = 0; i < chosen.size();) {
-    std::vector<Ordering> fewer = chosen;
-    fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
-    if (find_run_satisfying(graph, outcome, allowed, outcome.safe, fewer)) {
-      ++i;
-    } else {
-      chosen = fewer;
-    }
+  std::vector<Ordering> kept = chosen;
+  for (const Ordering& ordering : chosen) {
+    std::vector<Ordering> fewer = kept;
+    std::erase(fewer, ordering);
+    if (!find_safe_run_with(fewer)) kept = fewer;
   }
-  return chosen;
+  return kept;
 }
 
 }  // namespace slotlab::sim

@@ -41,13 +41,6 @@ std::vector<OrderingResult> evaluate_orderings(const EventGraph& graph, const Ou
 // True if the product of the graph with this many orderings is within the size limits.
 bool can_build_product(const EventGraph& graph, std::size_t orderings);
 
-// Returns the edges of a shortest run that satisfies all `orderings` and ends in a state flagged in
-// `targets`, or nullopt.
-// REQUIRES: can_build_product().
-std::optional<std::vector<std::uint32_t>> find_run_satisfying(
-    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-    const std::vector<std::uint8_t>& targets, const std::vector<Ordering>& orderings);
-
 // True if the violating runs of the subgraph are exactly those that satisfy all orderings of at
 // least one group.
 // REQUIRES: can_build_product() for the total number of orderings.

@@ -147,7 +147,7 @@ class Shrinker {
           improved = true;
           end = std::min(end, best_.actions.size());
         } else {
-          end -= length == 1 ? 1 : std::max<std::size_t>(length / 2, 1);
+          end -= std::max<std::size_t>(length / 2, 1);
         }
       }
     }
@@ -204,37 +204,23 @@ RunCost compute_cost(const Run& run, const System* system) {
 std::optional<Run> extract_counterexample(const Space& space, const Run& run,
                                           std::size_t property) {
   const std::vector<State> states = states_along(space, run);
-  switch (space.property_modality(property)) {
-    case Modality::always: {
-      const auto at = std::find_if(states.begin(), states.end(), [&](const State& state) {
-        return !holds(space, state, property);
-      });
-      if (at == states.end()) return std::nullopt;
-      Run part{.initial = run.initial, .actions = run.actions};
-      part.actions.resize(static_cast<std::size_t>(at - states.begin()));
-      return part;
-    }
-    case Modality::eventually_always: {
-      if (!is_complete_fair_run(space, states, run)) return std::nullopt;
-      const std::size_t from = run.cycle_start == SIZE_MAX ? states.size() - 1 : run.cycle_start;
-      const bool violates =
-          std::any_of(states.begin() + static_cast<std::ptrdiff_t>(from), states.end(),
-                      [&](const State& state) { return !holds(space, state, property); });
-      if (!violates || !space.find_blocking_bound(states.back(), property).empty())
-        return std::nullopt;
-      return run;
-    }
-    case Modality::leads_to:
-      if (!is_complete_fair_run(space, states, run) ||
-          !has_unmet_obligation(space, states, run.cycle_start, property) ||
-          !space.find_blocking_bound(states.back(), property).empty()) {
-        return std::nullopt;
-      }
-      return run;
-    case Modality::sometimes:
-      return std::nullopt;
+  const Modality modality = space.property_modality(property);
+  const auto fails = [&](const State& state) { return !holds(space, state, property); };
+  if (modality == Modality::always) {
+    const auto at = std::ranges::find_if(states, fails);
+    if (at == states.end()) return std::nullopt;
+    Run part{.initial = run.initial, .actions = run.actions};
+    part.actions.resize(static_cast<std::size_t>(at - states.begin()));
+    return part;
   }
-  return std::nullopt;
+  if (modality == Modality::sometimes || !is_complete_fair_run(space, states, run))
+    return std::nullopt;
+  const auto recurring = std::span(states).subspan(std::min(run.cycle_start, run.actions.size()));
+  const bool violates = modality == Modality::leads_to
+                            ? has_unmet_obligation(space, states, run.cycle_start, property)
+                            : std::ranges::any_of(recurring, fails);
+  if (!violates || !space.find_blocking_bound(states.back(), property).empty()) return std::nullopt;
+  return run;
 }
 
 Run shrink(const Space& space, const Run& run, const ShrinkOptions& options) {

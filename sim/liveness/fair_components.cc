@@ -68,10 +68,8 @@ namespace {
 // number, so they need not be cleared between components.
 class FairnessCheck {
  public:
-  FairnessCheck(const StateGraph& graph, const std::vector<std::uint8_t>& inside,
-                const FairComponents& components)
+  FairnessCheck(const StateGraph& graph, const FairComponents& components)
       : graph_(graph),
-        inside_(inside),
         components_(components),
         enabled_count_(graph.class_count, 0),
         last_state_(graph.class_count, UINT32_MAX),
@@ -79,7 +77,6 @@ class FairnessCheck {
 
   bool is_fair(std::uint32_t component) {
     const auto members = components_.members(component);
-    if (inside_[members[0]] == 0) return false;
     if (members.size() == 1 && graph_.targets(members[0]).empty()) return true;
     seen_.clear();
     bool has_edge = false;
@@ -102,8 +99,7 @@ class FairnessCheck {
     const auto targets = graph_.targets(state);
     const auto classes = graph_.classes(state);
     for (std::size_t i = 0; i < targets.size(); ++i) {
-      const bool internal =
-          inside_[targets[i]] != 0 && components_.component[targets[i]] == component;
+      const bool internal = components_.component[targets[i]] == component;
       has_internal_edge |= internal;
       const std::uint16_t fairness_class = classes[i];
       if (fairness_class == kUnfair) continue;
@@ -116,7 +112,6 @@ class FairnessCheck {
   }
 
   const StateGraph& graph_;
-  const std::vector<std::uint8_t>& inside_;
   const FairComponents& components_;
   std::vector<std::uint64_t> enabled_count_;  // by class: number of states that enable it
   std::vector<std::uint32_t> last_state_;     // by class: state for which it was counted last
@@ -148,9 +143,10 @@ FairComponents find_fair_components(const StateGraph& graph,
       subgraph, boost::make_iterator_property_map(result.component.begin(), index),
       boost::vertex_index_map(index));
   group_by_component(result, count);
-  FairnessCheck checker(graph, inside, result);
-  result.fair.resize(count);
-  for (std::uint32_t c = 0; c < count; ++c) result.fair[c] = checker.is_fair(c) ? 1 : 0;
+  FairnessCheck checker(graph, result);
+  for (std::uint32_t c = 0; c < count; ++c) {
+    result.fair.push_back(inside[result.members(c)[0]] != 0 && checker.is_fair(c));
+  }
   return result;
 }
 

@@ -24,7 +24,6 @@ class CycleBuilder {
         start_(start),
         component_(components.component[start]),
         must_visit_(std::move(must_visit)),
-        visited_(!must_visit_),
         satisfied_(graph.class_count, 1),
         tree_(graph.state_count()) {
     for (const std::uint32_t state : components.members(component_)) {
@@ -49,7 +48,7 @@ class CycleBuilder {
 
  private:
   bool has_obligations() const {
-    return !visited_ || std::find(satisfied_.begin(), satisfied_.end(), 0) != satisfied_.end();
+    return must_visit_ || std::find(satisfied_.begin(), satisfied_.end(), 0) != satisfied_.end();
   }
 
   bool is_enabled(std::uint32_t state, std::uint16_t fairness_class) const {
@@ -60,7 +59,7 @@ class CycleBuilder {
   // Whether taking `edge` meets an outstanding obligation.
   bool meets_obligation(std::uint32_t edge) const {
     const std::uint32_t state = graph_.target[edge];
-    if (!visited_ && must_visit_(state)) return true;
+    if (must_visit_ && must_visit_(state)) return true;
     const std::uint16_t taken = graph_.fairness[edge];
     if (taken != kUnfair && satisfied_[taken] == 0) return true;
     for (std::uint16_t fairness_class = 0; fairness_class < satisfied_.size(); ++fairness_class) {
@@ -70,7 +69,7 @@ class CycleBuilder {
   }
 
   void record_state(std::uint32_t state) {
-    if (!visited_ && must_visit_(state)) visited_ = true;
+    if (must_visit_ && must_visit_(state)) must_visit_ = nullptr;
     for (std::uint16_t fairness_class = 0; fairness_class < satisfied_.size(); ++fairness_class) {
       if (satisfied_[fairness_class] == 0 && !is_enabled(state, fairness_class))
         satisfied_[fairness_class] = 1;
@@ -111,8 +110,7 @@ class CycleBuilder {
   const FairComponents& components_;
   const std::uint32_t start_;
   const std::uint32_t component_;
-  const std::function<bool(std::uint32_t)> must_visit_;
-  bool visited_;
+  std::function<bool(std::uint32_t)> must_visit_;  // null once the cycle has such a state
   std::vector<std::uint8_t> satisfied_;  // by class: taken or disabled somewhere on the cycle
   SearchTree tree_;                      // of the current walk()
   std::vector<std::uint32_t> edges_;
@@ -135,6 +133,53 @@ Lasso find_shortest_stem(const StateGraph& graph, std::uint32_t goal) {
 
 std::uint32_t find_depth(const StateGraph& graph, std::uint32_t state) {
   return static_cast<std::uint32_t>(find_shortest_stem(graph, state).edges.size());
+}
+
+// Computes, for each component, whether it can reach a fair component while avoiding Q.
+// Successors have smaller numbers, so one ascending pass suffices.
+std::vector<std::uint8_t> find_avoiding_components(const StateGraph& graph,
+                                                   const FairComponents& components,
+                                                   const std::vector<std::uint8_t>& not_q) {
+  std::vector<std::uint8_t> avoids = components.fair;
+  for (const std::uint32_t state : components.by_component) {
+    if (not_q[state] == 0) continue;
+    for (const std::uint32_t next : graph.targets(state)) {
+      avoids[components.component[state]] |= avoids[components.component[next]];
+    }
+  }
+  return avoids;
+}
+
+// Returns a lasso with a shortest stem to a fair component with P pending. P is pending if it has
+// held and Q has not held since. The search is breadth-first over pairs (state, pending), encoded
+// as 2 * state + pending.
+Lasso find_pending_lasso(const StateGraph& graph, const FairComponents& components,
+                         std::size_t property) {
+  const auto to_node = [&](std::uint32_t state, bool was_pending) {
+    const bool is_pending =
+        !graph.goal_holds(state, property) && (was_pending || graph.holds(state, property));
+    return state * 2 + (is_pending ? 1 : 0);
+  };
+  SearchTree tree(std::size_t{graph.state_count()} * 2);
+  std::vector<std::uint32_t> queue;
+  for (std::uint32_t s = 0; s < graph.initial_count; ++s) queue.push_back(to_node(s, false));
+  for (const std::uint32_t node : queue) tree.add_root(node);
+  for (std::size_t i = 0;; ++i) {
+    SIM_ASSERT(i < queue.size(), "no Q-avoiding path found from a violating state");
+    const std::uint32_t node = queue[i];
+    const std::uint32_t state = node / 2;
+    if (node % 2 == 1 && components.is_in_fair_component(state)) {
+      Lasso lasso{.initial = tree.find_root(node) / 2, .edges = tree.list_edges_to(node)};
+      append_cycle(graph, components, state, nullptr, lasso);
+      return lasso;
+    }
+    for (std::uint32_t e = graph.first_edge[state]; e < graph.first_edge[state + 1]; ++e) {
+      const std::uint32_t next = to_node(graph.target[e], node % 2 == 1);
+      if (tree.contains(next)) continue;
+      tree.set_parent(next, node, e);
+      queue.push_back(next);
+    }
+  }
 }
 
 }  // namespace
@@ -162,95 +207,21 @@ LivenessResult check_eventually_always(const StateGraph& graph, std::size_t prop
   return result;
 }
 
-namespace {
-
-// Checks one `P leads to Q` property.
-class LeadsToCheck {
- public:
-  LeadsToCheck(const StateGraph& graph, std::size_t property)
-      : graph_(graph), property_(property), pending_(graph.state_count(), 0) {
-    for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
-      pending_[s] = graph.goal_holds(s, property) ? 0 : 1;
-    }
-    components_ = find_fair_components(graph, pending_);
-  }
-
-  LivenessResult check() {
-    LivenessResult result;
-    result.vacuous = true;
-    const auto avoids = find_avoiding_components();
-    for (std::uint32_t s = 0; s < graph_.state_count(); ++s) {
-      if (graph_.holds(s, property_)) result.vacuous = false;
-      if (!triggers(s) || avoids[components_.component[s]] == 0) continue;
-      if (result.states++ == 0) result.depth = find_depth(graph_, s);
-    }
-    if (result.states == 0) return result;
-    result.counterexample = Lasso{};
-    const std::uint32_t entry = find_stem(*result.counterexample);
-    append_cycle(graph_, components_, entry, nullptr, *result.counterexample);
-    return result;
-  }
-
- private:
-  bool triggers(std::uint32_t state) const {
-    return pending_[state] != 0 && graph_.holds(state, property_);
-  }
-
-  // Computes, for each component, whether it can reach a fair component while avoiding Q.
-  // Successors have smaller numbers, so one ascending pass suffices.
-  std::vector<std::uint8_t> find_avoiding_components() const {
-    std::vector<std::uint8_t> avoids = components_.fair;
-    for (std::uint32_t c = 0; c < avoids.size(); ++c) {
-      for (const std::uint32_t state : components_.members(c)) {
-        if (pending_[state] == 0) continue;
-        for (const std::uint32_t next : graph_.targets(state)) {
-          if (pending_[next] != 0) avoids[c] |= avoids[components_.component[next]];
-        }
-      }
-    }
-    return avoids;
-  }
-
-  // Finds a shortest stem to a fair component with P pending, and returns its final state. P is
-  // pending if it has held and Q has not held since. The search is breadth-first over pairs (state,
-  // pending), encoded as 2 * state + pending.
-  std::uint32_t find_stem(Lasso& lasso) const {
-    const auto to_node = [&](std::uint32_t state, bool was_pending) {
-      const bool is_pending = pending_[state] != 0 && (was_pending || triggers(state));
-      return state * 2 + (is_pending ? 1 : 0);
-    };
-    SearchTree tree(std::size_t{graph_.state_count()} * 2);
-    std::vector<std::uint32_t> queue;
-    for (std::uint32_t s = 0; s < graph_.initial_count; ++s) queue.push_back(to_node(s, false));
-    for (const std::uint32_t node : queue) tree.add_root(node);
-    for (std::size_t i = 0; i < queue.size(); ++i) {
-      const std::uint32_t node = queue[i];
-      const std::uint32_t state = node / 2;
-      if (node % 2 == 1 && components_.is_in_fair_component(state)) {
-        lasso = {.initial = tree.find_root(node) / 2, .edges = tree.list_edges_to(node)};
-        return state;
-      }
-      for (std::uint32_t e = graph_.first_edge[state]; e < graph_.first_edge[state + 1]; ++e) {
-        const std::uint32_t next = to_node(graph_.target[e], node % 2 == 1);
-        if (tree.contains(next)) continue;
-        tree.set_parent(next, node, e);
-        queue.push_back(next);
-      }
-    }
-    SIM_ASSERT(false, "no Q-avoiding path found from a violating state");
-    return kNoGraphIndex;
-  }
-
-  const StateGraph& graph_;
-  const std::size_t property_;
-  std::vector<std::uint8_t> pending_;  // by state: not Q
-  FairComponents components_;          // of the subgraph in which Q is false
-};
-
-}  // namespace
-
 LivenessResult check_leads_to(const StateGraph& graph, std::size_t property) {
-  return LeadsToCheck(graph, property).check();
+  std::vector<std::uint8_t> not_q(graph.state_count());  // by state
+  for (std::uint32_t s = 0; s < graph.state_count(); ++s) not_q[s] = !graph.goal_holds(s, property);
+  const FairComponents components = find_fair_components(graph, not_q);
+  const auto avoids = find_avoiding_components(graph, components, not_q);
+  LivenessResult result;
+  result.vacuous = true;
+  for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
+    if (!graph.holds(s, property)) continue;
+    result.vacuous = false;
+    if (not_q[s] == 0 || avoids[components.component[s]] == 0) continue;
+    if (result.states++ == 0) result.depth = find_depth(graph, s);
+  }
+  if (result.states != 0) result.counterexample = find_pending_lasso(graph, components, property);
+  return result;
 }
 
 }  // namespace slotlab::sim

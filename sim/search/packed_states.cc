@@ -72,12 +72,8 @@ std::shared_ptr<const PackedLayout> PackedLayout::for_bits(const std::vector<std
     layout->overflow_bits.push_back(bytes == 4 ? 0 : ~0u << (8 * bytes));
     layout->stride += bytes;
   }
-  const auto all = [&](std::uint8_t n) {
-    return std::all_of(layout->bytes.begin(), layout->bytes.end(),
-                       [n](std::uint8_t size) { return size == n; });
-  };
-  layout->bytes_only = all(1);
-  layout->words_only = all(4);
+  layout->bytes_only = layout->stride == seen.size();
+  layout->words_only = layout->stride == seen.size() * sizeof(std::uint32_t);
   return layout;
 }
 

@@ -123,10 +123,7 @@ bool Search::begin_level() {
 }
 
 void Search::search_level() {
-  if (level_ == options_.max_depth && first_ != level_end_) {
-    stopped_by_ = StopCause::depth;
-    return;
-  }
+  if (level_ == options_.max_depth) stopped_by_ = StopCause::depth;
   while (first_ != level_end_ && !stopped_by_) {
     if (is_state_limit_reached()) {
       stopped_by_ = StopCause::states;

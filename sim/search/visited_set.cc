@@ -36,10 +36,8 @@ void VisitedSet::grow() {
   const std::uint64_t old_bytes = bytes();
   const std::uint64_t old_words = lines_ * kLineWords;
   const std::uint64_t old_size = size_;
-  std::uint64_t* const new_slots =
-      static_cast<std::uint64_t*>(os::map_zeroed(bytes_after_growth()));
+  slots_ = static_cast<std::uint64_t*>(os::map_zeroed(bytes_after_growth()));
   set_lines(grown_lines());
-  slots_ = new_slots;
   constexpr std::uint64_t kPageWords = os::kHugePage / sizeof(std::uint64_t);
   for (std::uint64_t at = 0; at < old_words; ++at) {
     if (at != 0 && at % kPageWords == 0) {

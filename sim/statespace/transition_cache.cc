@@ -15,7 +15,6 @@ Id TransitionCache::intern(ActorId actor, std::unique_ptr<const Actor> value) {
   const auto [it, inserted] =
       table.state_ids.try_emplace(bytes, static_cast<Id>(table.states.size()));
   if (!inserted) return it->second;
-  const Id id = it->second;
   LocalState state;
   value->enabled_steps(state.steps);
   for (const EnabledStep& step : state.steps) {
@@ -34,7 +33,7 @@ Id TransitionCache::intern(ActorId actor, std::unique_ptr<const Actor> value) {
   state.bytes = std::move(bytes);
   state.actor = std::move(value);
   table.states.push_back(std::move(state));
-  return id;
+  return it->second;
 }
 
 Id TransitionCache::intern(ActorId actor, const Input& input) {

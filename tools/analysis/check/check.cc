@@ -1,6 +1,8 @@
-// check_target() runs the search, shortens its counterexamples, and lists its assumptions. A large
-// cluster is searched without most of its bystanders, the nodes that no step or fault involves. A
-// run of that pruned cluster is then replayed on the full one.
+// check_target() runs the search, shortens its counterexamples, and lists its assumptions.
+// The search may change the user's target in two ways. It tries other initial config epochs and
+// node IDs, and find_run_target() returns the copy in which a run was found. It also prunes most
+// bystanders, the nodes that no step or fault involves. A target's `pruned` is that smaller
+// cluster, or null. Its runs are replayed on the full cluster before they are reported.
 #include "tools/analysis/check/check.h"
 
 #include <fmt/format.h>
@@ -76,9 +78,9 @@ bool map_run_to_full_cluster(const CheckTarget& target, std::size_t index,
 bool map_runs_to_full_cluster(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
-    const CheckTarget& ordered = find_run_target(target, result, i);  // with its epochs and IDs
-    if (property.run && ordered.pruned && !map_run_to_full_cluster(ordered, i, property))
-      return false;
+    const CheckTarget& run_target = find_run_target(target, result, i);
+    if (!property.run || !run_target.pruned) continue;
+    if (!map_run_to_full_cluster(run_target, i, property)) return false;
   }
   return true;
 }
@@ -98,11 +100,11 @@ bool is_needless_assumption(const scenario::Assumption& assumption, const CheckR
 std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
                                                      const CheckResult& result) {
   if (target.is_textbook()) return {};
-  std::vector<scenario::Assumption> list = target.without_pruned_nodes().assumptions;
+  std::vector<scenario::Assumption> list = target.after_pruning().assumptions;
   list.insert(list.end(), result.assumptions.begin(), result.assumptions.end());
   std::erase_if(list, [&](const auto& each) { return is_needless_assumption(each, result); });
   if (target.system->link_count() > 0 && !result.search.bounds.empty()) {
-    const sim::Bound& link_capacity = result.search.bounds.back();  // A search lists it last.
+    const sim::Bound& link_capacity = result.search.bounds.back();  // sim::System lists it last.
     if (link_capacity.hit) list.push_back({"link-capacity", "at most " + link_capacity.name});
   }
   if (!result.unreached_step.empty()) list.push_back({"unreached-steps", result.unreached_step});
@@ -116,7 +118,7 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
   if (target.pruned) list.push_back({"pruned-nodes", "pruned: " + target.pruned_description});
   // A bounded search does not delay the gossip of the bystanders that remain after pruning.
   if (result.bounded && !result.search.complete &&
-      !make_bounded_model(target.without_pruned_nodes()).bystanders.empty()) {
+      !make_bounded_model(target.after_pruning()).bystanders.empty()) {
     list.push_back({"bystanders", "routine gossip with uninvolved nodes is on time"});
   }
   return list;
@@ -125,15 +127,17 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
 // The search has found only a mild violation of the property at `index`. Returns the verdict on
 // whether it can also be violated permanently.
 sim::PropertyResult judge_permanent_violations(const CheckResult& result, std::size_t index) {
-  using enum sim::Verdict;
   const sim::PropertyResult& found = result.search.properties[index];
-  const auto judge = std::bind_front(make_property_result, found.name, found.modality);
-  // Only a bounded search goes on to look for a more severe violation after the first one.
-  if (!result.bounded)
-    return judge(inconclusive, "the search for a permanent violation is incomplete");
-  if (!result.gaps[index].empty()) return judge(inconclusive, /*explanation=*/result.gaps[index]);
-  if (result.always_recovers) return judge(holds, "apart from transient violations");
-  return judge(bounded, "no permanent violation " + sim::format_delay_bound(*result.bounded));
+  const auto make_result = std::bind_front(make_property_result, found.name, found.modality);
+  // Only a bounded search goes on to look for a more severe violation after the first one. Its
+  // `gaps` say why it may have missed one, such as "the search stopped early".
+  const std::string doubt =
+      result.bounded ? result.gaps[index] : "the search for a permanent violation is incomplete";
+  if (!doubt.empty()) return make_result(sim::Verdict::inconclusive, doubt);
+  if (result.always_recovers)  // A separate exhaustive search has proved that each violation ends.
+    return make_result(sim::Verdict::holds, "apart from transient violations");
+  return make_result(sim::Verdict::bounded,
+                     "no permanent violation " + sim::format_delay_bound(*result.bounded));
 }
 
 // The default properties fail only on permanent damage. Moves the other violations to `tolerated`.
@@ -142,7 +146,7 @@ void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
     const properties::Violation violation =
-        select_outcome(find_run_target(target, result, i).without_pruned_nodes(), i, *property.run);
+        select_outcome(find_run_target(target, result, i).after_pruning(), i, *property.run);
     if (violation.severity == sim::Severity::permanent) continue;
     result.tolerated.push_back(violation);
     property = judge_permanent_violations(result, i);
@@ -158,7 +162,7 @@ CheckResult run_search(const CheckTarget& target, const SearchOptions& options,
         fmt::format("the textbook model '{}' is always searched exhaustively; omit the delay bound",
                     target.name));
   }
-  return search(target.without_pruned_nodes(),
+  return search(target.after_pruning(),
                 ExhaustiveSearch{make_exhaustive_options(target, options, context)});
 }
 
@@ -181,7 +185,8 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
         make_property_timeline(find_run_target(target, result, i), result.search.properties[i]));
   }
   if (target.pruned) target.settings = target.pruned->settings;  // Report what was searched.
-  result.assumptions = select_assumptions(target, result);  // before further bounds are appended
+  // The assumptions come from the scenario's own bounds, so those of the options are added later.
+  result.assumptions = select_assumptions(target, result);
   add_option_bounds(options, choose_max_states(target, options), result.search);
   result.initial_states = target.space->initial().size();
   draw_conclusions(target, result);

@@ -62,10 +62,11 @@ bool is_data_property(const sim::Property& property) {
 properties::Rating rate_lasting(const Violation& violation, const sim::Property& property,
                                 const properties::DamageMonitor& monitor,
                                 const sim::SystemView& end) {
-  // The monitor rates no violation about keys, and one with an excuse has been rated already.
+  // A violation about keys, or one with an excuse, was rated by the property that found it.
   if (is_data_property(property) || !violation.excuse.empty())
     return {violation.severity, violation.excuse};
-  // The monitor has special rules for some built-in properties. Any other one needs no name.
+  // The monitor rates the others by what has happened in the run. The name selects special rules,
+  // as for a slot that an interrupted operator leaves open. Without a name, the general ones apply.
   const properties::PropertyInfo* const built_in = properties::find_property_info(property);
   return monitor.rate_lasting_violation(built_in ? built_in->name : "", end);
 }
@@ -92,17 +93,6 @@ std::size_t find_last_promotion(const Classification& result, const sim::SystemV
     if (milestone.kind == properties::Milestone::Kind::promotion) event = milestone.event;
   }
   return event;
-}
-
-// Returns how many events a counterexample needs so that the reader sees why the run ends badly.
-std::size_t find_shown_position(const Classification& run, bool is_lasting,
-                                const std::optional<Damage>& damage) {
-  // The property has recovered. Show that it was violated, and the damage that this has left.
-  if (!is_lasting) return std::max(run.first_violation, damage->event);
-  // Show the start of the violation that lasts. No single state reveals an undone failover, so in
-  // that case go on to the event that undoes it.
-  if (run.damage == Damage::Kind::undone_failover) return std::max(run.onset, damage->event);
-  return run.onset;
 }
 
 }  // namespace
@@ -154,8 +144,8 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
   const auto ignore = [&](Damage::Kind kind) {
     std::erase_if(list, [&](const Damage& damage) { return damage.kind == kind; });
   };
-  // A property about keys reports its documented loss, not a lost slot or differing views, provided
-  // that the scenario also checks the property that reports those.
+  // A master crashes, and both its slot and an unreplicated key are lost. A property about keys
+  // then reports the key, provided that another property of the scenario reports the rest.
   if (is_data_property(property) &&
       std::ranges::count(list, Damage::Kind::documented_data, &Damage::kind) > 0) {
     if (checks_property(target_, properties::kSlotHasOwner)) ignore(Damage::Kind::unowned_slot);
@@ -175,21 +165,24 @@ void Classifier::set_outcome(const sim::Property& property,
                              Classification& result) const {
   const auto lasting = find_lasting_violation(property, *target_.roles, result, end);
   const auto damage = select_damage(property, monitor.list_damage(end));
+  // A counterexample must go at least as far as the violation that lasts, or else the first one.
+  result.shown_at = lasting ? result.onset : result.first_violation;
   if (!lasting && !damage) {
     result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
     result.outcome.set_rating(properties::classify({.has_recovered = true}));
-    result.shown_at = result.first_violation;
     return;
   }
   if (damage && (!lasting || supersedes_violation(*damage, property))) {
     result.outcome = damage->violation;
     result.damage = damage->kind;
+    // A lasting violation is evidence enough, except that no single state shows an undone failover.
+    const bool must_show_damage = !lasting || damage->kind == Damage::Kind::undone_failover;
+    if (must_show_damage) result.shown_at = std::max(result.shown_at, damage->event);
   } else {
     result.outcome = *lasting;
     result.outcome.set_rating(rate_lasting(*lasting, property, monitor, end));
   }
-  result.shown_at = std::max(find_shown_position(result, lasting.has_value(), damage),
-                             find_last_promotion(result, end));
+  result.shown_at = std::max(result.shown_at, find_last_promotion(result, end));
 }
 
 Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {

@@ -42,6 +42,7 @@ bool can_affect_every_slot(const oper::Command& command) {  // such as FLUSHALL
   return command.slots.empty() && !scenario::is_query(command);
 }
 
+// Returns the node's highest slot outside `named`. It is the last that `--cluster reshard` takes.
 std::optional<protocol::Slot> find_unnamed_slot(const scenario::NodeSpec& node,
                                                 const std::vector<protocol::SlotRange>& named) {
   for (const auto& owned : node.slots | std::views::reverse) {
@@ -61,50 +62,48 @@ std::vector<protocol::SlotRange> list_procedure_slots(scenario::Scenario scenari
 
 // Returns the masters with slots that can be the source or destination of a migration.
 std::vector<scenario::NodeSpec> list_involved_owners(const scenario::Scenario& scenario) {
+  using enum scenario::Involvement;
   const std::vector<scenario::Involvement> involvement = find_involvement(scenario);
   std::vector<scenario::NodeSpec> owners;
   for (std::size_t i = 0; i < involvement.size(); ++i) {
-    if (involvement[i] >= scenario::Involvement::source && !scenario.nodes[i].slots.empty())
-      owners.push_back(scenario.nodes[i]);
+    const bool can_migrate = involvement[i] == source || involvement[i] == full;
+    if (can_migrate && !scenario.nodes[i].slots.empty()) owners.push_back(scenario.nodes[i]);
   }
   return owners;
 }
 
-struct ProbeCommands {
-  // A SET of a new key in the first slot of each range that may move.
-  std::vector<client::Args> moving_writes;
-  // `moving_writes`, and further commands for each master that can gain or lose a slot.
-  std::vector<client::Args> all;
-};
-
-ProbeCommands list_probe_commands(const scenario::Scenario& scenario) {
-  const std::vector<protocol::SlotRange> named = list_procedure_slots(scenario);
-  const std::vector<scenario::NodeSpec> owners = list_involved_owners(scenario);
-  std::set<protocol::Slot> moving;
-  for (const protocol::SlotRange range : named) moving.insert(range.first);
-  // A failover names no slot. Nor does a tool that selects them, which takes the lowest.
-  if (named.empty()) {
-    for (const scenario::NodeSpec& node : owners) moving.insert(node.slots.front().value.first);
+// Returns a SET of a new key in the first slot of each range that may move.
+std::vector<client::Args> list_writes_to_moving_slots(const scenario::Scenario& scenario) {
+  std::set<protocol::Slot> slots;
+  for (const protocol::SlotRange range : list_procedure_slots(scenario)) slots.insert(range.first);
+  // A failover or `--cluster reshard` names no slots, but moves at least an owner's first one.
+  if (slots.empty()) {
+    for (const auto& node : list_involved_owners(scenario)) slots.insert(node.slots[0].value.first);
   }
-  ProbeCommands probes;
-  for (const protocol::Slot slot : moving) probes.moving_writes.push_back(make_new_key_write(slot));
-  probes.all = probes.moving_writes;
-  for (const scenario::NodeSpec& node : owners) {
-    // Read one initial key of each slot. If that slot may move, also overwrite and delete the key.
+  std::vector<client::Args> writes;
+  for (const protocol::Slot slot : slots) writes.push_back(make_new_key_write(slot));
+  return writes;
+}
+
+std::vector<client::Args> list_probe_commands(const scenario::Scenario& scenario) {
+  const std::vector<protocol::SlotRange> named = list_procedure_slots(scenario);
+  std::vector<client::Args> commands = list_writes_to_moving_slots(scenario);
+  for (const scenario::NodeSpec& node : list_involved_owners(scenario)) {
+    // Read one initial key of each slot. If the procedure names the slot, also change the key.
     for (const scenario::KeysInSlot& keys : node.keys) {
       if (keys.names.empty() || is_used_by_operator(scenario, keys.names.front().value)) continue;
       const std::string& key = keys.names.front().value;
-      probes.all.push_back({"GET", key});
+      commands.push_back({"GET", key});
       if (!contains_slot(named, keys.slot.value)) continue;
-      probes.all.push_back({"SET", key, "new"});
-      probes.all.push_back({"DEL", key});
+      commands.push_back({"SET", key, "new"});
+      commands.push_back({"DEL", key});
     }
     // A command such as FLUSHALL can also lose a write to a slot that does not move.
     if (!sends_any(scenario, can_affect_every_slot)) continue;
     if (const auto slot = find_unnamed_slot(node, named))
-      probes.all.push_back(make_new_key_write(*slot));
+      commands.push_back(make_new_key_write(*slot));
   }
-  return probes;
+  return commands;
 }
 
 }  // namespace
@@ -112,27 +111,27 @@ ProbeCommands list_probe_commands(const scenario::Scenario& scenario) {
 std::vector<Probe> plan_probes(const scenario::Scenario& scenario, std::uint32_t max_delays,
                                std::uint64_t budget, std::uint64_t spent) {
   constexpr std::uint64_t kSampleWork = 100'000, kMinFaultWorkPerDelay = 400'000;
-  const ProbeCommands commands = list_probe_commands(scenario);
   const bool has_clients = !scenario.clients.sessions.empty();
-  // A MIGRATE that times out leaves a copy, which undoes a DEL. Under the `handover` dialect, a
-  // late replica has the same effect. So without such timeouts, DEL gets no delays in any dialect.
-  const bool delays_del = scenario.servers.max_migrate_timeouts > 0;
+  // A DEL with delays is meant to find a MIGRATE that times out, and leaves a copy of the key.
+  // Without timeouts it is skipped, since it would report a known effect of a late replica in the
+  // proposed `handover` protocol.
+  const bool can_migrate_time_out = scenario.servers.max_migrate_timeouts > 0;
   std::vector<Probe> probes;
   // Each command is searched without faults. Delays and other clients multiply the runs, so only a
   // sample of those is affordable.
   for (std::uint32_t delays = 0; delays <= max_delays; ++delays) {
     const std::uint64_t work = delays > 0 || has_clients ? kSampleWork : budget;
-    for (const client::Args& command : commands.all) {
-      if (delays > 0 && command.front() == "DEL" && !delays_del) continue;
+    for (const client::Args& command : list_probe_commands(scenario)) {
+      if (delays > 0 && command.front() == "DEL" && !can_migrate_time_out) continue;
       probes.push_back({command, /*max_faults=*/0, delays, work});
     }
   }
   if (has_clients) return probes;  // They have already been searched with the faults.
+  // Only the writes to moving slots are searched with faults. They add about a fifth to the work.
+  const std::vector<client::Args> writes = list_writes_to_moving_slots(scenario);
   const std::uint64_t fault_work = std::max(spent / 5, max_delays * kMinFaultWorkPerDelay);
-  for (const client::Args& command : commands.moving_writes) {
-    const std::uint64_t share = fault_work / commands.moving_writes.size();
-    probes.push_back({command, /*max_faults=*/UINT32_MAX, max_delays, share});
-  }
+  for (const client::Args& command : writes)
+    probes.push_back({command, /*max_faults=*/UINT32_MAX, max_delays, fault_work / writes.size()});
   return probes;
 }
 

@@ -118,7 +118,7 @@ ExplanationReport explain_result(const CheckTarget& target, const CheckResult& r
   } else {
     context.on_progress("analysing the state graph");
     const CheckTarget& found_in = find_run_target(target, result, *report.property);
-    explain_graph(found_in.without_pruned_nodes(), options, report);
+    explain_graph(found_in.after_pruning(), options, report);
   }
   return report;
 }

@@ -83,7 +83,7 @@ std::shared_ptr<CheckTarget> InitialOrders::compile(const Order& order) const {
 // Returns the pairs of nodes whose IDs the runs of order.target have compared, on any MPI rank.
 std::vector<IdPair> InitialOrders::list_compared_ids(const Order& order,
                                                      sim::Communicator* ranks) const {
-  const protocol::Directory& searched = order.target->without_pruned_nodes().roles->directory;
+  const protocol::Directory& searched = order.target->after_pruning().roles->directory;
   const auto find_node = [&](protocol::NodeId id) {  // Returns its index in the full cluster.
     return protocol::index(original_.roles->directory.by_name(searched[id].name));
   };
@@ -116,7 +116,7 @@ std::string InitialOrders::describe(std::size_t index, const sim::Run& run) cons
   std::vector<IdPair> compared;
   if (!order.chosen.empty()) {      // Otherwise no other order of the IDs was tried.
     order.target = compile(order);  // A fresh target records only the comparisons of this run.
-    Continuation replay(order.target->without_pruned_nodes());
+    Continuation replay(order.target->after_pruning());
     for (const sim::Action action : run.actions) replay.take(action);
     replay.finish(/*is_fair_only=*/false, [](sim::Action) {});
     compared = list_compared_ids(order, nullptr);

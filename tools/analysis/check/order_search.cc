@@ -1,4 +1,5 @@
 // A "gap" is a sentence that says why a search may have missed a violation of a property.
+// A target's after_pruning() is its cluster without most nodes that no step or fault involves.
 // Each search of an order can append further orders, so the loops do not cache orders_.size().
 #include "tools/analysis/check/order_search.h"
 
@@ -45,7 +46,8 @@ OrderSearch::OrderSearch(const CheckTarget& target, const SearchOptions& options
   // run must not replace a counterexample that has a fault.
   const bool may_idle =
       !std::ranges::all_of(target.scenario->operators, &scenario::OperatorSpec::fair);
-  for (const sim::Property& property : orders_.target(0)->properties) {
+  const auto& properties_and_procedure_goals = orders_.target(0)->properties;
+  for (const sim::Property& property : properties_and_procedure_goals) {
     const bool is_invariant = property.modality == sim::Modality::always;
     evidence_.push_back({.name = property.name,
                          .modality = property.modality,
@@ -55,7 +57,8 @@ OrderSearch::OrderSearch(const CheckTarget& target, const SearchOptions& options
 
 OrderSearch::Completion OrderSearch::search_exhaustively(std::uint64_t max_states) {
   if (progress_.has_explored_all_states) return Completion::complete;
-  if (max_states <= progress_.exhaustive_state_limit) return Completion::incomplete;
+  const bool was_already_tried = max_states <= progress_.exhaustive_state_limit;
+  if (was_already_tried) return Completion::incomplete;
   progress_.exhaustive_state_limit = max_states;
   progress_.exhaustive_counts = {};
   VerdictList verdicts(evidence_.size());
@@ -79,7 +82,7 @@ OrderSearch::Completion OrderSearch::search_exhaustively(std::uint64_t max_state
 }
 
 sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t max_states) {
-  const CheckTarget& searched = orders_.target(order)->without_pruned_nodes();
+  const CheckTarget& searched = orders_.target(order)->after_pruning();
   // A step need not be reached in every order, so the caller checks the merged coverage instead.
   ExhaustiveSearch request{.options = exhaustive_options_, .requires_coverage = false};
   request.options.max_states = max_states;
@@ -88,10 +91,10 @@ sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t m
     sim::PropertyResult& property = found.search.properties[p];
     if (property.run && property.verdict == sim::Verdict::violated)
       property.severity = Classifier(searched).evaluate(p, *property.run).severity;
-    record_result(p, property, found.gaps[p], order, /*searched_level=*/0);
+    record_result(p, property, found.gaps[p], order, /*exact_delays=*/std::nullopt);
   }
   record_search(order, found);
-  // In a search for the first failure, this counts as work. Otherwise only `max_states` limits it.
+  // A search for the first failure should be quick, so this too is charged to its budget of work.
   if (settings_.ends_at_first_failure) progress_.summary.work += found.search.transitions;
   // Only --explain reads the explored states again. Dropping them frees their memory, and makes a
   // repeated search independent of this one.
@@ -127,7 +130,7 @@ bool OrderSearch::search_next_level(std::uint64_t work_limit) {
       progress_.limited_by = *found.stopped_by;
       return false;
     }
-    if (order > 0) continue;  // A verdict without a run is the same in every order.
+    if (order > 0) continue;  // Runs and gaps are already recorded. Nothing else differs by order.
     for (std::size_t i = 0; i < request.properties.size(); ++i) {
       verdicts[request.properties[i]] = found.properties[i];
     }
@@ -171,12 +174,14 @@ sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch re
   request.options.progress = [&](const std::string& text) {
     context_.on_progress(fmt::format("order {} of {}, {}", order + 1, orders_.size(), text));
   };
-  CheckResult found = search(orders_.target(order)->without_pruned_nodes(), request);
+  CheckResult found = search(orders_.target(order)->after_pruning(), request);
   progress_.summary.work += found.bounded->work;
   progress_.summary.walks += found.bounded->walks;
   for (std::size_t i = 0; i < request.properties.size(); ++i) {
-    const std::size_t p = request.properties[i];
-    record_result(p, found.search.properties[i], found.gaps[i], order, request.options.max_delays);
+    const sim::PropertyResult& property = found.search.properties[i];
+    std::optional<std::uint32_t> exact_delays;  // A walk does not count its delays.
+    if (property.found_by == sim::SearchStage::level) exact_delays = request.options.max_delays;
+    record_result(request.properties[i], property, found.gaps[i], order, exact_delays);
   }
   record_search(order, found);
   return std::move(found.search);
@@ -184,13 +189,12 @@ sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch re
 
 void OrderSearch::record_result(std::size_t property, const sim::PropertyResult& found,
                                 const std::string& gap, std::size_t order,
-                                std::uint32_t searched_level) {
+                                std::optional<std::uint32_t> exact_delays) {
   if (evidence_[property].gap.empty()) evidence_[property].gap = gap;
   if (!found.run) return;
-  // Only a level counts delays. Any other new run needs more than the complete levels allow.
-  const bool is_from_level = found.found_by == sim::SearchStage::level;
-  const std::uint32_t min_delays = is_from_level ? searched_level : progress_.next_level();
-  evidence_[property].add_run({found, order, min_delays, /*has_exact_delays=*/is_from_level});
+  // A run that the complete levels have not found needs more delays than they allow.
+  const std::uint32_t min_delays = exact_delays.value_or(progress_.next_level());
+  evidence_[property].add_run({found, order, min_delays, exact_delays.has_value()});
 }
 
 void OrderSearch::record_search(std::size_t order, const CheckResult& found) {
@@ -215,7 +219,7 @@ void OrderSearch::announce_violations() {
       !requested_delays() && !progress_.has_explored_all_states && !is_final();
   if (!settings_.announces_violations || !is_open_ended) return;
   for (PropertyEvidence& each : evidence_) {
-    if (each.severity() <= each.announced) continue;
+    if (!each.has_run() || each.severity() <= each.announced) continue;
     each.announced = each.severity();
     context_.on_violation(each.kept_run->result);
   }
@@ -260,12 +264,14 @@ std::optional<sim::StopCause> OrderSearch::find_stop_cause() const {
   return progress_.cancelled_by.value_or(progress_.limited_by);
 }
 
-// Prefers a finished search to an unfinished one, and then the exhaustive search to a level.
+// Returns the counts of the exhaustive search, or those of the latest level, complete or not.
 const sim::ExploreResult& OrderSearch::select_reported_counts() const {
   if (progress_.has_explored_all_states) return progress_.exhaustive_counts;
   if (progress_.has_completed_level(0)) return *progress_.level_counts;
-  const bool has_tried_only_level = progress_.level_counts && progress_.exhaustive_state_limit == 0;
-  return has_tried_only_level ? *progress_.level_counts : progress_.exhaustive_counts;
+  // No search has finished, so report one that was at least begun.
+  const bool has_begun_exhaustive_search = progress_.exhaustive_state_limit > 0;
+  if (has_begun_exhaustive_search || !progress_.level_counts) return progress_.exhaustive_counts;
+  return *progress_.level_counts;
 }
 
 RunOrigin OrderSearch::describe_origin(const PropertyEvidence& evidence) {

@@ -74,7 +74,7 @@ class OrderSearch {
   sim::ExploreResult explore_order(std::size_t order, std::uint64_t max_states);
   bool search_next_level(std::uint64_t work_limit);
   void record_result(std::size_t property, const sim::PropertyResult& found, const std::string& gap,
-                     std::size_t order, std::uint32_t searched_level);
+                     std::size_t order, std::optional<std::uint32_t> exact_delays);
   void record_search(std::size_t order, const CheckResult& found);
   void announce_violations();
   const sim::ExploreResult& select_reported_counts() const;

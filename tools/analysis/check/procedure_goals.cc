@@ -121,7 +121,7 @@ sim::Property make_effect_goal(const StepEffect& effect, const CheckTarget& targ
 
 // Returns the effects that do not occur in a run without faults and delays.
 std::vector<StepEffect> list_doubtful_effects(const CheckTarget& target) {
-  const CheckTarget& pruned = target.without_pruned_nodes();
+  const CheckTarget& pruned = target.after_pruning();
   std::vector<std::pair<StepEffect, sim::Property>> unseen;
   for (const StepEffect& effect : list_step_effects(*target.scenario))
     unseen.emplace_back(effect, make_effect_goal(effect, pruned));

@@ -1,7 +1,8 @@
-// Besides its properties, the main search looks for runs that reach three kinds of goal: a command
-// is refused, the procedure is done, and a certain step takes effect. An operator that only waits
-// reaches no goal, so finding it takes a further search, for a liveness property. Searches go level
-// by level, where level N has the runs with up to N delays, such as late messages.
+// Three kinds of stop are found here:
+//   refusal         A command gets an error reply. The main search has already looked for this.
+//   unfinished run  An operator misses its last step, for any reason. This takes its own search.
+//   endless wait    An operator neither finishes nor gives up. This takes its own search too.
+// Searches go level by level. Level N has the runs with up to N delays, such as late messages.
 #include "tools/analysis/check/procedure_stop.h"
 
 #include <algorithm>
@@ -19,13 +20,17 @@ namespace {
 
 constexpr std::uint64_t kMaxLivenessWork = 200'000;  // about that many transitions
 
+// Whether the main search has had the goals "a command is refused", "the procedure is done" and
+// "step N takes effect". It has them if the scenario has operators and the default properties.
+bool watches_procedure(const OrderSearch& search) { return !search.procedure_goals().empty(); }
+
 // Describes how the run in `evidence` ends. REQUIRES: an operator is then not done.
 std::optional<ProcedureStop> describe_stop(OrderSearch& search, const PropertyEvidence& evidence) {
   if (!evidence.has_run()) return std::nullopt;
   const FoundRun& found = *evidence.kept_run;
   const sim::Run& run = *found.result.run;
   // Replay the run with the order of initial config epochs and node IDs in which it was found.
-  const CheckTarget& target = search.orders().target(found.order)->without_pruned_nodes();
+  const CheckTarget& target = search.orders().target(found.order)->after_pruning();
   sim::World world(target.system);
   sim::execute_actions(world, run.actions);
   // Of the unfinished operators, prefer one with an error, and then one that runs the user's steps
@@ -56,7 +61,7 @@ scenario::Scenario make_operators_persist(scenario::Scenario scenario) {
   return scenario;
 }
 
-// Looks for a run in which an operator ends early or waits in vain, although all nodes recover.
+// Looks for a run in which an operator never completes its last step, although all nodes recover.
 std::optional<ProcedureStop> find_unfinished_run(OrderSearch& main) {
   scenario::Scenario recovering = make_operators_persist(*main.target().scenario);
   std::erase_if(recovering.faults, [](const scenario::FaultSpec& fault) {
@@ -65,7 +70,7 @@ std::optional<ProcedureStop> find_unfinished_run(OrderSearch& main) {
   scenario::add_check(recovering, sim::Modality::eventually_always, properties::kProcedureDone);
   CheckTarget target = make_target(recovering, main.target().dialect);
   prune_bystanders(target);
-  OrderSearch search = main.make_variant(target, {.ends_at_first_failure = false});
+  OrderSearch search = main.make_variant(target, /*settings=*/{});
   search.search_levels_up_to(main.requested_delays().value_or(kMaxDefaultDelays), kMaxLivenessWork);
   simplify_counterexamples(search, kMaxLivenessWork);
   main.adopt_cancellation(search);
@@ -81,7 +86,7 @@ bool can_wait_forever(const scenario::Scenario& scenario) {
   });
 }
 
-// Looks for a run without faults in which an operator waits forever.
+// Looks for a run without faults in which an operator never terminates, not even with an error.
 std::optional<ProcedureStop> find_endless_wait(OrderSearch& main) {
   scenario::Scenario healthy = make_operators_persist(*main.target().scenario);
   healthy.faults.clear();
@@ -89,7 +94,7 @@ std::optional<ProcedureStop> find_endless_wait(OrderSearch& main) {
   scenario::add_check(healthy, sim::Modality::sometimes, properties::kProcedureDone);
   CheckTarget target = make_target(healthy, main.target().dialect);
   prune_bystanders(target);
-  OrderSearch search = main.make_variant(target, {.ends_at_first_failure = false});
+  OrderSearch search = main.make_variant(target, /*settings=*/{});
   // Complete the levels that a verdict needs at any cost, and then go on within a limit on work.
   search.search_levels_up_to(main.requested_delays().value_or(kRequiredDelays), UINT64_MAX);
   search.search_levels_up_to(main.requested_delays().value_or(kMaxDefaultDelays), kMaxLivenessWork);
@@ -104,7 +109,8 @@ std::optional<ProcedureStop> find_endless_wait(OrderSearch& main) {
   return stop;
 }
 
-// Returns a refused command, unless there is an unfinished run that is likelier to happen.
+// Returns the first of these that exists: a refusal that needs neither a fault nor a delay, an
+// unfinished run that needs no fault, any refusal, and any unfinished run.
 std::optional<ProcedureStop> find_likeliest_stop(OrderSearch& search) {
   const std::optional<ProcedureStop> refusal =
       describe_stop(search, search.procedure_goals()[kRefusedGoal]);
@@ -118,7 +124,7 @@ std::optional<ProcedureStop> find_likeliest_stop(OrderSearch& search) {
 }  // namespace
 
 std::optional<ProcedureStop> find_procedure_stop(OrderSearch& search) {
-  if (search.procedure_goals().empty()) return std::nullopt;
+  if (!watches_procedure(search)) return std::nullopt;
   // An endless wait comes first, because it turns a pass into an inconclusive check.
   const bool is_finished =
       search.progress().has_explored_all_states || search.has_finished_required_levels();
@@ -126,15 +132,15 @@ std::optional<ProcedureStop> find_procedure_stop(OrderSearch& search) {
     if (const auto endless = find_endless_wait(search)) return endless;
   }
   std::optional<ProcedureStop> stop = find_likeliest_stop(search);
-  const bool has_complete_level = search.progress().has_completed_level(0);
-  if (stop)
-    stop->is_in_every_run = has_complete_level && !search.procedure_goals()[kDoneGoal].has_run();
+  // "Every run" means every searched one, and these must include all the runs without delays.
+  if (stop && search.progress().has_completed_level(0))
+    stop->is_in_every_run = !search.procedure_goals()[kDoneGoal].has_run();
   return stop;
 }
 
 std::string describe_procedure_gap(const OrderSearch& search,
                                    const std::optional<ProcedureStop>& stop) {
-  if (search.procedure_goals().empty() || search.has_failure()) return {};
+  if (!watches_procedure(search) || search.has_failure()) return {};
   if (search.is_cancelled()) return search.describe_unfinished();
   if (stop && stop->is_endless)
     return "a run that never ends cannot be judged; limit the step's 'retries'";

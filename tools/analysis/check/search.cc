@@ -1,6 +1,5 @@
 // Each search() runs one engine of sim/, and then withdraws the verdicts that cannot be trusted.
-// A "gap" is a sentence that says why a violation may have been missed. It is recorded even for a
-// property that has a counterexample, since the missed one may be more severe.
+// A "gap" is a sentence that says why a violation may have been missed.
 #include "tools/analysis/check/search.h"
 
 #include <fmt/format.h>
@@ -94,17 +93,19 @@ std::string find_coverage_gap(const CheckTarget& target, const CheckResult& resu
     return property.name == properties::kProcedureDone ||
            property.name == properties::kCommandRefused;
   };
+  // These two properties report an unfinished procedure themselves.
   if (std::ranges::any_of(result.search.properties, reports_progress)) return {};
   if (!unreached_step.empty()) return unreached_step;
-  // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish. The
-  // caller of require_coverage() has then stored a run in which it gets stuck in `result.stop`.
+  // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish. Only
+  // search_in_stages() detects that. It sets `result.stop`, and then calls require_coverage().
   return result.stop && result.stop->is_in_every_run ? "no run completes the procedure" : "";
 }
 
 CheckResult reject_unsound_verdicts(const CheckTarget& target, const auto& request,
                                     CheckResult result) {
   result.ignored_input = describe_unhonoured(target);
-  // If the model ignores some input, or lacks a server rule, finding no run proves nothing.
+  // This is `ignored_input`, or else a server rule that the model lacks. In both cases, finding no
+  // run proves nothing. It applies to all properties, so it is not copied to their `gaps`.
   const std::string& unmodelled = result.describe_unmodelled();
   for (sim::PropertyResult& property : result.search.properties) {
     if (!unmodelled.empty() && !property.run) withdraw_verdict(property, unmodelled);
@@ -170,9 +171,10 @@ void require_coverage(const CheckTarget& target, CheckResult& result) {
   if (target.is_textbook() || !has_coverage) return;
   const std::string scope =
       result.search.complete ? "" : " " + sim::format_delay_bound(*result.bounded);
-  const std::string step = describe_unreached_step(*target.scenario, [&](std::size_t i) {
-    return result.coverage.max_phase[sim::index(target.roles->operators[i])];
-  });
+  const auto count_finished_steps = [&](std::size_t operator_index) {
+    return result.coverage.max_phase[sim::index(target.roles->operators[operator_index])];
+  };
+  const std::string step = describe_unreached_step(*target.scenario, count_finished_steps);
   if (!step.empty()) result.unreached_step = step + scope;  // It is reported even if it is allowed.
   const std::string gap = find_coverage_gap(target, result, step);
   if (!gap.empty()) mark_inconclusive(gap + scope, result);
@@ -187,7 +189,7 @@ sim::PropertyResult make_property_result(std::string name, sim::Modality modalit
 void mark_inconclusive(const std::string& gap, CheckResult& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
-    result.gaps[i] = gap;
+    result.gaps[i] = gap;  // Even if there is a counterexample, a worse one may have been missed.
     if (property.run || property.verdict == sim::Verdict::inconclusive) continue;
     withdraw_verdict(property, gap);
   }

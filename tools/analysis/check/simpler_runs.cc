@@ -1,6 +1,8 @@
 // The first counterexample found may have two crashes where one suffices, and a random walk does
-// not show how many delays are needed. RunSimplifier searches the low levels again, with a limit on
-// faults. It returns no run, because OrderSearch keeps the best one that any search finds.
+// not show how many delays are needed. So the low levels are searched again, with a limit on
+// faults. No run is returned, because OrderSearch keeps the best one that any search finds.
+//   level N  all runs with up to N delays, such as late messages
+//   order    one choice of the initial config epochs and node IDs
 #include <algorithm>
 
 #include "tools/analysis/check/order_search.h"
@@ -9,64 +11,48 @@
 namespace slotlab {
 namespace {
 
-class RunSimplifier {
- public:
-  RunSimplifier(OrderSearch& search, std::size_t property, std::uint64_t work_limit)
-      : search_(search),
-        known_(*search.properties()[property].kept_run),
-        work_limit_(work_limit),
-        request_(search.make_request()) {
-    // The request lists the properties that may yet fail. If only one failure is reported, one of
-    // theirs will do as well. Otherwise only `property` is of interest.
-    if (!search.settings().ends_at_first_failure) request_.properties.clear();
-    request_.properties.push_back(property);
-    request_.options.stop_at = known_.result.severity;
-  }
+// Whether `level` is an optional one that the main search has stopped short of, and is still out of
+// reach. It is assumed to cost at least twice as much as the level before it.
+bool is_level_out_of_reach(OrderSearch& search, std::uint32_t level, std::uint64_t work_limit) {
+  const StageProgress& progress = search.progress();
+  const std::uint64_t work_per_order = 2 * progress.last_level_work / search.orders().size();
+  return level > kRequiredDelays && level == progress.next_level() &&
+         work_per_order > progress.remaining_work(work_limit);
+}
 
-  // Keeps to the cheap levels that every check searches, which are those up to kRequiredDelays.
-  void try_fewer_faults() {
-    const auto last = std::min(search_.requested_delays().value_or(UINT32_MAX), kRequiredDelays);
-    for (std::uint32_t faults = 0; faults < count_faults(*known_.result.run); ++faults) {
-      for (std::uint32_t level = known_.min_delays; level <= last; ++level) {
-        for (std::size_t order = 0; order < search_.orders().size(); ++order)
-          try_level(level, order, faults);
-      }
+void simplify_counterexample(OrderSearch& search, std::size_t property, std::uint64_t work_limit) {
+  const FoundRun known = *search.properties()[property].kept_run;
+  const std::uint32_t known_faults = count_faults(*known.result.run);
+  BoundedSearch request = search.make_request();  // It lists the properties that are undecided.
+  // If only one failure is reported, it may be of any property. Otherwise only this one matters.
+  if (!search.settings().ends_at_first_failure) request.properties.clear();
+  request.properties.push_back(property);
+  request.options.stop_at = known.result.severity;
+  // Returns true if it is time to stop: an equally severe run is found, or the work is used up.
+  const auto try_level = [&](std::uint32_t level, std::size_t order, std::uint32_t max_faults) {
+    request.options.max_faults = max_faults;
+    request.options.max_delays = level;
+    request.options.max_level_work = search.progress().remaining_work(work_limit);
+    const sim::ExploreResult found = search.search_order(order, request);
+    const auto is_as_severe = [&](auto& each) { return each.severity >= known.result.severity; };
+    return std::ranges::any_of(found.properties, is_as_severe) || !has_completed_levels(found);
+  };
+
+  // First try fewer faults, unless OrderSearch would not keep such a run. Use only the cheap levels
+  // that every check requires. Those below `min_delays` are known to have no such run.
+  const bool wants_fewer_faults = search.properties()[property].prefers_fewer_faults;
+  const auto last = std::min(search.requested_delays().value_or(UINT32_MAX), kRequiredDelays);
+  for (std::uint32_t faults = 0; wants_fewer_faults && faults < known_faults; ++faults) {
+    for (std::uint32_t level = known.min_delays; level <= last; ++level) {
+      for (std::size_t order = 0; order < search.orders().size(); ++order)
+        if (try_level(level, order, faults)) return;
     }
   }
-
-  // The lowest level that has such a run gives the exact number of delays.
-  void find_exact_delays() {
-    if (known_.has_exact_delays || !is_affordable(known_.min_delays)) return;
-    for (std::uint32_t level = known_.min_delays; level <= kMaxDefaultDelays; ++level)
-      try_level(level, known_.order, count_faults(*known_.result.run));
-  }
-
- private:
-  // The cheap levels are always tried. A new, higher level first repeats the last complete one, so
-  // it is hopeless if that, in one order, takes over half of the remaining work.
-  bool is_affordable(std::uint32_t level) const {
-    const StageProgress& progress = search_.progress();
-    if (level <= kRequiredDelays || level != progress.next_level()) return true;
-    const std::uint64_t work_needed = 2 * progress.last_level_work / search_.orders().size();
-    return work_needed <= progress.remaining_work(work_limit_);
-  }
-
-  void try_level(std::uint32_t level, std::size_t order, std::uint32_t max_faults) {
-    if (is_done_) return;
-    request_.options.max_faults = max_faults;
-    request_.options.max_delays = level;
-    request_.options.max_level_work = search_.progress().remaining_work(work_limit_);
-    const sim::ExploreResult found = search_.search_order(order, request_);
-    const auto is_as_severe = [&](auto& each) { return each.severity >= known_.result.severity; };
-    is_done_ = std::ranges::any_of(found.properties, is_as_severe) || !has_completed_levels(found);
-  }
-
-  OrderSearch& search_;
-  const FoundRun known_;  // The counterexample to improve on.
-  const std::uint64_t work_limit_;
-  BoundedSearch request_;
-  bool is_done_ = false;  // An equally severe run has been found, or the work is used up.
-};
+  // Then keep the faults. The lowest level that has such a run gives the exact number of delays.
+  if (known.has_exact_delays || is_level_out_of_reach(search, known.min_delays, work_limit)) return;
+  for (std::uint32_t level = known.min_delays; level <= kMaxDefaultDelays; ++level)
+    if (try_level(level, known.order, known_faults)) return;
+}
 
 }  // namespace
 
@@ -75,12 +61,10 @@ void simplify_counterexamples(OrderSearch& search, std::uint64_t budget) {
   for (const PropertyEvidence& each : search.properties()) worst = std::max(worst, each.severity());
   // A search for the first failure shows no run for a milder violation.
   if (!worst || (search.settings().ends_at_first_failure && !search.has_failure())) return;
+  // The verdict is already known, so a simpler run is worth only a small part of the budget.
   const std::uint64_t work_limit = search.progress().work() + std::max(budget / 6, kMinUsefulWork);
   for (std::size_t p = 0; p < search.properties().size() && !search.is_cancelled(); ++p) {
-    if (search.properties()[p].severity() != worst) continue;
-    RunSimplifier simplifier(search, p, work_limit);
-    if (search.properties()[p].prefers_fewer_faults) simplifier.try_fewer_faults();
-    simplifier.find_exact_delays();
+    if (search.properties()[p].severity() == worst) simplify_counterexample(search, p, work_limit);
   }
 }
 

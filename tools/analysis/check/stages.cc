@@ -3,6 +3,7 @@
 //   work                about one transition. Unlike time, it is the same on every machine.
 //   failure             a violation whose damage is permanent
 //   default properties  those of a scenario without a `check` key; the others are "named"
+//   pruning             leaving out the nodes that no step or fault involves
 #include "tools/analysis/check/stages.h"
 
 #include <algorithm>
@@ -59,8 +60,10 @@ class StageRunner {
       search_.search_levels_up_to(*delays, UINT64_MAX);
     } else if (target_.search == SearchKind::full) {
       run_exhaustive_stage();
-      if (!progress().has_explored_all_states || !has_default_properties_) return conclude(search_);
-      // The default properties tolerate a mild violation, so the levels must look for a failure.
+      // Only the default properties need more: they tolerate the mild violation that the complete
+      // search may have returned, so the levels must look for a failure.
+      const bool needs_levels = has_default_properties_ && progress().has_explored_all_states;
+      if (!needs_levels) return conclude(search_);
       search_.search_levels_up_to(kRequiredDelays, UINT64_MAX);
     } else if (starts_with_levels(target_, options_)) {
       search_simplest_first();
@@ -77,8 +80,9 @@ class StageRunner {
     search_required_levels();
     if (!search_.should_continue()) return;
     const std::uint64_t work_per_order = progress().work() / search_.orders().size();
-    const bool is_small = work_per_order <= (has_deep_failover_ ? 5'000 : 100'000);
     // An exhaustive search is worth trying if the levels were small, or the user has set its size.
+    // With a deep failover, each further level grows much faster, so they must be smaller still.
+    const bool is_small = work_per_order <= (has_deep_failover_ ? 5'000 : 100'000);
     if (is_small || options_.max_states) run_exhaustive_stage();
     search_optional_levels();
     walk();
@@ -110,19 +114,20 @@ class StageRunner {
   }
 
   // A complete exhaustive search shows which properties are violated, but gives only one run for
-  // each. All that then remains is to look for more severe runs, so this stage cuts the budget of
-  // the later ones, and tries to prove that there are no such runs.
+  // each. All that then remains is to look for more severe runs. So this stage sets the budget of
+  // the later ones by its own size, and tries to prove that there are no such runs.
   void run_exhaustive_stage() {
     try_exhaustive_search();
     if (!progress().has_explored_all_states) return;
+    constexpr std::uint64_t kMaxLaterWork = 2'000'000;
     const std::uint64_t half = progress().exhaustive_counts.transitions / 2;
-    budget_ = progress().work() + std::clamp<std::uint64_t>(half, kMinUsefulWork, 2'000'000);
+    budget_ = progress().work() + std::clamp<std::uint64_t>(half, kMinUsefulWork, kMaxLaterWork);
     if (has_default_properties_ && search_.should_continue()) always_recovers_ = prove_recovery();
   }
 
   // Whether each violated invariant is, in every run, eventually true forever.
   bool prove_recovery() {
-    // With replicas, a failover can be undone. That is a failure even if all invariants recover.
+    // An old master may retake its slots from a promoted replica, although the invariants recover.
     if (target_.scenario->has_replicas()) return false;
     scenario::Scenario relaxed = *target_.scenario;
     relaxed.checks.clear();
@@ -153,8 +158,8 @@ class StageRunner {
   void walk() {
     const std::uint64_t available = std::max(progress().remaining_work(budget_), budget_ / 2);
     const std::uint64_t work = std::min(available, 100 * progress().work());
-    // Walks build on earlier ones, so a failover needs much work in one order. If there is too
-    // little, they keep to the orders of epochs, which precede those of the node IDs.
+    // Walks build on earlier ones, so a failover needs much work in one order. If work is short,
+    // use fewer orders. The first ones vary the epochs, and are always used; the rest vary the IDs.
     constexpr std::uint64_t kFailoverWorkPerOrder = 2'000'000;
     const std::uint64_t affordable = has_deep_failover_ ? work / kFailoverWorkPerOrder : UINT64_MAX;
     const auto orders = static_cast<std::size_t>(std::clamp<std::uint64_t>(
@@ -184,8 +189,8 @@ class StageRunner {
     return result;
   }
 
-  // Returns the verdicts of the main search or of a probe. A pass becomes inconclusive if a step or
-  // fault has had no effect in either.
+  // Returns the verdicts of the main search or of a probe. A pass becomes inconclusive if there is
+  // a "gap" in the evidence: no run reaches some step or fault, or a step never takes effect.
   CheckResult conclude(OrderSearch& search) {
     const std::optional<ProcedureStop> stop = find_procedure_stop(search);
     CheckResult result = search.make_result();
@@ -193,7 +198,7 @@ class StageRunner {
     result.stop = stop;
     result.always_recovers = always_recovers_ && !is_probe;  // The proof lacks the probe's command.
     if (is_probe) result.coverage.add(progress().coverage);
-    require_coverage(search.target().without_pruned_nodes(), result);
+    require_coverage(search.target().after_pruning(), result);
     const std::string gap = describe_procedure_gap(search, stop);
     if (!gap.empty()) mark_inconclusive(gap, result);
     return result;

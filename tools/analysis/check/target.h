@@ -21,8 +21,8 @@ struct CheckTarget {
   std::string title;
   // Model settings in display order, such as {"heartbeats", "merged"}.
   std::vector<std::pair<std::string, std::string>> settings;
-  SearchKind search = SearchKind::exact;  // Unless it is `full`, `space` omits no-op messages.
-  // The states to explore. It is mutable because it caches transitions, which reset_space() frees.
+  SearchKind search = SearchKind::exact;  // `exact` omits no-op messages, and `full` keeps them.
+  // The states to explore. Its transitions are a cache, which is filled and freed on const targets.
   mutable std::unique_ptr<sim::Space> space;
   std::unique_ptr<sim::Space> full_space() const;  // Creates a space with all messages.
 
@@ -43,21 +43,22 @@ struct CheckTarget {
   // If the scenario does not list `dialect`: the listed dialect from which `expected` is taken.
   std::string expected_dialect;
 
-  // A bystander is a node that neither the migration nor a fault involves. To shorten the search,
-  // prune_bystanders() removes as many as it can, and has the gossip of the others arrive on time.
-  bool simplifies_bystanders = false;     // Whether prune_bystanders() has been applied.
-  std::unique_ptr<CheckTarget> pruned;    // The smaller cluster; null if no node was removed.
+  // A bystander is a node that neither the migration nor a fault involves. prune_bystanders() makes
+  // a copy of this target with fewer of them, which is searched instead. The members above still
+  // describe the full cluster.
+  bool simplifies_bystanders = false;     // If true, a search never delays a bystander's gossip.
+  std::unique_ptr<CheckTarget> pruned;    // The smaller copy; null if no node was removed.
   std::vector<std::string> pruned_nodes;  // The names of the removed nodes.
   std::string pruned_description;         // For example "D to T (represented by C)".
 
   bool is_textbook() const { return system == nullptr; }
-  const CheckTarget& without_pruned_nodes() const { return pruned ? *pruned : *this; }
+  const CheckTarget& after_pruning() const { return pruned ? *pruned : *this; }
 };
 
 bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect);
-// A scenario expects a violation in Redis 7.0, but is checked with 8.0, which it does not list and
-// which may have the fix. Returns true if, in such a case, the verdict `found` for the property at
-// `index` is not a violation. REQUIRES: the target has expectations.
+// Whether the property at `index` lacks a violation that is expected only of another release. For
+// example, a scenario lists only Redis 7.0, and is checked with 8.0, which has the fix.
+// REQUIRES: the target has expectations.
 bool is_expectation_waived(const CheckTarget& target, std::size_t index, sim::Verdict found);
 // Whether `found` is the expected verdict. If there is none, or it is waived, it must be `holds`.
 bool is_acceptable_verdict(const CheckTarget& target, std::size_t index, sim::Verdict found);
@@ -72,14 +73,14 @@ std::optional<scenario::Expectation> find_expectation(const scenario::Scenario& 
 // Whether the target has the default properties, which fail only on a permanent violation.
 bool has_default_checks(const CheckTarget& target);
 
-// Sets the last group of members above. Does nothing for SearchKind::full or a textbook model.
+// Sets target.pruned if a node can be removed. Ignores textbook models and SearchKind::full.
 void prune_bystanders(CheckTarget& target);
 
 // Compiles `variant` in the dialect of `original`, and treats its bystanders in the same way.
 CheckTarget make_pruned_like(const CheckTarget& original, const scenario::Scenario& variant,
                              std::optional<SearchKind> search = {});
 
-// Replaces a scenario's `space` with one that no search has used.
+// Frees the transitions that a scenario's `space` has cached.
 void reset_space(const CheckTarget& target);
 
 // Replaces a scenario's properties, and rebuilds `space`.

@@ -41,11 +41,11 @@ std::string describe_property_result(const sim::PropertyResult& property,
   return "";
 }
 
-// Whether the user has chosen other server rules than those for which the file states 'expect'.
-bool is_rule_experiment(const CheckTarget& target) {
+// A file's 'expect' section applies to the dialects that the file lists. Another release borrows it
+// from the closest listed one, its `expected_dialect`. A dialect with modified rules borrows none.
+bool expects_only_of_other_dialects(const CheckTarget& target) {
   if (!target.scenario || target.scenario->expects.empty()) return false;
-  const bool resembles_listed_release = !target.expected_dialect.empty();
-  return !is_listed_dialect(*target.scenario, target.dialect) && !resembles_listed_release;
+  return !is_listed_dialect(*target.scenario, target.dialect) && target.expected_dialect.empty();
 }
 
 }  // namespace
@@ -61,13 +61,12 @@ std::string describe_verdict(const CheckTarget& target, const CheckResult& resul
   const sim::PropertyResult& property = result.search.properties[index];
   std::string text = describe_property_result(property, result.search);
   if (property.severity) text = fmt::format("{}: {}", severity_name(*property.severity), text);
-  if (!target.has_expectations) {  // None apply to this dialect, but the file may have others.
-    const bool is_violated = property.verdict == sim::Verdict::violated;
-    if (is_violated && is_rule_experiment(target))
+  if (!target.has_expectations) {
+    if (property.verdict == sim::Verdict::violated && expects_only_of_other_dialects(target))
       text += " (not expected: the file lists other rules)";
     return text;
   }
-  // The scenario does not list this release, and the violation that it expects was not found.
+  // The file expects a violation in `expected_dialect`, but none was found in this other release.
   if (is_expectation_waived(target, index, property.verdict)) {
     if (property.verdict == sim::Verdict::inconclusive) return text;
     return fmt::format("{} (unlike in {})", text, target.expected_dialect);
@@ -109,11 +108,12 @@ bool depends_on_bounded_search(const CheckResult& result) {
   return result.bounded && !result.search.complete;
 }
 
-// The exhaustive search is breadth-first. A run beyond `depth` was extended to show the outcome.
 bool is_shortest_run(const sim::PropertyResult& property) {
-  return property.found_by == sim::SearchStage::exhaustive &&
-         (property.modality != sim::Modality::always ||
-          property.depth == property.run->actions.size());
+  if (property.found_by != sim::SearchStage::exhaustive) return false;  // Only it is breadth-first.
+  // An invariant fails after `depth` events, but its run may have been extended to show the damage.
+  const bool is_invariant = property.modality == sim::Modality::always;
+  const bool was_extended = is_invariant && property.depth != property.run->actions.size();
+  return !was_extended;
 }
 
 std::string format_procedure_stop(const ProcedureStop& stop) {

@@ -93,11 +93,11 @@ std::optional<std::string> explain_state(const sim::Property& property, const si
   // explain() says why P is false, which is not what violates "P leads to Q".
   if (!property.explain || property.modality == sim::Modality::leads_to) return std::nullopt;
   if (property.holds(state)) return std::nullopt;
-  // If the property first fails for slot 3, but in the end for slot 7, describe slot 7.
+  // The headline describes `outcome`, and the explanation should be about the same slot. So if the
+  // property first fails for slot 3, but in the end for slot 7, describe slot 7.
   const auto first = properties::find_violation(property, state);
-  const bool is_same_property = first && first->detected_by() == outcome.detected_by();
-  const bool ends_in_other_slot =
-      is_same_property && outcome.slots && first->slots != outcome.slots;
+  if (!first || first->detected_by() != outcome.detected_by()) return property.explain(state);
+  const bool ends_in_other_slot = outcome.slots && first->slots != outcome.slots;
   return ends_in_other_slot ? format_violation(outcome) : property.explain(state);
 }
 
@@ -117,7 +117,8 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
   result.explanation = explain_state(target.properties[property], world, classification.outcome)
                            .value_or(result.explanation);
   result.severity = classification.severity;
-  return {.outcome = format_outcome(classification), .violation = classification.outcome};
+  const std::string outcome_text = format_outcome(classification);
+  return {.outcome = outcome_text, .violation = classification.outcome};
 }
 
 }  // namespace
@@ -139,8 +140,7 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
   continuation.visit(
       [&](const auto& view) { violation = properties::find_violation(property, view); });
   if (!violation || !has_message(*violation)) return std::nullopt;
-  // The kind selects the wording. Next to the name of the property, its own "k is lost" is enough.
-  // This violation goes into a headline, which must read "the key k is lost".
+  // The result is for a headline. This kind is worded "the key k is lost", not just "k is lost".
   if (violation->property == properties::kNoKeyLoss)
     violation->kind = properties::Violation::Kind::lost_key;
   return violation;
@@ -162,6 +162,12 @@ properties::Violation select_outcome(Classifier& classifier, const sim::Property
   return outcome;
 }
 
+properties::Violation select_outcome(const CheckTarget& target, std::size_t index,
+                                     const sim::Run& run) {
+  Classifier classifier(target);
+  return select_outcome(classifier, target.properties[index], classifier.evaluate(index, run));
+}
+
 std::string format_headline(const properties::Violation& outcome) {
   const std::string text = format_violation(outcome);
   const bool text_mentions_recovery = outcome.kind == properties::Violation::Kind::recovered;
@@ -178,12 +184,6 @@ std::string format_headline(const properties::Violation& outcome) {
   return text + (is_about_key ? ": " : ", because ") + format_excuse(outcome.excuse);
 }
 
-properties::Violation select_outcome(const CheckTarget& target, std::size_t index,
-                                     const sim::Run& run) {
-  Classifier classifier(target);
-  return select_outcome(classifier, target.properties[index], classifier.evaluate(index, run));
-}
-
 void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
                           CheckResult& result) {
   result.violations.assign(result.search.properties.size(), std::nullopt);
@@ -191,7 +191,7 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict == sim::Verdict::violated && property.run) {
       // The run replays only with the config epochs and node IDs with which it was found.
-      const CheckTarget& searched = find_run_target(target, result, i).without_pruned_nodes();
+      const CheckTarget& searched = find_run_target(target, result, i).after_pruning();
       result.violations[i] = summarize_violation(searched, i, budget, property);
     } else {
       property.severity.reset();  // Left over if the counterexample was rejected.

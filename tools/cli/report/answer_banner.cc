@@ -1,5 +1,7 @@
 // A target without a scenario is a textbook model, which has nothing to do with Redis. A scenario
 // that lists no properties has the default checks, which fail only on permanent damage.
+// If the user has changed the documented migration steps, both versions are checked. The sentence
+// `comparison.effect` then names the harm of the change, such as a client's redirection loop.
 #include "tools/cli/report/answer_banner.h"
 
 #include <fmt/ranges.h>
@@ -53,36 +55,27 @@ class BannerWriter {
   BannerWriter(const CheckTarget& target, const CheckResult& result, const AnswerParts& parts)
       : target_(target), result_(result), parts_(parts) {}
 
+  // Several banners can appear together. A violation is shown as FAIL even if it is expected.
   std::string write() const {
-    const bool has_doubts = !is_search_conclusive() || !parts_.server_problem.empty();
-    const std::string doubts = has_doubts ? format_inconclusive() : "";
+    std::string banners;
+    if (!is_search_conclusive() || !parts_.server_problem.empty()) banners = format_inconclusive();
     // A loss that was found is the answer even if the search is unfinished, so it comes first.
-    if (result_.answer == Answer::documented_loss) return format_documented_loss() + doubts;
-    // Each of these banners is empty unless it applies. If none does, the check has passed.
-    const std::string banners = doubts + format_failure_without_run() + format_shown_run();
+    if (result_.answer == Answer::documented_loss) return format_documented_loss() + banners;
+    // A check can fail for a reason that no run shows, such as a goal that is not reached.
+    if (result_.status == Status::failed && !shows_unexpected_violation(target_, result_))
+      banners += format_banner("FAIL", red, list_unexpected_verdicts(target_, result_));
+    if (const std::optional<std::size_t> shown = find_reported_property_or_witness(result_))
+      banners += shows_violation(result_) ? format_violation(*shown) : format_reached_goal(*shown);
     return banners.empty() ? format_pass() : banners;
   }
 
  private:
   bool is_search_conclusive() const { return result_.status != Status::inconclusive; }
 
-  // A check can fail for a reason that no run shows, such as a goal that is not reached.
-  std::string format_failure_without_run() const {
-    if (result_.status != Status::failed || shows_unexpected_violation(target_, result_)) return {};
-    return format_banner("FAIL", red, list_unexpected_verdicts(target_, result_));
-  }
-
-  std::string format_shown_run() const {
-    const std::optional<std::size_t> index = find_reported_property_or_witness(result_);
-    if (!index) return {};
-    return shows_violation(result_) ? format_violation(*index) : format_reached_goal(*index);
-  }
-
-  // Says where the operator can get stuck or leave slots unmoved. If the user has changed the
-  // documented migration steps, `comparison.effect` adds what harm only that change does.
+  // Says where the operator can get stuck or leave slots unmoved, and what changed steps cause.
   std::string format_procedure_notes() const {
-    std::string text =
-        result_.stop ? "\n" + make_sentence(format_procedure_stop(*result_.stop)) : "";
+    std::string text;
+    if (stuck_operator_) text = "\n" + make_sentence(format_procedure_stop(*stuck_operator_));
     for (const properties::Violation& each : result_.tolerated) {
       if (!leaves_slots_unmoved(each)) continue;
       text += "\nAfter a fault, the procedure can end without an error although " +
@@ -107,13 +100,13 @@ class BannerWriter {
     };
     add(parts_.server_problem);  // Why a server binary has not confirmed the run.
     add(result_.ignored_input);  // The part of the scenario that the model ignores.
-    if (result_.stop) add(format_procedure_stop(*result_.stop));
+    if (stuck_operator_) add(format_procedure_stop(*stuck_operator_));
     const std::optional<sim::StopCause> cause = result_.search.stopped_by;
     // A search ends normally at its bound on delays, or once the answer is decided.
     const bool stopped_early =
         cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
-    const bool properties_only_repeat_the_stop = has_default_checks_ && stopped_early;
-    if (!properties_only_repeat_the_stop) {
+    // If the search has stopped early, the default properties would each say only that.
+    if (!(stopped_early && has_default_checks_)) {
       for (std::size_t i = 0; i < properties_.size(); ++i) {
         if (!meets_expectation(target_, result_, i)) add(describe_unmet_expectation(i));
       }
@@ -153,8 +146,8 @@ class BannerWriter {
     if (property.severity == sim::Severity::documented) detail += " risk";
     const std::string headline = make_sentence(violation.headline + format_version(detail));
     std::string text = explain_failure(headline, violation.cause);
-    if (result_.stop && result_.stop->is_in_every_run) {  // No run finishes the procedure.
-      text += "\n" + make_sentence(format_procedure_stop(*result_.stop));
+    if (stuck_operator_ && stuck_operator_->is_in_every_run) {
+      text += "\n" + make_sentence(format_procedure_stop(*stuck_operator_));
     }
     return format_banner("FAIL", red, text) + format_run_table(violation.table);
   }
@@ -246,6 +239,7 @@ class BannerWriter {
   const CheckResult& result_;
   const AnswerParts& parts_;
   const std::vector<sim::PropertyResult>& properties_ = result_.search.properties;
+  const std::optional<ProcedureStop>& stuck_operator_ = result_.stop;
   const bool has_default_checks_ =
       target_.scenario && scenario::has_default_checks(*target_.scenario);
 };
@@ -278,8 +272,9 @@ std::string list_unexpected_verdicts(const CheckTarget& target, const CheckResul
 }
 
 bool is_mentioned_in_banner(const CheckResult& result, const properties::Violation& tolerated) {
-  const bool has_procedure_notes = result.status != Status::inconclusive;
-  return tolerated.is_documented_loss() || (has_procedure_notes && leaves_slots_unmoved(tolerated));
+  if (tolerated.is_documented_loss()) return true;
+  // format_procedure_notes() names the unmoved slots, but an inconclusive check omits those notes.
+  return leaves_slots_unmoved(tolerated) && result.status != Status::inconclusive;
 }
 
 bool has_bounded_verdict(const CheckResult& result) {

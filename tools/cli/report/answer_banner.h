@@ -14,7 +14,7 @@ bool shows_violation(const CheckResult& result);
 // A scenario can state the verdict that it expects for each property. By default, all must hold.
 bool shows_unexpected_violation(const CheckTarget& target, const CheckResult& result);
 std::string list_unexpected_verdicts(const CheckTarget& target, const CheckResult& result);
-// `tolerated` is a violation that is too mild to fail the check.
+// `tolerated` is a violation too mild to fail the default checks. REQUIRES: !shows_violation().
 bool is_mentioned_in_banner(const CheckResult& result, const properties::Violation& tolerated);
 // Whether some property was checked only in the runs with a limited number of delays.
 bool has_bounded_verdict(const CheckResult& result);

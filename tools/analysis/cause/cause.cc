@@ -5,6 +5,8 @@
 //
 // The damage is the violated slot or key. A harmful change is a known failure, which no harmless
 // run has, or a risk, which harmless runs have too. A symptom only shows the damage.
+// The earliest harmful change is preferred, as later ones may be its effects. A history is complete
+// if it comes from the model. One from server binaries can lack changes.
 #include "tools/analysis/cause/cause.h"
 
 #include <fmt/ranges.h>
@@ -55,20 +57,19 @@ class ViewSearch {
     return {};
   }
 
-  // Finds a node that cannot list the slot under its claimant. If no running node claims the
-  // slot, finds a replica that has not replaced the failed owner.
+  // Finds a lasting flaw, such as an open import, that keeps a node from listing the real owner.
   OptionalMatch find_wrong_owner(protocol::Slot slot) const {
-    const Node* const claimant = find_final_claimant(history_, slot);
-    const std::string owner = claimant == nullptr ? "" : claimant->name;
+    const Node* const owner = find_final_claimant(history_, slot);
+    if (owner == nullptr) return find_for_unowned_slot(slot);
     for (const Node* node : running_) {
-      if (auto match = test(match_ownership_flaw, *node, owner, slot)) return match;
+      if (auto match = test(match_ownership_flaw, *node, owner->name, slot)) return match;
       const protocol::NodeLine* const listed = node->view->find_owner(slot);
-      const bool agrees = listed != nullptr && name(*listed) == owner;
+      const bool agrees = listed != nullptr && name(*listed) == owner->name;
       // A run can have several clusters, and a node need only reach the members of its own.
-      if (agrees || claimant == nullptr || node->cluster != claimant->cluster) continue;
-      if (auto match = test(match_old_address, *node, owner, slot)) return match;
+      if (agrees || node->cluster != owner->cluster) continue;
+      if (auto match = test(match_old_address, *node, owner->name, slot)) return match;
     }
-    return claimant == nullptr ? find_missing_failover(slot) : std::nullopt;
+    return {};
   }
 
   OptionalMatch find_forgotten_owner(protocol::Slot slot) const {
@@ -117,13 +118,16 @@ class ViewSearch {
  private:
   std::string name(const protocol::NodeLine& line) const { return history_.find_name(line.id); }
 
-  OptionalMatch find_missing_failover(protocol::Slot slot) const {
+  OptionalMatch find_for_unowned_slot(protocol::Slot slot) const {
+    for (const Node* node : running_) {
+      if (auto match = test(match_ownership_flaw, *node, /*peer=*/"", slot)) return match;
+    }
     for (const Node* replica : running_) {
       const auto* const line = replica->view->find_node(replica->view->myself().master_id);
       if (line == nullptr) continue;
       const Node* const master = history_.find_node(name(*line));
       if (std::ranges::count(running_, master) > 0) continue;
-      // Only a complete history, that of the model, is sure to have a failed master's last view.
+      // The replica may have missed its failed master's claim. Only the model is sure to show that.
       const bool has_claimed = history_.is_complete() && master && is_claimed(master->view, slot);
       if (has_claimed || contains_slot(line->slots, slot))
         return test(match_missing_failover, *replica, name(*line), slot);
@@ -262,9 +266,7 @@ class MechanismFinder {
   }
 
  private:
-  bool violates(const char* property_name) const {
-    return violation_.detected_by() == property_name;
-  }
+  bool violates(const char* property) const { return violation_.detected_by() == property; }
   const Node* first_node() const { return history_.find_node(violation_.nodes.at(0)); }
 
   std::optional<Damage> identify_damage() const {
@@ -344,9 +346,10 @@ class MechanismFinder {
     return find_for_slot(damage.slot);
   }
 
-  // For a lost key, finds the last change that loses it. For a lost write, starts at that write.
+  // A key can be lost and come back, so its last loss counts. A write is lost by what follows it.
   OptionalMatch find_recent_loss(const Damage& damage) const {
-    const auto loses_key = [&](const Change& change) {  // A deletion is only the effect.
+    // If B gives up a slot and so deletes the key, both changes list it. The first is the cause.
+    const auto loses_key = [&](const Change& change) {
       return change.kind != Kind::deletion && std::ranges::count(change.lost_keys, damage.key) > 0;
     };
     if (violates(properties::kNoKeyLoss) || violates(properties::kNoOrphanedKeys))
@@ -361,6 +364,7 @@ class MechanismFinder {
   OptionalMatch find_for_slot(protocol::Slot slot) const {
     if (auto match = views_.find_wrong_owner(slot)) return match;
     if (auto match = find_since_last_claim(slot)) return match;
+    // A view in which the claim is outranked, or has not arrived, is often an effect of the above.
     const Node* const claimant = find_final_claimant(history_, slot);
     if (auto match = views_.test_all(match_outranked_owner, claimant, slot)) return match;
     if (auto match = views_.test_all(match_late_claim, claimant, slot)) return match;
@@ -385,6 +389,7 @@ class MechanismFinder {
   // Finds why a procedure or a client does not finish. The earliest kind in the list is preferred.
   OptionalMatch find_for_stalled_progress() const {
     for (const Kind kind : {Kind::blocked_migrate, Kind::redirection, Kind::crash, Kind::refusal}) {
+      // A crash explains why a procedure waits, but not why a client is redirected in a loop.
       if (kind == Kind::crash && !violates(properties::kProcedureTerminates)) continue;
       const ChangeQuery query{.only = [&](const Change& change) { return change.kind == kind; }};
       if (auto match = changes_.find_most_harmful(query)) return match;

@@ -138,7 +138,7 @@ struct Change {
   const std::string& old_master() const { return peer; }  // of a promotion or detachment
   const std::string& old_owner() const { return peer; }   // of a gain, promotion or import
   const std::string& new_owner() const { return peer; }   // of a release or owner_update
-  const SharedView& new_owner_view() const { return peer_view; }
+  bool new_owner_claims(protocol::Slot slot) const { return is_claimed(peer_view, slot); }
 
   bool is(Kind wanted, const std::string& name) const { return kind == wanted && node == name; }
   bool is(Kind wanted, protocol::Slot slot) const { return kind == wanted && affects(slot); }

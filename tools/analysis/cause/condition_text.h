@@ -19,10 +19,10 @@ bool starts_atomic_migration(const RunHistory& history, std::size_t position);
 // For example "in a migration from A to B, ", or "" if history.slot() does not migrate.
 std::string describe_setting(const RunHistory& history);
 
-// For example "slot 8 moves from C to A at the same time". Empty unless the operator `first` or
-// `second` starts a migration other than the one that describe_setting() names.
-std::string describe_other_migration(const RunHistory& history, std::size_t first,
-                                     std::size_t second);
+// For example "slot 8 moves from C to A at the same time". Empty unless the operator `first_op` or
+// `second_op` starts a migration other than the one that describe_setting() names.
+std::string describe_other_migration(const RunHistory& history, std::size_t first_op,
+                                     std::size_t second_op);
 
 // For example "A1 runs CLUSTER FAILOVER". REQUIRES: an operator sends `command` at `position`.
 std::string describe_command(const RunHistory& history, std::size_t position,

@@ -338,10 +338,7 @@ class ConditionFinder {
     for (std::size_t client = 0; client < scenario_.clients.sessions.size(); ++client) {
       if (test_client_policy(client) || test_replica_reads(client)) return;
     }
-    test_client_requests();
-  }
-
-  void test_client_requests() {
+    // No setting of a client is at fault, so test whether its requests are needed at all.
     if (scenario_.clients.sessions.empty() || scenario_.operators.empty()) return;
     const std::set<std::size_t> requests = find_actions_of(history_.roles().clients);
     if (requests.empty()) return;
@@ -372,12 +369,6 @@ class ConditionFinder {
            std::ranges::all_of(run_.delays, is_gossip);
   }
 
-  bool test_fault(std::size_t position) {
-    std::string text = describe_fault(history_, position) + describe_timing(history_, position);
-    if (cuts_off_delayed_messages(position)) text += ", before its last messages arrive";
-    return test({.text = text, .position = position}, {.omitted = {position}});
-  }
-
   void test_faults() {
     bool has_unexplained_delays = !run_.delays.empty();
     for (std::size_t position = 1; position <= run_.length; ++position) {
@@ -389,9 +380,11 @@ class ConditionFinder {
       }
       const sim::FaultRule* const fault = history_.find_fault(position);
       if (fault == nullptr) continue;
-      const bool is_condition = test_fault(position);
-      if (is_condition && (cuts_off_delayed_messages(position) || drops_delayed_gossip(*fault)))
-        has_unexplained_delays = false;
+      const bool cuts_off_messages = cuts_off_delayed_messages(position);
+      std::string text = describe_fault(history_, position) + describe_timing(history_, position);
+      if (cuts_off_messages) text += ", before its last messages arrive";
+      if (!test({.text = text, .position = position}, {.omitted = {position}})) continue;
+      if (cuts_off_messages || drops_delayed_gossip(*fault)) has_unexplained_delays = false;
     }
     // The delays come last. They need no test: `run_.delays` has only those that the outcome needs.
     if (has_unexplained_delays)

@@ -39,10 +39,8 @@ std::string describe_fault(const RunHistory& history, std::size_t position) {
   const std::string duration = rule.recovers ? "" : " permanently";
   if (rule.kind == sim::FaultKind::abort) return "the operator stops";
   if (rule.kind == sim::FaultKind::pause) return actor + " stalls";
-  if (rule.kind == sim::FaultKind::crash) {
-    return actor + (rule.crash == sim::CrashKind::power_loss ? " loses power" : " crashes") +
-           duration;
-  }
+  const char* const fails = rule.crash == sim::CrashKind::power_loss ? " loses power" : " crashes";
+  if (rule.kind == sim::FaultKind::crash) return actor + fails + duration;
   if (rule.kind != sim::FaultKind::partition) return event.label.text();
   if (!rule.symmetric)  // only one direction is cut
     return fmt::format("the link from {} to {} is partitioned{}", actor, peer, duration);
@@ -74,9 +72,8 @@ std::string describe_event(const RunHistory& history, std::size_t position) {
   // A milestone is an effect such as "B1 replaces B as master". The lowest kind matters most.
   const properties::Milestone* milestone = nullptr;
   for (const properties::Milestone& each : history.result().milestones) {
-    if (each.event == position && (milestone == nullptr || each.kind < milestone->kind)) {
-      milestone = &each;
-    }
+    if (each.event != position) continue;
+    if (milestone == nullptr || each.kind < milestone->kind) milestone = &each;
   }
   if (milestone != nullptr && !sim::is_fault(kind) && kind != sim::ActionKind::recovery) {
     return milestone->text +

@@ -1,10 +1,6 @@
-// The headline comes from the first case that applies:
-//   the procedure hangs           "the procedure never gets past step 3"
-//   the slot ends without owner   "slot 7 is left without an owner"
-//   a documented loss of data     the first violating state, such as "the key k is lost"
-//   a transient violation         that state, and "until A gets SETSLOT NODE"
-//   a lasting violation           the final state
-//   otherwise                     the outcome in history.result(), which the Classifier has found
+// The headline describes a concrete state of the run if it can: "slot 7 is left without an owner".
+// Otherwise it is the general outcome in the run's Classification, which is history.result().
+//
 // A position is a number of events: 0 is the initial state, and history.size() the final one.
 // Damage is lasting harm, such as a lost key or an unowned slot. Its `documented_` kinds are risks
 // that Redis documents. has_row(property, NAME) tests which built-in property is being checked.
@@ -30,7 +26,7 @@ std::string describe_hang(const RunHistory& history) {
     }
   }
   const auto op = history.find_unfinished_operator(history.size());
-  if (!op) return format_outcome(history.result());
+  if (!op) return format_outcome(history.result());  // There is no step to name.
   const std::string step = describe_next_step(history, history.size(), *op);  // has marked names
   return "the procedure never gets past " + resolve_mentions(step);
 }
@@ -43,12 +39,12 @@ std::string describe_recovery(const RunHistory& history) {
   for (std::size_t node = 0; node < history.node_count(); ++node) {
     if (history.find_replaced_master(position, node)) return history.name(node) + " is promoted";
   }
-  if (!history.find_node(event.label.to)) return {};
-  if (history.find_operator(position)) {
-    return fmt::format("{} gets {}", event.label.to, history.command_name(position));
-  }
-  if (!history.find_link(position) || !history.find_node(event.label.from)) return {};  // no gossip
-  return fmt::format("{} hears from {}", event.label.to, event.label.from);
+  const std::string &sender = event.label.from, &receiver = event.label.to;
+  if (!history.find_node(receiver)) return {};
+  const bool is_command = history.find_operator(position).has_value();
+  if (is_command) return fmt::format("{} gets {}", receiver, history.command_name(position));
+  const bool is_message_of_node = history.find_link(position) && history.find_node(sender);
+  return is_message_of_node ? fmt::format("{} hears from {}", receiver, sender) : "";
 }
 
 // Whether the outcome concerns the ownership of a slot, rather than keys, replies or a failover.
@@ -60,6 +56,7 @@ bool is_about_ownership(const Classification& run, const sim::Property& property
          properties::has_row(property, properties::kSlotHasOwner);
 }
 
+// For example "slot 7 has no owner". Returns "" if there is nothing to say about that state.
 std::string describe_violation_at(std::size_t position, const Classification& run,
                                   Classifier& classifier, const sim::Property& property) {
   const auto violation = find_violation_at(classifier, property, run, position);
@@ -70,20 +67,23 @@ std::string describe_violation_at(std::size_t position, const Classification& ru
 std::string describe_transient_state(const RunHistory& history, Classifier& classifier,
                                      const sim::Property& property) {
   const Classification& run = history.result();
-  const bool occurs_once = run.onset == run.first_violation;  // The last violation starts at onset.
+  const std::size_t start_of_last_violation = run.onset;
+  const bool occurs_once = start_of_last_violation == run.first_violation;
   if (!occurs_once || property.modality != sim::Modality::always) return {};
   const std::string state = describe_violation_at(run.first_violation, run, classifier, property);
   const std::string end = describe_recovery(history);
   return state.empty() || end.empty() ? "" : state + " until " + end;
 }
 
-// Describes the violation in the final state. Returns "" if other damage is the better headline, or
-// if the property concerns past events, such as a client's redirections.
+// Describes the violation in the final state, or returns "" if the general outcome says more.
 std::string describe_final_state(const Classification& run, Classifier& classifier,
                                  const sim::Property& property) {
+  // Damage matters more than the violation that reveals it, unless it is a known risk to a slot.
   if (run.damage && run.damage != DamageKind::documented_slot) return {};
-  if (find_scope(property.name) == properties::Scope::history) return {};
-  const std::string state = describe_violation_at(run.actions.size(), run, classifier, property);
+  if (find_scope(property.name) == properties::Scope::history) return {};  // about past events
+  const std::size_t final_position = run.actions.size();
+  const std::string state = describe_violation_at(final_position, run, classifier, property);
+  // If the views differ, `state` starts with the slot in dispute.
   const bool is_about_views = properties::has_row(property, properties::kViewsAgree);
   return is_about_views && !state.empty() ? "the nodes never agree on " + state : state;
 }
@@ -103,7 +103,7 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
     const bool is_one_slot = history.roles().slots.size(history.slot()) == 1;
     return history.slot_name() + (is_one_slot ? " is" : " are") + " left without an owner";
   }
-  std::string text;  // A violating state says more than the general outcome, so it is preferred.
+  std::string text;  // stays empty if no state is worth describing
   const bool is_about_keys = find_scope(property.name) == properties::Scope::data;
   if (run.damage == DamageKind::documented_data && is_about_keys) {
     text = describe_violation_at(run.first_violation, run, classifier, property);
@@ -112,7 +112,8 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
   } else {
     text = describe_final_state(run, classifier, property);
   }
-  return text.empty() ? format_headline(select_outcome(classifier, property, run)) : text;
+  if (!text.empty()) return text;
+  return format_headline(select_outcome(classifier, property, run));  // the general outcome
 }
 
 }  // namespace slotlab

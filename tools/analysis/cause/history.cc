@@ -201,27 +201,27 @@ class History::ViewComparer {
     return history_.is_fix_running() ? Reason::fix_tool : Reason::other;
   }
 
-  // Returns those of `keys` in `slots` that `node` lacks. If `node` is null, that is all of them.
-  std::vector<std::string> list_missing_keys(const std::set<std::string>& keys,
-                                             const SlotRanges& slots, Node* node) {
-    if (node != nullptr) history_.observe_keys(*node, slots);
-    std::vector<std::string> missing;
+  // After the change at `index`, clients look for `keys` on `server`, which may be null. Marks
+  // those in `slots` that it lacks as lost. This is a separate step after add(), because
+  // observe_keys() can record deletions, and those must follow the change that causes them.
+  void mark_lost_keys(std::size_t index, const std::set<std::string>& keys, const SlotRanges& slots,
+                      Node* server) {
+    if (server != nullptr) history_.observe_keys(*server, slots);
     for (const std::string& key : keys) {
-      if (node != nullptr && node->keys.contains(key)) continue;
-      if (contains_slot(slots, protocol::key_slot(key))) missing.push_back(key);
+      if (server != nullptr && server->keys.contains(key)) continue;
+      if (contains_slot(slots, protocol::key_slot(key)))
+        history_.changes_[index].lost_keys.push_back(key);
     }
-    return missing;
   }
 
-  // Sets the lost keys of the change at `index`, after which clients look for the keys of `from` on
-  // `to`. The change is added first so that it precedes the deletions that observe_keys() records.
-  void set_lost_keys(std::size_t index, Node& from, Node* to) {
+  // The change at `index` sends the clients of its slots from one node to another. The first node
+  // may have deleted its keys in that very change, so its earlier keys count too.
+  void mark_keys_left_behind(std::size_t index, Node& from, Node* to) {
     const SlotRanges slots = history_.changes_[index].slots;
-    std::set<std::string> keys = from.keys;  // These include any that it has only just deleted.
+    std::set<std::string> keys = from.keys;
     history_.observe_keys(from, slots);
     keys.insert(from.keys.begin(), from.keys.end());
-    const auto lost = list_missing_keys(keys, slots, to);
-    history_.changes_[index].lost_keys = lost;
+    mark_lost_keys(index, keys, slots, to);
   }
 
   void add_promotion() {
@@ -234,16 +234,16 @@ class History::ViewComparer {
     const std::size_t index = add(Kind::promotion, old().master_id, current().slots, reason);
     Node* const master = find_by_id(old().master_id);
     if (master == nullptr || !master->view) return;
-    // It loses the keys that only the old master has, in the slots that either node serves.
+    // It loses the keys that only the old master has now, in the slots that either node serves.
     SlotRanges slots = to_ranges(master->view->myself().importing);
     std::ranges::copy(master->view->myself().slots, std::back_inserter(slots));
     std::ranges::copy(current().slots, std::back_inserter(slots));
     history_.observe_keys(*master, slots);
-    const auto lost = list_missing_keys(master->keys, slots, &node_);
-    history_.changes_[index].lost_keys = lost;
+    mark_lost_keys(index, master->keys, slots, /*server=*/&node_);
   }
 
   // Records the slots that the node newly claims, and returns the reason of the last such change.
+  // That is Reason::other, which stands for "unknown", if there is none.
   Reason add_gains() {
     Reason reason = Reason::other;
     const SlotRanges gained = subtract_ranges(current().slots, old().slots);
@@ -265,7 +265,7 @@ class History::ViewComparer {
   }
 
   Reason explain_new_epoch(Reason reason_of_gain) const {
-    // An import or a command that gives the node a slot also accounts for its new epoch.
+    // An import or a command that gives the node a slot explains its epoch better than a collision.
     const bool has_explained_gain = reason_of_gain != Reason::other;
     if (evidence_.has_collision && !has_explained_gain) return Reason::collision;
     // A master can be demoted and promoted again between two observed views (saves of nodes.conf).
@@ -285,7 +285,7 @@ class History::ViewComparer {
       const Reason reason =
           infer_reason({"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
       const std::size_t index = add(Kind::release, id, slots, reason);
-      set_lost_keys(index, /*from=*/node_, /*to=*/owner);
+      mark_keys_left_behind(index, /*from=*/node_, /*to=*/owner);
     }
   }
 
@@ -328,7 +328,7 @@ class History::ViewComparer {
     if (was_taken) add(Kind::gain, open.id, slots, Reason::setslot_import);
     const std::size_t index = was_taken ? add(Kind::release, open.id, slots)
                                         : add(Kind::import_abort, open.id, slots, reason);
-    set_lost_keys(index, /*from=*/node_, /*to=*/find_by_id(open.id));
+    mark_keys_left_behind(index, /*from=*/node_, /*to=*/find_by_id(open.id));
   }
 
   void add_migration_abort(const OpenSlot& open) {
@@ -337,18 +337,18 @@ class History::ViewComparer {
     if (reason == Reason::fix_tool && !history_.is_complete()) return;
     const std::size_t index = add(Kind::migration_abort, open.id, to_ranges({open}), reason);
     Node* const destination = find_by_id(open.id);  // Clients are no longer redirected to it.
-    if (destination != nullptr) set_lost_keys(index, /*from=*/*destination, /*to=*/&node_);
+    if (destination != nullptr) mark_keys_left_behind(index, /*from=*/*destination, /*to=*/&node_);
   }
 
   // Records that the node replicates a new master. If that is in another shard, the full sync will
-  // delete the keys that the node has imported.
+  // delete the keys that the node has imported. add_releases() covers the slots that it has owned.
   void add_follow() {
     const std::string id = current().master_id;
     Node* const master = find_by_id(id);
     const Reason reason = infer_reason({"REPLICATE"});
     if (master != nullptr && master->shard != node_.shard) {
       const std::size_t index = add(Kind::follow, id, to_ranges(old().importing), reason);
-      if (old().master) set_lost_keys(index, /*from=*/node_, /*to=*/master);
+      if (old().master) mark_keys_left_behind(index, /*from=*/node_, /*to=*/master);
       node_.shard = master->shard;
       node_.sync = Sync::new_shard;
     } else {

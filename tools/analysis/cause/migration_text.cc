@@ -21,47 +21,55 @@ struct StartedMigration {
   std::optional<std::size_t> op = {};  // nullopt if the slot is open from the start
 };
 
-// Whether a command has `slot` in a pair of words such as "7 IMPORTING", or the range "5 9".
+// Whether a command names `slot`. Two numbers in a row are a range, as in "MIGRATION IMPORT 5 9".
+// A number before any other word is a single slot, as in "SETSLOT 7 IMPORTING A".
 bool names_slot(const protocol::Args& words, protocol::Slot slot) {
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {
     const auto first = read_number<protocol::Slot>(words[i]);
     if (!first) continue;
     const protocol::Slot last = read_number<protocol::Slot>(words[i + 1]).value_or(*first);
     if (*first <= slot && slot <= last) return true;
-    ++i;  // The second word starts no pair.
+    ++i;  // The end of a range must not start another one.
   }
   return false;
 }
 
-// Returns the migration of `slot` to which the command at `position` belongs.
+// Whether the command that `op` sends at `position` is a step of the documented SETSLOT procedure.
+bool sends_documented_step(const RunHistory& history, std::size_t position, std::size_t op) {
+  const oper::Plan& plan = history.target().scenario->operators[op].steps;
+  const std::size_t next_step = history.event(position - 1).operators[op].step_index;
+  return next_step < plan.size() && is_documented_step(plan, next_step);
+}
+
+// Returns the migration of `slot` to which the command at `position` (at least 1) belongs.
 std::optional<StartedMigration> parse_migration_command(const RunHistory& history,
                                                         std::size_t position,
                                                         protocol::SlotClass slot) {
-  const sim::EventLabel& label = history.event(position).label;
-  const auto op = history.find_operator(position), node = history.find_node(label.to);
+  const std::string& receiver = history.event(position).label.to;
+  const auto node = history.find_node(receiver);
+  const auto op = history.find_operator(position);
   if (!op || !node || history.is_fix(*op)) return std::nullopt;  // redis-cli --cluster fix
   const protocol::Args& words = history.event(position).commands.front();
   if (!names_slot(words, history.roles().slots.range(slot).first)) return std::nullopt;
-  const std::string command = history.command_name(position), operand(words.back());
-  const std::string owner = history.name(history.state(position - 1, *node).config.owner[slot]);
-  const std::string& receiver = label.to;
+
+  const RunHistory::NodeState& receiver_before = history.state(position - 1, *node);
+  const std::string owner = history.name(receiver_before.config.owner[slot]);  // or "none"
   const auto from_to = [&](const std::string& source, const std::string& destination) {
     return StartedMigration{source, destination, starts_atomic_migration(history, position), op};
   };
+  const std::string command = history.command_name(position);
   if (command == "MIGRATION IMPORT") return from_to(owner, receiver);
-  if (!history.find_node(operand)) return std::nullopt;  // The other commands end with a node.
+  const std::string operand(words.back());  // The other commands end with the name of a node.
+  if (!history.find_node(operand)) return std::nullopt;
   const bool names_itself = operand == receiver;  // a mistake, as in "B: SETSLOT 7 IMPORTING B"
   if (command == "MIGRATESLOTS") return from_to(receiver, operand);
   if (command == "SETSLOT MIGRATING" && !names_itself) return from_to(receiver, operand);
   if (command == "SETSLOT IMPORTING") return from_to(names_itself ? owner : operand, receiver);
-  if (command != "SETSLOT NODE") return std::nullopt;
-  // A lone SETSLOT NODE is no migration. It must be a step of the documented six-step procedure.
-  const oper::Plan& plan = history.target().scenario->operators[*op].steps;
-  const std::size_t step = history.event(position - 1).operators[*op].step_index;
-  if (step >= plan.size()) return std::nullopt;
-  const bool changes_owner = owner != operand && history.find_node(owner);
-  if (!changes_owner || !is_documented_step(plan, step)) return std::nullopt;
-  return from_to(owner, operand);
+  // SETSLOT NODE is a migration only if it takes the slot from an owner as a part of the procedure.
+  const bool has_other_owner = history.find_node(owner) && owner != operand;
+  if (command == "SETSLOT NODE" && has_other_owner && sends_documented_step(history, position, *op))
+    return from_to(owner, operand);
+  return std::nullopt;
 }
 
 // Returns the migration of history.slot() that a report names. An atomic command starts a whole
@@ -99,12 +107,12 @@ std::string describe_setting(const RunHistory& history) {
                      migration->source, migration->destination);
 }
 
-std::string describe_other_migration(const RunHistory& history, std::size_t first,
-                                     std::size_t second) {
-  const auto setting = find_main_migration(history);
-  for (std::size_t position = 1; setting && position <= history.size(); ++position) {
+std::string describe_other_migration(const RunHistory& history, std::size_t first_op,
+                                     std::size_t second_op) {
+  const auto main_migration = find_main_migration(history);
+  for (std::size_t position = 1; main_migration && position <= history.size(); ++position) {
     const auto op = history.find_operator(position);
-    if ((op != first && op != second) || op == setting->op) continue;
+    if ((op != first_op && op != second_op) || op == main_migration->op) continue;
     for (protocol::SlotClass slot = 0; slot < history.roles().slots.count(); ++slot) {
       const auto other = parse_migration_command(history, position, slot);
       if (!other) continue;
@@ -135,6 +143,7 @@ std::string introduce_nodes(const RunHistory& history, const std::string& text) 
     if (!node || known.contains(name)) return std::string();
     const node::NodeRecord& self = history.state(0, *node).self();
     if (self.master != protocol::kNoNode) return history.name(self.master) + "'s replica";
+    // A replica that knows no master has no role to name, and "third" presumes a migration.
     if (self.replica || !migration) return std::string();
     const std::string role = has_named_third_master ? "master" : "third master";
     has_named_third_master = true;

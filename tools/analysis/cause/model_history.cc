@@ -1,7 +1,8 @@
 // Walks through a run of the model, compares each node before and after each event, and records the
 // differences as changes (change.h). For example, SETSLOT 7 NODE B on B yields a `request`, a
 // `gain` of slot 7 and perhaps a `new_epoch`. The constructor lists the phases.
-// `index` is the number of a node. "The slot" and "the key" are those that the violation concerns.
+// `index` is the number of a node. "The slot" and "the key" are those that the violation concerns,
+// run_.slot() and run_.key(). If it names none, they are those that the run affects most.
 #include "tools/analysis/cause/model_history.h"
 
 #include <algorithm>
@@ -84,9 +85,8 @@ SharedView make_view(const node::DurableState& config, const properties::ActorRo
   return std::make_shared<const properties::LocalView>(std::move(view));
 }
 
-// History provides `nodes_`, and add(), which appends a change. Its record_differences() derives
-// changes from two views of a node. Its observe_keys() records a deletion, with the given reason,
-// if a node has lost a key since the last call.
+// History provides `nodes_`, `sender_`, and add(), which appends a change. Its observe_keys()
+// records a deletion, with the given reason, if a node has lost a key since the last call.
 class ModelHistory : public History {
  public:
   ModelHistory(const RunHistory& run, const sim::Property& property)
@@ -117,8 +117,7 @@ class ModelHistory : public History {
   const RunHistory::Event& event() const { return run_.event(position_); }
   bool violation_names_key() const { return !violation().key.empty(); }
 
-  // These two return the state after the event at `position_`, or at 0 the initial state.
-  const auto& get_operator_state(std::size_t op) const { return event().operators[op]; }
+  // Returns the state after the event at `position_`, or at 0 the initial state.
   const State& get_state(const Node& node) const {
     return run_.state(position_, static_cast<std::size_t>(&node - nodes_.data()));
   }
@@ -141,12 +140,12 @@ class ModelHistory : public History {
   void record_initial_state() {
     std::set<std::string> keys;
     for (std::size_t index = 0; index < run_.node_count(); ++index) {
-      nodes_.push_back({.name = run_.name(index), .shard = make_group_id()});
+      nodes_.push_back({.name = run_.name(index), .shard = History::make_group_id()});
       for (std::size_t p = 0; p <= run_.size(); ++p) {
         for (const auto& entry : run_.state(p, index).keys[run_.slot()]) keys.insert(entry.first);
       }
     }
-    if (violation_names_key()) keys.insert(violation().key);
+    if (violation_names_key()) keys.insert(run_.key());
     keys_.assign(keys.begin(), keys.end());
     for (const protocol::Identity& identity : run_.roles().directory.identities) {
       if (sim::index(identity.actor) < nodes_.size())  // Nodes are the first actors.
@@ -156,7 +155,7 @@ class ModelHistory : public History {
       const State& state = get_state(node);
       if (state.self().master != protocol::kNoNode)
         node.shard = nodes_[run_.to_node(state.self().master)].shard;
-      set_view(node, make_view(state.config, run_.roles()));
+      History::set_view(node, make_view(state.config, run_.roles()));
       observe_keys(node, protocol::kEverySlot);
     }
   }
@@ -184,14 +183,14 @@ class ModelHistory : public History {
       record_last_write(index);
       const std::optional<std::size_t> sender = run_.find_node(sender_);
       if (!sender || event().label.to != nodes_[index].name) continue;
-      record_migrated_key(*sender, /*target=*/index);
+      record_key_arrival(*sender, /*target=*/index);
       if (is_replication(run_, position_)) record_rejected_payload(*sender, /*replica=*/index);
     }
     for (std::size_t op = 0; op < run_.roles().operators.size(); ++op) {
       if (run_.replies_to(position_, run_.roles().operators[op])) end_request(op);
     }
     if (!violation().slots && violation().property == properties::kBoundedRedirects)
-      record_redirections();  // They are the cause only if no slot is damaged.
+      record_redirections();  // Redirections are the cause only if no slot is damaged.
     sender_.clear();
   }
 
@@ -202,13 +201,13 @@ class ModelHistory : public History {
     end_request(*op);  // The operator acts again, so it has stopped waiting for a reply.
     const sim::EventLabel& label = run_.event(position_ + 1).label;
     if (!run_.find_node(label.to)) return;
-    const std::string& step = get_operator_state(*op).next_step;
-    record_request(label.to, label.id.args, run_.format_step(*op, step));
+    const std::string& step = event().operators[*op].next_step;
+    History::record_request(label.to, label.id.args, run_.format_step(*op, step));
     requests_[*op] = label.id;
   }
 
   void end_request(std::size_t op) {
-    if (requests_.contains(op)) record_reply(requests_[op].peer, requests_[op].args);
+    if (requests_.contains(op)) History::record_reply(requests_[op].peer, requests_[op].args);
     requests_.erase(op);
   }
 
@@ -217,7 +216,7 @@ class ModelHistory : public History {
     const State &old = run_.state(position_ - 1, index), &state = get_state(node);
     if (old.is_live() && !state.is_live())
       add(node, {.kind = Kind::crash, .slots = node.view->myself().slots});
-    if (!old.is_live() && state.is_live()) record_start(node);
+    if (!old.is_live() && state.is_live()) History::record_start(node);
     if (state.config.last_vote_epoch < old.config.last_vote_epoch) add(node, {Kind::lost_vote});
     const bool is_timer = run_.is_step_of(position_, run_.roles().nodes[index]);
     if (is_timer && old.pauses_writes && !state.pauses_writes) add(node, {Kind::pause_timeout});
@@ -233,15 +232,16 @@ class ModelHistory : public History {
     const bool was_importing = old.config.importing_from[run_.slot()] != protocol::kNoNode;
     const bool completes_import = old.is_master() && was_importing && state.claims(run_.slot());
     if (completes_import && is_changed_by_message(index)) add(node, {Kind::claim_by_heartbeat});
-    const SharedView before = set_view(node, make_view(state.config, run_.roles()));
+    const SharedView before = node.view;
+    History::set_view(node, make_view(state.config, run_.roles()));
     if (state.config.me != old.config.me)
-      return record_new_id(node, before, run_.name(old.config.me));
-    // An atomic import ends by a message or a timer. A command takes a slot by other means.
+      return History::record_new_id(node, before, run_.name(old.config.me));
+    // If a node in an atomic migration gains a slot without a command, that ends its import.
     Evidence evidence{.reason = find_special_reason(index),
                       .has_collision = run_.resolves_collision(position_, index),
                       .has_atomic_import = old.has_atomic_job && !run_.find_operator(position_)};
     if (run_.find_replaced_master(position_, index)) evidence.failover = find_failover_kind(index);
-    record_differences(node, before, evidence);
+    History::record_differences(node, before, evidence);
     record_owner_update(index, before);
   }
 
@@ -268,15 +268,17 @@ class ModelHistory : public History {
     // Only FAILOVER TAKEOVER promotes a node in the event of the command itself.
     if (run_.find_operator(position_)) return Reason::takeover;
     const protocol::Epoch epoch = run_.state(position_, index).self().config_epoch;
-    Reason requested = Reason::manual;
+    const auto has_used_epoch = [&](const Change& change) {
+      return change.is(Kind::promotion, nodes_[index].name) && change.epoch_after() == epoch;
+    };
+    if (std::ranges::any_of(changes(), has_used_epoch)) return Reason::old_votes;
+    if (!run_.state(position_ - 1, index).has_manual_failover) return Reason::election;
+    bool is_forced = false;  // The node's last CLUSTER FAILOVER has an argument, which is FORCE.
     for (const Change& change : changes()) {
-      if (change.node != nodes_[index].name) continue;
-      if (change.kind == Kind::promotion && change.epoch_after() == epoch)
-        return Reason::old_votes;  // The node was already promoted once in this epoch.
-      if (change.command.size() > 1 && equals_ignore_case(change.command[1], "FAILOVER"))
-        requested = change.command.size() > 2 ? Reason::forced : Reason::manual;  // [2] is FORCE.
+      if (change.node != nodes_[index].name || change.command.size() < 2) continue;
+      if (equals_ignore_case(change.command[1], "FAILOVER")) is_forced = change.command.size() > 2;
     }
-    return run_.state(position_ - 1, index).has_manual_failover ? requested : Reason::election;
+    return is_forced ? Reason::forced : Reason::manual;
   }
 
   // Records a change of owner between two other nodes, as from A to B in the view of C.
@@ -293,17 +295,18 @@ class ModelHistory : public History {
   }
 
   // Notes that the key arrives by MIGRATE. After a timeout, the source keeps its own copy too.
-  void record_migrated_key(std::size_t source, std::size_t target) {
+  void record_key_arrival(std::size_t source, std::size_t target) {
     if (!run_.state(position_, target).is_master()) return;
     if (run_.find_value(position_ - 1, target) || !run_.find_value(position_, target)) return;
-    payload_version_ = run_.state(position_, source).rdb_version;
+    migrate_rdb_version_ = run_.state(position_, source).rdb_version;
     if (has_migrate_timeout(run_)) add(nodes_[target], {Kind::stray_copy});
   }
 
   // The target later passes that MIGRATE payload to its replicas, which may be too old to load it.
   void record_rejected_payload(std::size_t master, std::size_t replica) {
     const State& state = run_.state(position_, replica);
-    if (state.is_master() || protocol::can_load_rdb(state.rdb_version, payload_version_)) return;
+    if (state.is_master() || protocol::can_load_rdb(state.rdb_version, migrate_rdb_version_))
+      return;
     if (run_.find_value(position_, master) && !run_.find_value(position_, replica))
       add(nodes_[replica], {Kind::rejected_payload});
   }
@@ -314,7 +317,7 @@ class ModelHistory : public History {
     const auto& write = focus_.last_write;
     if (!write || write->position != position_ || write->node != index) return;
     Node& node = nodes_[index];
-    record_write(node.name, run_.key(), /*element=*/"");
+    History::record_write(node.name, run_.key(), /*element=*/"");
     if (!write->value) node.keys.erase(run_.key());  // After a DEL, the absent key is not a loss.
     const bool is_exec = run_.is_client(position_) && run_.command_name(position_) == "EXEC";
     const Reason reason = is_exec ? Reason::transaction : Reason::other;
@@ -390,7 +393,7 @@ class ModelHistory : public History {
   // Records the error replies that have ended a procedure.
   void record_refusals() {
     for (std::size_t op = 0; op < run_.roles().operators.size(); ++op) {
-      const std::string& error = get_operator_state(op).error;
+      const std::string& error = event().operators[op].error;
       if (error.empty()) continue;  // Otherwise, its last command was refused.
       const std::size_t last = RunHistory::find_last(
           position_, [&](std::size_t p) { return run_.find_operator(p) == op; });
@@ -403,8 +406,8 @@ class ModelHistory : public History {
   const RunHistory& run_;
   const RunFocus focus_;
   std::vector<std::string> keys_;                 // all keys that the slot has during the run
-  std::size_t position_ = 0;                      // the number of the event that is being recorded
-  std::uint8_t payload_version_ = 0;              // the RDB version of the last MIGRATE of the key
+  std::size_t position_ = 0;                      // the event that is being recorded
+  std::uint8_t migrate_rdb_version_ = 0;          // of the last MIGRATE of the key
   std::map<std::size_t, sim::EventId> requests_;  // the unanswered command of each operator
 };
 

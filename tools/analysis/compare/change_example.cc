@@ -45,7 +45,7 @@ void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& 
     const std::string checksum = accepted.substr(change.kind.size() + 1);
     if (current_checksums.contains(checksum)) continue;  // It accepts another change of this kind.
     change.differs_from_accepted = true;
-    for (const Occurrence& addition : group.checksum.list_mismatches_missing_from(checksum)) {
+    for (const Occurrence& addition : group.checksum.list_examples_missing_from(checksum)) {
       if (!runner.is_repeatable(*addition.run, addition.mismatch, cache)) continue;
       change.example = addition;
       change.rule.reset();  // It explains only what was accepted.

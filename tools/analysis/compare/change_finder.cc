@@ -41,18 +41,24 @@ class EffectTracker {
 
   void add_to_group(const TestRunPtr& run, const Mismatch& mismatch, const Cause& cause) {
     cause.group->add({run, mismatch}, cause.origin);
-    const bool is_new =
+    const bool starts_to_differ =
         differing_fields_[mismatch.node].emplace(mismatch.field, cause.group).second;
     // A difference in the initial state is in every run, and must not explain all others.
-    if (is_new && mismatch.affects_state() && mismatch.event > 0) last_state_change_ = cause.group;
+    if (starts_to_differ && mismatch.affects_state() && mismatch.event > 0)
+      last_state_change_ = cause.group;
     if (cause.origin == Origin::primary) primary_by_event_[mismatch.event] = cause.group;
   }
 
  private:
   std::map<std::string, std::map<replay::Field, ChangeGroup*>> differing_fields_;  // by node
   std::map<std::size_t, ChangeGroup*> primary_by_event_;
-  ChangeGroup* last_state_change_ = nullptr;
+  ChangeGroup* last_state_change_ = nullptr;  // of the state that has last started to differ
 };
+
+ChangeGroup* find_group_if(std::deque<ChangeGroup>& groups, const auto& test) {
+  const auto found = std::ranges::find_if(groups, test);
+  return found == groups.end() ? nullptr : &*found;
+}
 
 std::string describe_random_end(const Mismatch& end) {
   return fmt::format("event {}, only with some seeds: {} {}; old: {}; new: {}", end.event, end.node,
@@ -72,8 +78,8 @@ std::optional<protocol::Rule> find_rule_by_toggling(const TestRun& run,
     const Record other = run.execute_model(dialect.with(rule, !dialect.has(rule)).name, execution);
     for (const Mismatch& each : compare_records(original, other).mismatches) {
       if (each.event == event) return rule;
-      // A binary can show the rule later than the model: it continues where the model cannot take
-      // an event, and in a timed run, its timers have other lengths.
+      // `event` may come from binaries, which can show a rule later than the model does. They go on
+      // where the rule ends the model's run, and in a timed run their timers have other lengths.
       const bool may_show_later = each.event > 0 && (each.ends_run() || run.is_timed());
       if (!earlier && may_show_later) earlier = rule;
     }
@@ -95,10 +101,7 @@ std::set<protocol::Rule> ChangeFinder::list_changed_rules() const {
 }
 
 ChangeGroup* ChangeFinder::find_group(protocol::Rule rule) {
-  for (ChangeGroup& group : groups_) {
-    if (group.change.rule == rule) return &group;
-  }
-  return nullptr;
+  return find_group_if(groups_, [&](const auto& group) { return group.change.rule == rule; });
 }
 
 ChangeGroup& ChangeFinder::add_group(protocol::Rule rule) {
@@ -157,33 +160,27 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
 }
 
 // Returns the group for a primary mismatch, or null if the mismatch vanishes with another seed.
-// Repeating a run with other seeds is costly, so that is skipped if an earlier run has shown the
-// same change. But if this run has been repeated already, those results are always consulted.
 ChangeGroup* ChangeFinder::find_or_add_group(const TestRun& run, const Mismatch& primary,
                                              std::span<const Mismatch> later,
                                              Repetitions& repetitions, ClusterCache& cache) {
   const auto recurs = [&] { return runner_.is_repeatable(run, primary, cache, &repetitions); };
-  if (!repetitions.empty() && !recurs()) return nullptr;
+  // The test is cheap if an earlier mismatch has already made us repeat this run with other seeds.
+  const bool is_test_cheap = !repetitions.empty();
+  if (is_test_cheap && !recurs()) return nullptr;
   const std::optional<protocol::Rule> rule = find_rule(run, primary);
-  ChangeGroup* known = rule ? find_group(*rule) : find_resembling_group(run, primary, later);
-  const bool is_shown_by_earlier_run = known != nullptr && known->change.has_example();
-  if (!is_shown_by_earlier_run && !recurs()) return nullptr;
+  const auto is_alike = [&](const auto& group) { return group.resembles(run, primary, later); };
+  ChangeGroup* known = rule ? find_group(*rule) : find_group_if(groups_, is_alike);
+  // Otherwise it is worth its cost only for a change that no run has shown yet.
+  const bool is_new_change = known == nullptr || !known->change.has_example();
+  if (!is_test_cheap && is_new_change && !recurs()) return nullptr;
 
   if (known != nullptr) return known;
   if (rule) return &add_group(*rule);
-  // The mismatch looks new, but it may be a late effect of a change that this run has overlooked.
-  for (ChangeGroup& group : groups_) {
-    if (group.may_be_triggered_before(run, primary)) return &group;
-  }
+  // A timed run inspects the nodes only now and then. It can miss a known change, such as another
+  // epoch after SETSLOT, and see only a late effect that looks new, such as another slot owner.
+  const auto explains = [&](const auto& group) { return group.may_have_late_effect(run, primary); };
+  if (ChangeGroup* const missed = find_group_if(groups_, explains)) return missed;
   return &groups_.emplace_back(primary.name());
-}
-
-ChangeGroup* ChangeFinder::find_resembling_group(const TestRun& run, const Mismatch& primary,
-                                                 std::span<const Mismatch> later) {
-  for (ChangeGroup& group : groups_) {
-    if (group.resembles(run, primary, later)) return &group;
-  }
-  return nullptr;
 }
 
 // A binary, the model and a recording do not support the same events. An event that only one side

@@ -43,8 +43,6 @@ class ChangeFinder {
   ChangeGroup* find_or_add_group(const TestRun& run, const Mismatch& primary,
                                  std::span<const Mismatch> later, Repetitions& repetitions,
                                  ClusterCache& cache);
-  ChangeGroup* find_resembling_group(const TestRun& run, const Mismatch& primary,
-                                     std::span<const Mismatch> later);
   bool is_unsupported_event(const Mismatch& mismatch) const;
   std::optional<protocol::Rule> find_rule(const TestRun& run, const Mismatch& mismatch) const;
 

@@ -1,5 +1,8 @@
 // There are two kinds of run. A replayed run inspects the nodes after every message and timer. A
 // timed run lets the servers run freely, and inspects them only now and then.
+//
+// If SETSLOT leaves a lower epoch, the mismatch has the event kind "cluster-setslot", the subject
+// "epoch", the name "cluster-setslot/epoch" (these two), and the symptom "current epoch: less".
 #include "tools/analysis/compare/change_group.h"
 
 #include <fmt/format.h>
@@ -20,11 +23,6 @@ std::uint32_t compute_crc(const std::string& text) {
   return crc.checksum();
 }
 
-// The name of a mismatch is its kind of event and its subject, such as "cluster-setslot/epoch".
-std::string join_name_and_symptom(const Occurrence& occurrence) {
-  return occurrence.mismatch.name() + occurrence.mismatch.symptom();
-}
-
 }  // namespace
 
 void ChangeChecksum::add_to_hash(const Occurrence& occurrence) {
@@ -36,13 +34,9 @@ void ChangeChecksum::add_to_hash(const Occurrence& occurrence) {
                                    mismatch.field.name, values));
 }
 
-void ChangeChecksum::add_to_filter(const Occurrence& occurrence) {
-  filter_.try_emplace(compute_crc(join_name_and_symptom(occurrence)) % kFilterBits, occurrence);
-  events_in_filter_.emplace(occurrence.run->name, occurrence.mismatch.event);
-}
-
-bool ChangeChecksum::has_event_in_filter(const Occurrence& occurrence) const {
-  return events_in_filter_.contains({occurrence.run->name, occurrence.mismatch.event});
+void ChangeChecksum::add_example(const Occurrence& occurrence) {
+  const std::string key = occurrence.mismatch.name() + occurrence.mismatch.symptom();
+  filter_.try_emplace(compute_crc(key) % kFilterBits, occurrence);
 }
 
 std::string ChangeChecksum::format() const {
@@ -51,7 +45,7 @@ std::string ChangeChecksum::format() const {
   return fmt::format("{:08x}{:016x}", hash_, filter);
 }
 
-std::vector<Occurrence> ChangeChecksum::list_mismatches_missing_from(
+std::vector<Occurrence> ChangeChecksum::list_examples_missing_from(
     std::string_view checksum) const {
   checksum.remove_prefix(std::min(kHashDigits, checksum.size()));
   std::uint64_t filter = UINT64_MAX;  // Nothing is missing from a malformed checksum.
@@ -76,21 +70,23 @@ void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
   const bool is_new_symptom = all_symptoms_.insert(mismatch.symptom()).second;
   if (origin != Origin::later_effect) immediate_symptoms_.insert(mismatch.symptom());
 
-  if (origin == Origin::primary) {
-    const std::string key = join_name_and_symptom(occurrence);
-    const auto is_repeat = [&](const auto& known) { return join_name_and_symptom(known) == key; };
-    if (std::ranges::none_of(primaries_, is_repeat)) primaries_.push_back(occurrence);
-    checksum.add_to_filter(occurrence);
-  } else if (is_new_symptom) {
-    change.effects.push_back(occurrence);
-    // One event can have many effects, which would fill the filter and make it useless.
-    if (!checksum.has_event_in_filter(occurrence)) checksum.add_to_filter(occurrence);
+  // Every primary mismatch is an example. An effect is one only if its symptom is new and its event
+  // has no example yet, because the many effects of one event would fill the Bloom filter.
+  const bool is_primary = origin == Origin::primary;
+  const std::pair event(run->name, mismatch.event);
+  if (is_primary || (is_new_symptom && !events_with_example_.contains(event))) {
+    checksum.add_example(occurrence);
+    events_with_example_.insert(event);
   }
+
+  const std::string key = mismatch.name() + mismatch.symptom();
+  if (is_primary && primary_keys_.insert(key).second) primaries_.push_back(occurrence);
+  if (!is_primary && is_new_symptom) change.effects.push_back(occurrence);
 }
 
 bool ChangeGroup::points_to_same_code(const Mismatch& primary) const {
-  // Two mismatches named "cluster-setslot/epoch" come from the same code of the server. Some names
-  // are too vague for that: any timer can fire in an idle cluster, and all redirections are alike.
+  // Two mismatches with one name come from the same code of the server. Some names are too vague:
+  // any timer can fire in the "idle" event of a replayed run, and all redirections share a name.
   const bool has_vague_name = primary.event_kind == "idle" || primary.is_routing();
   const bool has_known_symptom = all_symptoms_.contains(primary.symptom());
   for (const Occurrence& known : primaries_) {
@@ -106,25 +102,24 @@ bool ChangeGroup::resembles(const TestRun& run, const Mismatch& primary,
   // A replayed run shows a change at once. A timed run may show nothing but its later effects.
   const std::set<std::string>& symptoms = run.is_timed() ? all_symptoms_ : immediate_symptoms_;
   if (points_to_same_code(primary) || symptoms.contains(primary.symptom())) return true;
-  for (const Mismatch& each : later) {
-    if (!run.is_timed() && each.event != primary.event) break;
-    // If the state of a node differs, then so does a presentation of it such as CLUSTER SHARDS,
-    // whichever change is the cause. That is no sign of this one.
-    if (primary.affects_state() && !each.affects_state()) continue;
-    if (symptoms.contains(each.symptom())) return true;
-  }
-  return false;
+  return std::ranges::any_of(later, [&](const Mismatch& effect) {
+    const bool is_immediate = effect.event == primary.event;
+    // Whichever change alters the state of a node also alters output such as CLUSTER SHARDS.
+    const bool only_displays_primary = primary.affects_state() && !effect.affects_state();
+    const bool is_evidence = (is_immediate || run.is_timed()) && !only_displays_primary;
+    return is_evidence && symptoms.contains(effect.symptom());
+  });
 }
 
 // A replayed run has shown that SETSLOT leaves another epoch. A timed run sends SETSLOT, waits, and
 // only then finds another slot owner. The symptoms differ, but the change is probably the same.
-bool ChangeGroup::may_be_triggered_before(const TestRun& run, const Mismatch& primary) const {
+bool ChangeGroup::may_have_late_effect(const TestRun& run, const Mismatch& primary) const {
   if (!run.is_timed() || primary.ends_run()) return false;
   for (const auto& [known_run, known] : primaries_) {
     if (known_run->is_timed()) continue;  // It does not tell which event is the trigger.
     const bool can_have_later_effects = known.affects_state() && !known.ends_run();
     if (!can_have_later_effects) continue;
-    // While time passes, any packet can be sent, including the one that is known to differ.
+    // While a timed run waits, any packet can be sent, including the one that is known to differ.
     if (known.field.kind == FieldKind::packet && primary.event_kind == kTimePasses) return true;
     if (known.event_kind == kDataCommand) continue;  // GET and SET are too common to count.
     if (run.has_event_up_to(known.event_kind, primary.event)) return true;

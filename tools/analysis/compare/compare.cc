@@ -43,6 +43,10 @@ std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
   return rules;
 }
 
+std::string name_second_probe(protocol::Rule rule) {
+  return "probe/" + std::string(rule_name(rule)) + "/new";
+}
+
 Status decide_status(const Comparison& result, const CompareOptions& options) {
   if (!std::ranges::all_of(result.changes, &Change::is_accepted)) return Status::failed;
   for (const auto& [run, reason] : result.incomplete_runs) {
@@ -126,8 +130,9 @@ class SideComparer {
     }
     Side& server = old_.binary ? old_ : new_;
     Side& model = old_.binary ? new_ : old_;
+    // Measuring takes seconds, which a plain series of walks against a given dialect does not need.
     if (options_.only == "walk" && !model.dialect.empty()) {
-      server.dialect = server.binary->dialect;  // Its version suffices; measuring takes seconds.
+      server.dialect = server.binary->dialect;  // the dialect of its version number
     } else {
       measure_rules(server);
     }
@@ -138,32 +143,31 @@ class SideComparer {
   void compare_suite() {
     const std::vector<TestRunPtr> probes = make_probe_runs(suite_);
     const std::vector<TestRunPtr> directed = make_directed_runs(suite_);
-    std::vector<TestRunPtr> replayed = probes;
-    replayed.insert(replayed.end(), directed.begin(), directed.end());
+    std::vector<TestRunPtr> fixed_runs = probes;
+    fixed_runs.insert(fixed_runs.end(), directed.begin(), directed.end());
     if (finder_.stops_early()) {  // A change in the probes saves the directed runs.
       evaluate_probes(probes, runner_.compare_batch(probes));
       compare_runs(directed);
     } else {
       // One batch is faster, because runs with the same cluster can share one start of the servers.
-      const std::vector<RunComparison> results = runner_.compare_batch(replayed);
+      const std::vector<RunComparison> results = runner_.compare_batch(fixed_runs);
       evaluate_probes(probes, std::span(results).first(probes.size()));
       finder_.attribute_runs(directed, std::span(results).subspan(probes.size()));
     }
     if (!finder_.should_stop()) compare_runs(make_timed_runs(suite_));
-    if (!finder_.should_stop()) compare_walks(replayed);
+    if (!finder_.should_stop()) compare_walks(fixed_runs);
   }
 
-  // Prefers the walks that exercise behaviour which the `replayed` runs do not.
-  void compare_walks(const std::vector<TestRunPtr>& replayed) {
+  // Prefers the walks that exercise behaviour which the `fixed_runs` do not.
+  void compare_walks(const std::vector<TestRunPtr>& fixed_runs) {
     runner_.show_progress("selecting walks");
-    const std::vector<std::uint64_t> seeds = select_walks(suite_, replayed);
+    const std::vector<std::uint64_t> seeds = select_walks(suite_, fixed_runs);
     // The constructor of a walk generates its events, so construct only one batch at a time.
-    for (std::size_t first = 0; first < seeds.size() && !finder_.should_stop();
-         first += kMaxBatch) {
+    for (std::size_t next = 0; next < seeds.size() && !finder_.should_stop();) {
       std::vector<TestRunPtr> walks;
-      for (std::size_t i = first; i < std::min(first + kMaxBatch, seeds.size()); ++i) {
+      for (; next < seeds.size() && walks.size() < kMaxBatch; ++next) {
         runner_.check_interrupt();
-        walks.push_back(std::make_shared<ReplayedRun>(seeds[i], suite_.dialect));
+        walks.push_back(std::make_shared<ReplayedRun>(seeds[next], suite_.dialect));
       }
       compare_runs(walks);
     }
@@ -178,7 +182,8 @@ class SideComparer {
     }
   }
 
-  // The rules that are `known` from another binary are copied, except for the `suspects`.
+  // The rules that are `known` from another binary are copied. Only the `suspects`, and the rules
+  // that one run of a probe cannot decide, are measured again.
   void measure_rules(Side& side, const replay::MeasuredDialect& known = {},
                      const std::set<protocol::Rule>& suspects = {}) {
     runner_.show_progress("measuring the rules of " + side.binary->description());
@@ -191,33 +196,33 @@ class SideComparer {
     const std::set<protocol::Rule> suspects = find_suspect_rules(probes, results);
     if (result_.has_two_binaries()) measure_rules(new_, *old_.measured, suspects);
     finder_.attribute_runs(probes, results);
+    // The measurements can also reveal the change of a rule that no mismatch has shown.
+    using enum replay::RuleEvidence;
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
-      if (finder_.find_group(rule) == nullptr) compare_measurements(rule, suspects);
+      const std::string& only = options_.only;
+      const bool is_selected = only.empty() || only == "probe" || only == name_second_probe(rule);
+      if (!is_selected || finder_.find_group(rule) || find_evidence(old_, rule) != measured)
+        continue;
+      if (find_evidence(new_, rule) == measured && finder_.list_changed_rules().contains(rule))
+        add_measured_change(rule);
+      // The old binary fits the model and the new one does not, but the probe has not shown that.
+      const bool probe_agrees = result_.has_two_binaries() && !suspects.contains(rule);
+      if (find_evidence(new_, rule) == undecided && probe_agrees)
+        finder_.add_group(rule).change.is_undecided = true;
     }
   }
 
-  // No mismatch has shown a change of `rule`, but its measurements on the two sides may differ.
-  void compare_measurements(protocol::Rule rule, const std::set<protocol::Rule>& suspects) {
-    using enum replay::RuleEvidence;
-    // A replay ignores heartbeats that the model does not send. So an example of the change may
-    // need this second run of the probe, which is built for the dialect of the new side.
-    const std::string second_probe = "probe/" + std::string(rule_name(rule)) + "/new";
-    const std::string& only = options_.only;
-    const bool is_selected = only.empty() || only == "probe" || only == second_probe;
-    if (!is_selected || find_evidence(old_, rule) != measured) return;
-    if (find_evidence(new_, rule) == measured && finder_.list_changed_rules().contains(rule)) {
-      const bool is_binary_against_model = old_.is_model() != new_.is_model();
-      if (!is_binary_against_model) {  // Otherwise, all runs must keep the dialect of the model.
-        const auto runs = make_probe_runs({.dialect = new_.dialect, .only = second_probe}, "/new");
-        finder_.attribute_runs(runs, runner_.compare_batch(runs));
-      }
-      if (finder_.find_group(rule) == nullptr) finder_.add_group(rule);  // It has no example.
-    } else if (find_evidence(new_, rule) == undecided) {
-      // If the binaries have agreed on the probe, nothing else tells the user about this.
-      const bool binaries_agree = result_.has_two_binaries() && !suspects.contains(rule);
-      if (binaries_agree) finder_.add_group(rule).change.is_undecided = true;
+  // Suppose that only the new side sends a certain heartbeat. The probe was built for the old side,
+  // so it ignores that heartbeat. A second probe, built for the new side, can give an example.
+  void add_measured_change(protocol::Rule rule) {
+    const bool is_binary_against_model = old_.is_model() != new_.is_model();
+    if (!is_binary_against_model) {  // Otherwise, all runs must keep the dialect of the model.
+      const SuiteOptions suite{.dialect = new_.dialect, .only = name_second_probe(rule)};
+      const auto runs = make_probe_runs(suite, /*name_suffix=*/"/new");
+      finder_.attribute_runs(runs, runner_.compare_batch(runs));
     }
+    if (finder_.find_group(rule) == nullptr) finder_.add_group(rule);  // It has no example.
   }
 
   const CompareOptions& options_;

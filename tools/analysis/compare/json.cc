@@ -18,22 +18,17 @@ Json reply_to_json(const protocol::Reply& reply) {
 
 Json tree_to_json(const scenario::Tree& tree) {
   using Kind = scenario::Tree::Kind;
-  switch (tree.kind) {
-    case Kind::null:
-      return nullptr;
-    case Kind::scalar: {
-      if (tree.is_quoted) return tree.text;
-      if (tree.text == "true" || tree.text == "false") return tree.text == "true";
-      const auto number = read_number<std::int64_t>(tree.text);
-      return number ? Json(*number) : Json(tree.text);
-    }
-    case Kind::list: {
-      Json list = Json::array();
-      for (const scenario::Tree& item : tree.items) list.push_back(tree_to_json(item));
-      return list;
-    }
-    case Kind::map:
-      break;
+  if (tree.kind == Kind::null) return nullptr;
+  if (tree.kind == Kind::scalar) {
+    if (tree.is_quoted) return tree.text;
+    if (tree.text == "true" || tree.text == "false") return tree.text == "true";
+    const auto number = read_number<std::int64_t>(tree.text);
+    return number ? Json(*number) : Json(tree.text);
+  }
+  if (tree.kind == Kind::list) {
+    Json list = Json::array();
+    for (const scenario::Tree& item : tree.items) list.push_back(tree_to_json(item));
+    return list;
   }
   Json object = Json::object();
   for (std::size_t i = 0; i < tree.items.size(); ++i) {

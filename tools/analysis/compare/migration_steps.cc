@@ -24,16 +24,15 @@ Json MigrationSteps::make_jobs_json(const protocol::Reply& reply) {
   }
   Json jobs = Json::array();
   for (const protocol::Reply& job : reply.items) {
+    const auto text = [&](const char* name) { return find_map_value(job, name).text; };
     Json& entry = jobs.emplace_back();
-    entry["job"] = names_.intern_job(find_map_value(job, "name").text);
-    entry["operation"] = find_map_value(job, "operation").text;
-    entry["slots"] = find_map_value(job, "slot_ranges").text;
-    const std::string source = find_map_value(job, "source_node").text,
-                      target = find_map_value(job, "target_node").text;
-    if (!source.empty()) entry["source"] = names_.find_name(source);
-    if (!target.empty()) entry["target"] = names_.find_name(target);
-    entry["state"] = find_map_value(job, "state").text;
-    entry["message"] = names_.normalize(find_map_value(job, "message").text);
+    entry["job"] = names_.intern_job(text("name"));
+    entry["operation"] = text("operation");
+    entry["slots"] = text("slot_ranges");
+    if (!text("source_node").empty()) entry["source"] = names_.find_name(text("source_node"));
+    if (!text("target_node").empty()) entry["target"] = names_.find_name(text("target_node"));
+    entry["state"] = text("state");
+    entry["message"] = names_.normalize(text("message"));
   }
   return jobs;
 }
@@ -89,10 +88,8 @@ void MigrationSteps::hold(const HoldStep& step) {
 Json MigrationSteps::find_stored_keys(const StoredKeysStep& step) {
   Json found = Json::array();
   for (const std::string& key : step.keys) {
-    const std::vector<node::Keys>& slots = cluster_.node(step.node).state().keys;
-    if (std::ranges::any_of(slots, [&](const node::Keys& keys) { return keys.contains(key); })) {
-      found.push_back(key);
-    }
+    const auto has_key = [&](const node::Keys& slot) { return slot.contains(key); };
+    if (std::ranges::any_of(cluster_.node(step.node).state().keys, has_key)) found.push_back(key);
   }
   return found;
 }

@@ -153,6 +153,8 @@ std::vector<Mismatch> compare_observations(const Record& old_record, const Recor
   return mismatches;
 }
 
+// A RunEnd says why a side stops prematurely, as an observation: the field "process" has the value
+// "hangs". Its `default_output` is the value of that field on a side that goes on: "runs".
 bool is_same_end(const RunEnd& a, const RunEnd& b) {
   if (a.event != b.event || a.node != b.node || a.field != b.field) return false;
   // If neither side can execute an event, the reasons do not matter. They may name a binary's path.
@@ -232,18 +234,18 @@ bool Mismatch::affects_state() const {
 
 std::string Mismatch::query() const { return find_traits(field).query; }
 
+// A symptom has one of three forms: "ASK > MOVED " for routing, "current epoch: less" for a
+// quantity, and otherwise the words that differ, as in "state of slot: importing from > none".
 std::string Mismatch::symptom() const {
-  // A change of routing shows in the replies to many commands.
   if (is_routing()) return find_redirection(old_value) + "> " + find_redirection(new_value);
   const bool is_read = field.kind == FieldKind::key_read;  // "ASKING; PTTL k" counts as "PTTL"
   const std::string what = is_read ? field.command : join_with_spaces(list_plain_words(field.name));
   const auto old_numbers = list_numbers(old_value), new_numbers = list_numbers(new_value);
-  // Numbers vary between runs, so only the direction of a change in an epoch or a TTL is kept.
-  const bool is_quantity = is_about_keys() || read_number<std::int64_t>(old_value);
-  if (is_quantity && old_numbers != new_numbers &&
-      list_plain_words(old_value) == list_plain_words(new_value)) {
+  const bool is_quantity = is_about_keys() || read_number<std::int64_t>(old_value).has_value();
+  const bool has_same_words = list_plain_words(old_value) == list_plain_words(new_value);
+  // Numbers vary between runs, so keep only the direction of the first one that differs.
+  if (is_quantity && has_same_words && old_numbers != new_numbers)
     return what + (new_numbers > old_numbers ? ": more" : ": less");
-  }
   return fmt::format("{}: {} > {}", what, join_own_words(old_value, new_value),
                      join_own_words(new_value, old_value));
 }
@@ -256,19 +258,21 @@ std::string Mismatch::name() const {
 
 RunComparison compare_records(const Record& old_record, const Record& new_record) {
   const std::optional<RunEnd> first_end = find_first_end(old_record, new_record);
-  const auto& events =
-      std::ranges::max(new_record.events, old_record.events, {}, std::ranges::size);
+  const bool is_old_longer = old_record.events.size() > new_record.events.size();
+  const std::vector<RecordedEvent>& events = is_old_longer ? old_record.events : new_record.events;
+  const std::size_t last_event = first_end ? first_end->event : events.size();
+  // The event at which a side stops is observed only in part, so its observations are left out.
+  const std::size_t limit = first_end ? last_event : last_event + 1;
   RunComparison result{
-      .events = first_end ? first_end->event : events.size(),
+      .mismatches = compare_observations(old_record, new_record, limit),
+      .events = last_event,
       .replies_and_views = std::min(old_record.replies_and_views, new_record.replies_and_views)};
-  // The event at which a side ends is observed only in part, so only the ends are compared there.
-  const std::size_t limit = first_end ? first_end->event : events.size() + 1;
-  result.mismatches = compare_observations(old_record, new_record, limit);
   if (old_record.end && new_record.end && is_same_end(*old_record.end, *new_record.end)) {
     const RunEnd& end = *old_record.end;
-    (end.field.kind == FieldKind::crash ? result.shared_crash : result.why_incomplete) =
-        fmt::format("event {}: {}{}{}: {}", end.event, end.node, end.node.empty() ? "" : ", ",
-                    end.field.name, end.value);
+    const std::string text = fmt::format("event {}: {}{}{}: {}", end.event, end.node,
+                                         end.node.empty() ? "" : ", ", end.field.name, end.value);
+    if (end.field.kind == FieldKind::crash) result.shared_crash = text;
+    if (end.field.kind != FieldKind::crash) result.why_incomplete = text;
   } else if (first_end) {
     result.mismatches.push_back(describe_ends(old_record, new_record, *first_end));
   }
@@ -286,7 +290,8 @@ std::vector<std::string> list_own_log_lines(const Mismatch& mismatch, const Reco
     known.insert(list_plain_words(line));
   std::vector<std::string> lines;
   for (const std::string& line : list_log_messages(mismatch, record)) {
-    if (known.extract(list_plain_words(line)).empty()) lines.push_back(line);
+    const bool is_shared = !known.extract(list_plain_words(line)).empty();  // removes one copy
+    if (!is_shared) lines.push_back(line);
   }
   if (lines.size() > kMaxLines) lines.erase(lines.begin(), lines.end() - kMaxLines);
   return lines;

@@ -218,39 +218,27 @@ class TranscriptRunner {
   }
 
   bool is_satisfied(const Condition& condition) {
-    using Kind = Condition::Kind;
+    using enum Condition::Kind;
+    const Condition::Kind kind = condition.kind;
     const properties::NodeSnapshot node = cluster_.snapshot_node(condition.node);
     if (node.status != sim::Status::up || !node.view) return false;
+    if (kind == job_is || kind == task_is || kind == task_retried)
+      return require_model().is_satisfied(condition);
     const properties::LocalView& view = *node.view;
-    switch (condition.kind) {
-      case Kind::is_master:
-        return view.myself().master;
-      case Kind::is_replica_of:
-        return view.myself().replica && view.myself().master_id == names_.find_id(condition.other);
-      case Kind::sees_fail:
-      case Kind::sees_ok: {
-        const protocol::NodeLine* other = view.find_node(names_.find_id(condition.other));
-        if (other == nullptr) return false;
-        return condition.kind == Kind::sees_fail ? other->fail : !other->fail && !other->pfail;
-      }
-      case Kind::sees_slot_at: {
-        const protocol::NodeLine* owner = view.find_owner(condition.slot);
-        return owner != nullptr && owner->id == names_.find_id(condition.other);
-      }
-      case Kind::is_ok:
-        return view.state_ok;
-      case Kind::is_down:
-        return !view.state_ok;
-      case Kind::in_sync:
-        return node.in_sync == true;
-      case Kind::job_is:
-      case Kind::task_is:
-      case Kind::task_retried:
-        return require_model().is_satisfied(condition);
-      case Kind::converged:
-        break;
+    if (kind == is_master) return view.myself().master;
+    if (kind == is_ok) return view.state_ok;
+    if (kind == is_down) return !view.state_ok;
+    if (kind == in_sync) return node.in_sync == true;
+    if (kind == is_replica_of)
+      return view.myself().replica && view.myself().master_id == names_.find_id(condition.other);
+    if (kind == sees_slot_at) {
+      const protocol::NodeLine* owner = view.find_owner(condition.slot);
+      return owner != nullptr && owner->id == names_.find_id(condition.other);
     }
-    SIM_ASSERT(false, "'converged' is not a per-node condition");
+    SIM_ASSERT(kind == sees_fail || kind == sees_ok, "'converged' is not a per-node condition");
+    const protocol::NodeLine* other = view.find_node(names_.find_id(condition.other));
+    if (other == nullptr) return false;
+    return kind == sees_fail ? other->fail : !other->fail && !other->pfail;
   }
 
   MigrationSteps& require_model() {
@@ -269,10 +257,8 @@ class TranscriptRunner {
 
 // Removes integers other than 0 and -1, because times and retry counts vary between runs.
 Json strip_numbers(Json reply) {
-  if (reply["type"] == "int" && reply.contains("value") && reply["value"] != 0 &&
-      reply["value"] != -1) {
-    reply.erase("value");
-  }
+  const bool is_number = reply["type"] == "int" && reply.contains("value");
+  if (is_number && reply["value"] != 0 && reply["value"] != -1) reply.erase("value");
   if (reply["type"] != "array") return reply;
   for (Json& item : reply["value"]) item = strip_numbers(std::move(item));
   return reply;

@@ -11,8 +11,8 @@
 namespace slotlab::compare {
 
 struct SideRunner::TaskOutput {
-  std::vector<RunComparison> runs;
-  std::string error;  // not thrown in the task, so that all MPI ranks stop together
+  std::vector<RunComparison> runs = {};
+  std::string error = {};  // not thrown in the task, so that all MPI ranks stop together
   bool is_interrupted = false;
   auto members() { return std::tie(runs, error, is_interrupted); }  // serialized for MPI
 };
@@ -110,11 +110,9 @@ SideRunner::TaskOutput SideRunner::execute_task(std::span<const TestRunPtr> runs
     try {
       output.runs.push_back(compare(run, options_.seed, cache));
     } catch (const os::Interrupted&) {
-      output.is_interrupted = true;
-      break;
+      return {.is_interrupted = true};
     } catch (const InputError& error) {
-      output.error = fmt::format("{}: {}", run.name, error.what());
-      break;
+      return {.error = fmt::format("{}: {}", run.name, error.what())};
     }
     const std::lock_guard guard(progress_mutex_);
     show_progress(fmt::format("run {}: {}", ++finished_runs_, run.name));

@@ -151,9 +151,8 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
     insert_by_cluster(runs, make_timed_run(name, options.dialect, std::move(transcript)));
   };
   if (options.has_only_binaries) {
-    for (Transcript& each : list_timed_runs(*protocol::find_dialect(options.dialect))) {
-      add("timed", std::move(each));
-    }
+    const protocol::Dialect dialect = *protocol::find_dialect(options.dialect);
+    for (Transcript& each : list_timed_runs(dialect)) add("timed", std::move(each));
   }
   // add() would skip the transcripts too, but only after they are parsed.
   if (!options.only.empty() && !options.only.starts_with("transcript")) return runs;

@@ -37,19 +37,17 @@ std::vector<std::string> parse_servers(const Value& value) {
 
 void parse_config(const Value& value, Transcript& transcript) {
   scenario::ServerSpec& servers = transcript.cluster.servers;
-  const std::vector<std::string> yes_or_no = {"no", "yes"};
   const MapReader settings =
       value.map({"cluster-require-full-coverage", "cluster-allow-replica-migration",
                  "cluster-node-timeout", "enable-debug-command", "cluster-databases",
                  "cluster-manual-failover-timeout", "cluster-slot-migration-write-pause-timeout",
                  "repl-timeout", "cluster-replica-validity-factor"});
   transcript.options = scenario::read_server_options(value);
-  if (const auto covered = settings.find("cluster-require-full-coverage")) {
-    servers.require_full_coverage = covered->choice(yes_or_no) == 1;
-  }
-  if (const auto migrates = settings.find("cluster-allow-replica-migration")) {
-    servers.allow_replica_migration = migrates->choice(yes_or_no) == 1;
-  }
+  const auto read_yes_or_no = [&](const char* name, auto& flag) {
+    if (const auto setting = settings.find(name)) flag = setting->choice({"no", "yes"}) == 1;
+  };
+  read_yes_or_no("cluster-require-full-coverage", servers.require_full_coverage);
+  read_yes_or_no("cluster-allow-replica-migration", servers.allow_replica_migration);
   const auto find_number = [&](const char* name, std::uint32_t min,
                                std::uint32_t max = 3'600'000) -> std::optional<std::uint32_t> {
     const auto setting = settings.find(name);
@@ -73,10 +71,6 @@ void parse_config(const Value& value, Transcript& transcript) {
 bool is_node_name(const std::string& text) {
   return !text.empty() && text[0] >= 'A' && text[0] <= 'Z' &&
          text.find_first_not_of("0123456789", 1) == std::string::npos;
-}
-
-bool is_id(const std::string& text) {
-  return text.size() == 40 && text.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
 
 std::vector<Sourced<protocol::SlotRange>> parse_slots(const Value& value) {
@@ -111,7 +105,8 @@ void parse_node(const Value& value, scenario::Scenario& cluster) {
     name.expected("a capital letter and optional digits, such as A or B1");
   if (cluster.node(node.name.value) != nullptr) name.fail("two nodes are named " + name.text());
   node.id = {.value = id.text(), .at = id.at()};
-  if (!is_id(node.id->value)) id.expected("40 lower-case hexadecimal digits");
+  const bool is_hex = node.id->value.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (node.id->value.size() != 40 || !is_hex) id.expected("40 lower-case hexadecimal digits");
   if (map.require("role").choice({"master", "replica"}) == 1) {
     const Value master = map.require("of");
     node.replica_of = {.value = master.text(), .at = master.at()};

@@ -135,9 +135,8 @@ bool is_idle_heartbeat(const sim::World& world, sim::Action action) {
   const auto* sender = dynamic_cast<const node::Node*>(&world.actor(action.actor()));
   const sim::StepCode code = action.b();  // packs the kind of step and the peer
   const node::StepKind step = node::step_kind(code);
-  if (sender == nullptr || (step != node::StepKind::heartbeat && step != node::StepKind::ping)) {
-    return false;
-  }
+  const bool is_heartbeat = step == node::StepKind::heartbeat || step == node::StepKind::ping;
+  if (sender == nullptr || !is_heartbeat) return false;
   const sim::ActorId peer = sender->settings().directory[node::step_node(code)].actor;
   const node::DurableState& from = sender->state().config;
   const node::DurableState& to = dynamic_cast<const node::Node&>(world.actor(peer)).state().config;

@@ -27,7 +27,8 @@ std::string describe_higher_epoch(const Candidate& c, const Change& change) {
 
 // For example "C has missed the change and tells B that A still owns slot 7".
 std::string describe_relayed_claim(const Candidate& c) {
-  // If the node has taken the slot, a sender that still names the peer has not heard of that.
+  // If the node has taken the slot, a sender that still names the peer has not heard of that. For
+  // a dead peer, the sentence mentions its crash instead.
   const bool has_missed_change = c.find_prior_claim(c.node) && !c.is_peer_down;
   const std::string tells = has_missed_change ? "has missed the change and tells" : "tells";
   std::string owner =
@@ -36,18 +37,19 @@ std::string describe_relayed_claim(const Candidate& c) {
   return c.format("{} {} {node} that {} owns {slot}", mention(c.sender), tells, owner);
 }
 
+// Returns the start of the sentence "A still claims slot 7, so B gives it up".
 std::string describe_claim(const Candidate& c) {
+  // A third node that relays the claim is worth naming only if the peer would not send it itself.
   const bool is_relayed = !c.sender.empty() && c.sender != c.peer;
-  if (!c.peer_claims_slot()) {  // The node has heard of a claim that is not being made.
-    if (is_relayed) return describe_relayed_claim(c);
-    if (c.sender.empty())
-      return c.format("An outdated message tells {node} that {peer} owns {slot}");
-    return c.format("{peer} has given up {slot}, but its delayed heartbeat still claims it");
-  }
-  if (c.is_peer_down && is_relayed) return describe_relayed_claim(c);
+  if (is_relayed && (c.is_peer_down || !c.peer_claims_slot())) return describe_relayed_claim(c);
+  if (!c.peer_claims_slot())
+    return c.format(c.sender.empty()
+                        ? "An outdated message tells {node} that {peer} owns {slot}"
+                        : "{peer} has given up {slot}, but its delayed heartbeat still claims it");
   const Change* const claim = c.find_prior_claim(c.peer);
   if (has_reason(claim, Reason::fix_tool)) return c.format("The tool makes {peer} claim {slot}");
-  if (is_promotion(claim) && claim->shard != c.shard)
+  const bool is_promoted_in_other_shard = is_promotion(claim) && claim->shard != c.shard;
+  if (is_promoted_in_other_shard)
     return c.format("Unaware that {node} owns {slot}, {peer} claims it");
   const bool is_older_claim = is_after(c.find_prior_claim(c.node), claim);
   return c.format(is_older_claim ? "{peer} still claims {slot}" : "{peer} claims {slot}");
@@ -56,7 +58,8 @@ std::string describe_claim(const Candidate& c) {
 // The next two functions return the words that follow "so B gives it up".
 std::string describe_effect_on_slot(const Candidate& c) {
   if (!peer_ever_claims(c)) return c.format(", although {peer} never claims it");
-  // A peer that is down does not lose the slot if one of its replicas takes over.
+  // "B gives it up too" says that the peer has had the slot and lost it, so that neither has it. A
+  // peer that is down has lost it unless one of its replicas takes over.
   const bool is_replaced = c.find_later([&](const Change& each) { return each.replaces(c.peer); });
   const bool has_peer_lost_it = !c.peer_claims_slot() || (c.is_peer_down && !is_replaced);
   return c.has_claimed_before(c.peer) && has_peer_lost_it ? " too" : "";
@@ -73,20 +76,20 @@ std::string describe_effect_of_release(const Candidate& c) {
 
 }  // namespace
 
-const Change* find_newer_claim_of_peer(const Candidate& c) {
+const Change* find_peer_claim_after_own(const Candidate& c) {
   const Change* const claim = c.find_prior_claim(c.peer);
   return is_after(claim, c.find_prior_claim(c.node)) ? claim : nullptr;
 }
 
-bool writes_after_claim_of_peer(const Candidate& c) {
-  const Change* const claim = find_newer_claim_of_peer(c);
+bool node_acks_write_after_peer_claims(const Candidate& c) {
+  const Change* const claim = find_peer_claim_after_own(c);
   const AcknowledgedWrite* const write = c.find_lost_write_on(c.node);
   return claim && write && write->time >= claim->time;
 }
 
 bool has_listed_master_as_owner(const Candidate& c) {
   return c.find_prior([&](const Change& each) {
-    return each.is(Kind::owner_update, c.node) && each.new_owner() == c.old_master() &&
+    return each.is(Kind::owner_update, c.node) && each.new_owner() == c.peer &&
            each.affects(c.damage.slot);
   });
 }
@@ -114,10 +117,10 @@ std::string describe_release(const Candidate& c) {
 }
 
 std::string describe_release_briefly(const Candidate& c) {
-  // If the peer does get the slot, the other cause already says how it is lost there.
+  // If the peer does get the slot, it is enough to say that the node no longer has it.
   if (c.is_caused_by_command() && peer_ever_claims(c))
     return c.format("{Command} makes {node} give up the slot{}.", describe_effect_on_slot(c));
-  const bool is_orderly = find_newer_claim_of_peer(c) && c.peer_claims_slot() && !c.is_peer_down;
+  const bool is_orderly = find_peer_claim_after_own(c) && c.peer_claims_slot() && !c.is_peer_down;
   if (is_orderly) return c.format("{peer} has taken {slot} from {node}.");
   return c.peer.empty() ? "" : describe_release(c);
 }
@@ -138,7 +141,7 @@ std::string describe_epoch_origin(const Candidate& c, const Change* bump) {
 
 // SOURCE: Redis 7.0.15, the SETSLOT NODE branch of clusterCommand in src/cluster.c.
 std::string describe_missing_bump(const Candidate& c, const Change* gain) {
-  // A new epoch that comes with the gain is recorded right after it.
+  // No bump is missing if the node has got a new epoch with the gain, or at any time since.
   if (gain == nullptr || is_after(c.find_prior_bump(gain->node), gain)) return {};
   const std::string name = mention(gain->node);
   if (gain->reason != Reason::atomic_migration && !c.is_importing(gain->view_before)) {
@@ -162,10 +165,10 @@ std::string describe_reverted_view(const Candidate& c) {
     return former != nullptr && c.history->find_name(former->id) == c.peer;
   });
   if (update == nullptr || update->new_owner().empty() || update->sender.empty()) return {};
-  const bool new_owner_claims = is_claimed(update->new_owner_view(), c.damage.slot);
+  const bool is_stale = !update->new_owner_claims(c.damage.slot);
   return c.format("{node} lists {} as the owner again after a {}message from {}{}",
-                  mention(update->new_owner()), new_owner_claims ? "" : "stale ",
-                  mention(update->sender), describe_higher_epoch(c, *update));
+                  mention(update->new_owner()), is_stale ? "stale " : "", mention(update->sender),
+                  describe_higher_epoch(c, *update));
 }
 
 }  // namespace slotlab::cause

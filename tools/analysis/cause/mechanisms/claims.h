@@ -9,9 +9,9 @@ namespace slotlab::cause {
 
 // In this group, the node B gives up the slot to the peer A, which is called a release.
 // Returns the change by which A has last taken the slot. Null if B has taken it since, or A never.
-const Change* find_newer_claim_of_peer(const Candidate& c);
+const Change* find_peer_claim_after_own(const Candidate& c);
 // Whether B has acknowledged the lost write after that change.
-bool writes_after_claim_of_peer(const Candidate& c);
+bool node_acks_write_after_peer_claims(const Candidate& c);
 // "A still claims slot 7 with a higher config epoch (4 > 3), so B gives it up."
 std::string describe_release(const Candidate& c);
 // The same, but shorter where possible, as an addition to another cause. May be empty.

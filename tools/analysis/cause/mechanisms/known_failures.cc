@@ -42,7 +42,8 @@ Match match_promotion_before_sync(const Candidate& c) {
 // `c.node` replaces its master `c.peer`.
 // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover; Valkey 9.1.0, clusterFailoverReplaceYourPrimary
 OptionalMatch match_faulty_promotion(const Candidate& c) {
-  if (c.sync == Sync::new_shard && c.loses_key()) return match_promotion_before_sync(c);
+  const bool awaits_first_sync = c.sync == Sync::new_shard;
+  if (awaits_first_sync && c.loses_key()) return match_promotion_before_sync(c);
   // Old votes lose a key only when the failover is undone, which match_undone_claim() reports.
   if (c.reason == Reason::old_votes && !c.violation_names_key() && c.takes_slot(c.damage.slot))
     return c.match(
@@ -73,7 +74,8 @@ OptionalMatch match_demotion(const Candidate& c) {
                  c.peer_view->myself().epoch);
 }
 
-// `c.node` lists `c.peer` with a greater config epoch than `c.peer` has ever had.
+// `c.node` lists `c.peer` with a greater config epoch than `c.peer` has ever had, and a node of
+// another cluster has exactly that epoch. So `c.node` has probably mistaken that node for `c.peer`.
 OptionalMatch match_foreign_epoch(const Candidate& c) {
   // This needs the true epoch of the peer, which the nodes.conf of a replica does not show.
   if (c.reason == Reason::command || !c.peer_view || c.peer_view->myself().replica) return {};
@@ -99,7 +101,7 @@ OptionalMatch match_foreign_epoch(const Candidate& c) {
 // redis-cli --cluster fix makes `c.peer` claim the slot.
 // SOURCE: Redis 7.0.15, clusterManagerFixOpenSlot in src/redis-cli.c.
 OptionalMatch match_claim_by_fix(const Candidate& c) {
-  const Change* const claim = find_newer_claim_of_peer(c);
+  const Change* const claim = find_peer_claim_after_own(c);
   if (!has_reason(claim, Reason::fix_tool)) return {};
   const bool was_open = c.is_migrating(c.view_before) || c.is_importing(claim->view_before);
   if (!was_open)
@@ -110,7 +112,7 @@ OptionalMatch match_claim_by_fix(const Candidate& c) {
                  describe_release(c));
 }
 
-// Whether `change` happens after `c.node` has got the slot, and before it takes the lost write.
+// Whether `change` comes after `c.node` gets the slot, and before it acknowledges the lost write.
 bool precedes_lost_write(const Candidate& c, const Change& change) {
   const auto& write = c.damage.lost_write;
   return write && is_after(&change, c.find_prior_claim(c.node)) && change.time <= write->time;
@@ -126,16 +128,16 @@ bool has_pause_timed_out(const Candidate& c, const Change* cancel) {
 
 // Estimates whether the destination's `claim` ends the cancelled migration, and not a later one.
 bool ends_cancelled_migration(const Candidate& c, const Change& claim, const Change& cancel) {
-  // The limits are heuristic. The wide one applies if the source still takes a write after the
-  // claim, because a later migration would have paused that write.
-  const auto limit = writes_after_claim_of_peer(c) ? sim::seconds(60) : sim::milliseconds(600);
-  return claim.time <= cancel.time + limit;
+  // A prompt claim belongs to the cancelled migration. So does a much later one if the source still
+  // acknowledges writes, since a second migration would have paused them. The limits are heuristic.
+  const bool still_writes = node_acks_write_after_peer_claims(c);
+  return claim.time <= cancel.time + (still_writes ? sim::seconds(60) : sim::milliseconds(600));
 }
 
 // In an atomic migration, the source `c.node` must pause writes until the destination `c.peer` has
 // taken the slot. Here it resumes too early, and acknowledges a write that the destination lacks.
 OptionalMatch match_write_during_handoff(const Candidate& c) {
-  const Change* const claim = find_newer_claim_of_peer(c);
+  const Change* const claim = find_peer_claim_after_own(c);
   if (!has_reason(claim, Reason::atomic_migration) || !c.find_lost_write_on(c.node)) return {};
   const Change* const cancel =
       c.find_prior_request(c.node, {"MIGRATION CANCEL", "CANCELSLOTMIGRATIONS"});
@@ -151,32 +153,32 @@ OptionalMatch match_write_during_handoff(const Candidate& c) {
     return c.match({"An atomic migration is cancelled after the handoff", kSeeCampaignPage},
                    "{node} has already granted {slot} when the migration is cancelled. {}",
                    describe_release(c));
-  if (!writes_after_claim_of_peer(c)) return {};
+  if (!node_acks_write_after_peer_claims(c)) return {};
   return c.match("The source of an atomic migration accepts writes after the handoff",
                  "{node} has ended the write pause of the atomic migration. {}",
                  describe_release(c));
 }
 
-// The slot migrates from A to the shard of B (`c.node`), and A1 (`c.peer`) replaces A. There are
-// three ways in which B then gives the slot to A1.
+// The slot migrates from a source to the shard of `c.node`, and `c.peer` replaces that source.
+// There are three ways in which the node then gives the slot to the peer.
 OptionalMatch match_failover_of_source(const Candidate& c) {
   const Change* const promotion = c.find_prior(c.peer, Kind::promotion);
   if (promotion == nullptr || promotion->shard == c.shard) return {};
-  const Change* const gain = c.find_prior_gain_by_any_master();
-  const bool has_migrated_here = gain && gain->shard == c.shard;
-  // A1 still lists the slot under A when it is promoted, and so inherits it.
+  const Change* const last_move = c.find_prior_gain_by_any_master();  // of the slot
+  const bool has_migrated_here = last_move && last_move->shard == c.shard;
+  // 1. The peer still lists the slot under the source when it is promoted, and so inherits it.
   const bool is_promoted_with_slot = c.find_prior_claim(c.peer) == promotion;
   if (has_migrated_here && is_promoted_with_slot)
     return c.match(
         {"The source's replica is promoted before it learns of the migration", kSeeCampaignPage},
         "{}", describe_release(c));
-  // A1 does not claim the slot, but B lists it under A1 although no operator has asked for that.
+  // 2. The node lists the slot under the peer, without a claim of the peer or a command.
   if (has_migrated_here && !c.peer_claims_slot() && c.reason != Reason::command)
     return c.match({"A node assigns a migrated slot to the source's successor", see_finding(16)},
                    "{}", describe_release(c));
-  // A1 takes the slot from A only after its promotion.
+  // 3. The peer takes the slot from the source only after its promotion.
   const std::string& source = promotion->old_master();
-  const Change* const claim = find_newer_claim_of_peer(c);
+  const Change* const claim = find_peer_claim_after_own(c);
   const bool takes_it_afterwards = claim && is_after(claim, promotion) && claim->is_unprompted();
   if (!takes_it_afterwards || claim->old_owner() != source) return {};
   return c.match("The source's successor takes back a migrated slot",
@@ -185,7 +187,7 @@ OptionalMatch match_failover_of_source(const Candidate& c) {
                  mention(source), mention(source), describe_release(c));
 }
 
-// Two shards import the slot at the same time, from one source, the peer of both imports.
+// Before `c`, two shards import the slot at the same time. The peer of an import is its source.
 OptionalMatch match_concurrent_imports(const Candidate& c) {
   const auto opens = [&](const Change& each) { return each.is(Kind::import, c.damage.slot); };
   const Change* const second = c.find_prior(opens);
@@ -193,13 +195,12 @@ OptionalMatch match_concurrent_imports(const Candidate& c) {
       c.find_prior([&](const Change& each) { return opens(each) && &each != second; });
   if (!first || !second || first->shard == second->shard) return {};
   const bool source_still_owns = is_claimed(second->peer_view, c.damage.slot);
-  if (first->old_owner() != second->old_owner() || !source_still_owns) return {};
-  const bool has_first_ended = c.find_prior([&](const Change& each) {
-    const bool is_end = each.kind == Kind::import_abort || each.kind == Kind::release;
-    return is_end && each.affects(c.damage.slot) && is_after(&each, first) &&
-           is_after(second, &each);
-  });
-  if (has_first_ended) return {};
+  if (first->peer != second->peer || !source_still_owns) return {};
+  const auto closes = [&](const Change& each) {
+    return each.is(Kind::import_abort, c.damage.slot) || each.is(Kind::release, c.damage.slot);
+  };
+  // Both point into the history. If any node closes the slot between them, they do not overlap.
+  if (std::any_of(first, second, closes)) return {};
   const bool yields = c.kind == Kind::release && !c.peer.empty();
   return c.match({"Two migrations move the same slot", see_finding(15)},
                  "Both {} and {} import {slot}. One gets the keys, and the other the slot.{}",
@@ -209,7 +210,7 @@ OptionalMatch match_concurrent_imports(const Candidate& c) {
 
 // `c.peer` completes an import too early, or after `c.node` has imported the same slot.
 OptionalMatch match_faulty_import(const Candidate& c) {
-  const Change* const claim = find_newer_claim_of_peer(c);
+  const Change* const claim = find_peer_claim_after_own(c);
   if (!has_reason(claim, Reason::setslot_import)) return {};
   const Change* const heartbeat = c.find_prior(c.peer, Kind::claim_by_heartbeat);
   const bool ends_by_heartbeat = is_after(heartbeat, c.find_prior(c.peer, Kind::import));
@@ -234,6 +235,7 @@ OptionalMatch match_faulty_release(const Candidate& c) {
     return c.match(
         kPowerLoss,
         "{node} forgets that it owns {slot}, because it has not synced nodes.conf to disk.");
+  // The node has seen an owner drop the slot and has then taken it, but still accepts any claim.
   if (c.reason == Reason::any_claim_wins && c.find_prior_claim(c.node))
     return c.match("A node accepts any claim to a slot that was dropped", "{}",
                    describe_release(c));

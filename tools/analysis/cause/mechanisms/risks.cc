@@ -13,9 +13,10 @@ namespace {
 constexpr Mechanism kFixUnderTraffic{"fix closes a slot while clients write", see_finding(5)};
 constexpr Mechanism kVolatileKey{"A node restarts without a key"};
 
-// Whether `c.node` certainly lacks the key at the end. Only the model sees keys at all times.
-bool surely_ends_without_key(const Candidate& c) {
-  return c.is_model_run() && c.violation_names_key() && !c.stores_key_at_end(c.node);
+// Whether `c.node` may end with a copy of the key that clients cannot reach. Only the model sees
+// the keys at all times, so only there can this be ruled out.
+bool may_keep_unreachable_key(const Candidate& c) {
+  return !c.is_model_run() || !c.violation_names_key() || c.stores_key_at_end(c.node);
 }
 
 // In the next four functions, the replica `c.node` replaces its master `c.peer`.
@@ -32,8 +33,8 @@ OptionalMatch match_missed_data(const Candidate& c) {
     return c.match("A restarted replica is promoted before it has synced",
                    "{node} restarts, and replaces {peer} before it has synced {key}.");
   const Change* const gain = c.find_prior_gain_by_any_master();
-  const bool is_master_destination = gain && gain->node == c.peer;
-  if (is_master_destination && !misses_write)
+  const bool came_by_migration = gain && gain->node == c.peer && !misses_write;  // not by a client
+  if (came_by_migration)
     return c.match(
         {"The destination fails over before its replica has the moved keys", kSeeCampaignPage},
         "{peer} takes {slot} from {}. {node} replaces it before it has received {key}.",
@@ -44,7 +45,7 @@ OptionalMatch match_missed_data(const Candidate& c) {
 
 OptionalMatch match_missed_open_slot(const Candidate& c) {
   if (!c.violation_names_key()) return {};
-  if (lacks_importing_state(c) && !surely_ends_without_key(c))
+  if (lacks_importing_state(c) && may_keep_unreachable_key(c))
     return c.match(
         kMissedImport,
         "{node} replaces {peer} without its importing state, so clients cannot reach {key}.");
@@ -60,7 +61,7 @@ OptionalMatch match_missed_open_slot(const Candidate& c) {
 }
 
 Match match_missed_slot(const Candidate& c) {
-  std::string reason = describe_reverted_view(c);
+  std::string reason = describe_reverted_view(c);  // "B1 lists A as the owner again after ..."
   if (reason.empty()) reason = c.format("{node} has not heard that {peer} owns {slot}");
   if (c.violation_names_key() && c.node_deletes_key())
     return c.match(kMissedSlot, "{}, so it deletes the key when it is promoted.", reason);
@@ -69,6 +70,7 @@ Match match_missed_slot(const Candidate& c) {
 
 OptionalMatch match_risky_promotion(const Candidate& c) {
   if (auto match = match_missed_open_slot(c)) return match;
+  // The slot is the master's if the master says so, or if the replica has earlier listed it so.
   const bool should_inherit_slot = c.peer_claims_slot() || has_listed_master_as_owner(c);
   if (should_inherit_slot && !c.takes_slot(c.damage.slot)) return match_missed_slot(c);
   return match_missed_data(c);
@@ -110,21 +112,24 @@ OptionalMatch match_release_after_failover(const Candidate& c, const Change& pro
   if (is_also_promoted && !promotion.replaces(c.node))
     return c.match("Two replicas are promoted in one shard",
                    "{node} and {peer} are both promoted. {}", describe_release(c));
-  if (!writes_after_claim_of_peer(c)) return {};
+  if (!node_acks_write_after_peer_claims(c)) return {};
   return c.match("A replaced master accepts writes",
                  "{peer} replaces {node}, which accepts writes until it learns of this.");
+}
+
+// `c.peer` takes the slot, `c.node` still acknowledges a write, and only then gives up the slot.
+bool drops_late_write(const Candidate& c) {
+  if (!node_acks_write_after_peer_claims(c)) return false;
+  return !c.is_model_run() || c.damage.lost_write->time <= c.time;  // Binaries lack exact times.
 }
 
 // `c.node` gives up the slot, and lists it under `c.peer`.
 OptionalMatch match_risky_release(const Candidate& c) {
   if (c.peer.empty()) return match_dropped_slot(c);
-  const Change* const claim = find_newer_claim_of_peer(c);
+  const Change* const claim = find_peer_claim_after_own(c);
   if (is_promotion(claim)) return match_release_after_failover(c, *claim);
   if (c.peer_claims_slot()) {  // The slot has an owner, so only data can be lost.
-    // The write must precede this change, but only the model has times exact enough to test that.
-    const auto& write = c.damage.lost_write;
-    const bool is_write_earlier = write && (write->time <= c.time || !c.is_model_run());
-    if (!c.loses_key() && !(is_write_earlier && writes_after_claim_of_peer(c))) return {};
+    if (!c.loses_key() && !drops_late_write(c)) return {};
     return c.match("A slot changes its owner without its keys", "{}", describe_release(c));
   }
   const bool is_taken_later =
@@ -138,7 +143,7 @@ OptionalMatch match_risky_release(const Candidate& c) {
 }
 
 OptionalMatch match_aborted_import(const Candidate& c) {
-  if (!c.loses_key() || surely_ends_without_key(c)) return {};
+  if (!c.loses_key() || !may_keep_unreachable_key(c)) return {};
   if (c.reason == Reason::fix_tool)
     return c.match(kFixUnderTraffic,
                    "fix closes {slot} before it has moved the keys from {node} to {peer}. In "
@@ -194,7 +199,7 @@ OptionalMatch match_risk(const Candidate& c) {
         "{node} is migrating {slot} to itself, so it does not redirect for a key that has moved.");
   if (c.kind == Kind::migration || c.kind == Kind::blocked_migrate)
     return match_opposite_migrations(c);
-  if (!c.loses_named_key()) return {};
+  if (!c.violation_names_key() || !c.loses_key()) return {};
   if (c.kind == Kind::deletion && c.reason == Reason::restart) return match_restart_without_key(c);
   if (c.kind != Kind::request) return {};
   return c.match("A command deletes a key", "{node} receives {}.", c.name_command());

@@ -25,7 +25,7 @@ bool leaves_slot_unowned(const Candidate& c) {
 // `c.node` gives up the slot, and lists it under `c.peer`.
 OptionalMatch match_release_symptom(const Candidate& c) {
   if (c.violates(properties::kNoOrphanedKeys) && c.stores_key_at_end(c.node)) {
-    const Change* const claim = find_newer_claim_of_peer(c);
+    const Change* const claim = find_peer_claim_after_own(c);
     if (!has_reason(claim, Reason::atomic_migration))
       return c.match("A master keeps the keys of a lost slot",
                      "{node} loses {slot} to {peer}, and does not delete its keys.");

@@ -6,7 +6,6 @@
 // or null, which is_after() takes as the start of the run. c.match() makes the result from a title,
 // with a reference to the documentation if there is any, and a sentence.
 // SOURCE: Redis 7.0.15, clusterBumpConfigEpochWithoutConsensus and clusterUpdateSlotsConfigWith.
-#include <algorithm>
 #include <span>
 
 #include "tools/analysis/cause/mechanisms/claims.h"
@@ -24,7 +23,7 @@ const Change* find_undone_claim(const Candidate& c) {
                                        is_after(c.find_prior(c.peer, Kind::follow), promotion);
     if (!has_peer_changed_role) return promotion;
   }
-  if (find_newer_claim_of_peer(c)) return nullptr;  // The peer wins by a new claim, not an old one.
+  if (find_peer_claim_after_own(c)) return nullptr;  // The peer wins by a new claim.
   // If the node was migrating the slot, the peer has a new claim too. That may not be recorded yet,
   // because a binary is observed through its nodes.conf, which Valkey saves with a delay.
   if (c.is_migrating(c.view_before)) return nullptr;
@@ -32,18 +31,23 @@ const Change* find_undone_claim(const Candidate& c) {
   return claim && claim->old_owner() == c.peer ? claim : nullptr;
 }
 
-// Returns the change that gave `c.peer` at least the config epoch of the claim `undone`, or null.
-const Change* find_winning_bump(const Candidate& c, const Change& undone) {
-  const auto wins = [&](const Change& each) {
-    return each.sets_epoch_of(c.peer) && each.epoch_after() >= undone.epoch_after();
-  };
-  if (is_promotion(&undone)) {  // The report tells when the old master first catches up.
-    const auto earlier = std::span(c.history->changes()).first(c.index);
-    const auto first = std::ranges::find_if(earlier, wins);
-    return first == earlier.end() ? nullptr : &*first;
+// Whether `change` gives `c.peer` at least the config epoch of the node's `claim`.
+bool is_winning_bump(const Candidate& c, const Change& change, const Change& claim) {
+  return change.sets_epoch_of(c.peer) && change.epoch_after() >= claim.epoch_after();
+}
+
+// Returns the first change by which the old master catches up with the `promotion`, or null.
+const Change* find_bump_of_old_master(const Candidate& c, const Change& promotion) {
+  for (const Change& each : std::span(c.history->changes()).first(c.index)) {
+    if (is_winning_bump(c, each, promotion)) return &each;
   }
-  // For an import, it tells where the present epoch of the source comes from. A collision is the
-  // second choice, because it may only break the tie that another bump has made.
+  return nullptr;
+}
+
+// Returns the latest change by which the source catches up with the `gain`, or null. A collision is
+// the second choice, because it may only break the tie that another bump has made.
+const Change* find_bump_of_source(const Candidate& c, const Change& gain) {
+  const auto wins = [&](const Change& each) { return is_winning_bump(c, each, gain); };
   const Change* const bump = c.find_prior(
       [&](const Change& each) { return wins(each) && each.reason != Reason::collision; });
   return bump != nullptr ? bump : c.find_prior(wins);
@@ -81,9 +85,11 @@ std::string describe_undone_failover(const Candidate& c, const Change& promotion
 }
 
 Match match_undone_failover(const Candidate& c, const Change& promotion) {
-  const Change* const bump = find_winning_bump(c, promotion);
-  if (!bump || promotion.reason == Reason::old_votes) return match_low_epoch(c, promotion);
-  if (promotion.reason == Reason::takeover && is_after(&promotion, bump))  // unaware of the bump
+  const Change* const bump = find_bump_of_old_master(c, promotion);
+  // The promotion itself is at fault if no new election has chosen its epoch: it reuses old votes,
+  // or TAKEOVER picks the epoch from a view that lacks the master's earlier bump.
+  const bool is_stale_takeover = promotion.reason == Reason::takeover && is_after(&promotion, bump);
+  if (!bump || promotion.reason == Reason::old_votes || is_stale_takeover)
     return match_low_epoch(c, promotion);
   const auto match = [&](Mechanism mechanism, const std::string& action) {
     return c.match(mechanism, "{}", describe_undone_failover(c, promotion, *bump, action));
@@ -92,8 +98,8 @@ Match match_undone_failover(const Candidate& c, const Change& promotion) {
   const std::string and_bumps = " and bumps its config epoch to " + epoch + " without a vote";
   if (ends_import(bump)) {
     const std::string action = "completes the import" + and_bumps;
-    // In finding 8, the replaced master restarts, and a heartbeat then ends its SETSLOT import.
-    // A run of binaries may not show that heartbeat, so there it is assumed.
+    // The replaced master restarts, still importing. A heartbeat shows that the source has dropped
+    // the slot, so it completes the import by itself. On binaries, that heartbeat is assumed.
     const Change* const restart = c.find_prior(c.peer, Kind::restart);
     const bool restarts_in_between = is_after(restart, &promotion) && is_after(bump, restart);
     const bool by_heartbeat = !c.is_model_run() || c.find_prior(c.peer, Kind::claim_by_heartbeat);
@@ -112,8 +118,8 @@ Match match_undone_failover(const Candidate& c, const Change& promotion) {
   return match("A new config epoch undoes a failover", "gets config epoch " + epoch);
 }
 
-std::string name_old_master(const Candidate& c, const std::string& name) {
-  if (name.empty()) return "its old master";
+std::string name_late_sender(const Candidate& c, const std::string& name) {
+  if (name.empty()) return "its old master";  // assumed if the run does not show the sender
   const Change* const promotion = c.find_prior(c.node, Kind::promotion);
   const bool was_master = promotion && promotion->replaces(name);
   return was_master ? "its old master " + mention_without_role(name) : mention(name);
@@ -151,14 +157,15 @@ OptionalMatch match_undone_import(const Candidate& c, const Change& gain) {
     return c.match({"The config epoch of a new master goes back", see_finding(17)},
                    "{node} takes {slot} from {peer}, but a late message from {} lowers its epoch "
                    "to {}. The old claim of {peer} then wins.",
-                   name_old_master(c, update->sender), epoch);
+                   name_late_sender(c, update->sender), epoch);
   const bool is_outranked = c.find_owner_in_view()->epoch > epoch;
+  // If the peer's epoch is not higher, the node has yielded because it was expecting that claim.
   const bool is_migrating_back = is_after(c.find_prior_request(c.node, {"MIGRATESLOTS"}), &gain);
   if (is_migrating_back && !is_outranked)
     return c.match({"A stale heartbeat ends a handoff", see_finding(18)},
                    "{node} is migrating {slot} back to {peer}, and takes an old heartbeat for the "
                    "takeover. It gives up the slot and its keys, and {peer} never takes it.");
-  const Change* const bump = find_winning_bump(c, gain);
+  const Change* const bump = find_bump_of_source(c, gain);
   const std::string text = describe_import(c, gain) + describe_release(c);
   if (bump || is_outranked) return c.match(classify_bump_of_source(c, bump), "{}", text);
   if (c.is_caused_by_command()) return {};  // An operator has asked the node to give the slot back.

@@ -1,5 +1,7 @@
 // c.match() takes a title, with a reference to the documentation if there is any, and a sentence.
 // In that, {Command} is the last command that has changed the node's slots, such as SETSLOT NODE.
+// c.find_prior*() returns the latest such change of the run, or null. A node claims a slot either
+// by its promotion or, if it is already a master, by a gain. Any new config epoch is a bump.
 #include "tools/analysis/cause/mechanisms/wrong_views.h"
 
 #include "models/properties/names.h"
@@ -72,6 +74,7 @@ OptionalMatch match_incomplete_recovery(const Candidate& c) {
   const bool is_taken = has_running_owner(c) || c.find_prior_gain_by_any_master();
   if (initial == nullptr || is_taken) return {};
   const History::Node* const owner = c.history->find_node(c.history->find_name(initial->id));
+  // If no node has the ID of the owner any more, as after a hard reset, that owner is gone too.
   const bool is_gone_with_slot =
       !owner || (!c.history->is_running(*owner) && is_claimed(owner->view, c.damage.slot));
   // No master has gained this slot, so a gain among the initial slots is of another one.
@@ -88,9 +91,9 @@ OptionalMatch match_incomplete_recovery(const Candidate& c) {
 OptionalMatch match_replica_as_owner(const Candidate& c) {
   const protocol::NodeLine* const listed = c.find_owner_in_view();
   if (listed == nullptr || !listed->replica) return {};
-  // The line may be a mere effect of a lost slot or an open import. A run of the model has enough
-  // detail to explain those, so leave them to the search of its changes and to match_open_import().
-  if (c.is_model_run() && (!has_running_owner(c) || c.is_importing(c.view_after))) return {};
+  // A lost slot or an open import is the deeper cause, but only the model can show that.
+  const bool has_deeper_cause = !has_running_owner(c) || c.is_importing(c.view_after);
+  if (has_deeper_cause && c.is_model_run()) return {};
   return match_replica_with_slots(c, *listed);
 }
 
@@ -111,13 +114,14 @@ std::string describe_weak_claim(const Candidate& c, const std::string& rival) {
   const Change* const update = c.find_prior_for_slot(c.node, Kind::owner_update);
   if (has_reason(update, Reason::command))
     return c.format("{Command} tells {node} {}that {} owns the slot, but {peer} ends up with it. ",
-                    is_claimed(update->new_owner_view(), c.damage.slot) ? "" : "too early ",
+                    update->new_owner_claims(c.damage.slot) ? "" : "too early ",
                     mention(update->new_owner()));
   if (has_reason(update, Reason::replication))
     return c.format("{node} applies a replicated SETSLOT NODE {}, but {peer} keeps the slot. ",
                     rival);
   const Change* const claim = c.find_prior_claim(c.peer);
-  return is_promotion(claim) ? "" : describe_missing_bump(c, claim);
+  if (!claim || is_promotion(claim)) return {};  // A promotion comes with its own config epoch.
+  return describe_missing_bump(c, claim);
 }
 
 }  // namespace

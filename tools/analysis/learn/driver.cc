@@ -1,7 +1,6 @@
 // execute() passes a console line, such as "A> GET k", "crash A" or "settle", to its run()
 // overload. That selects actions of the model: a delivery on a link, a step of an actor, or a
-// fault. take() executes one, and record() reports it. The model has no clock, so `deadlines_`
-// gives each timer a time, and pass_time() fires them in that order.
+// fault. The model has no clock, so `deadlines_` gives each timer a time for pass_time().
 #include "tools/analysis/learn/driver.h"
 
 #include <fmt/format.h>
@@ -125,7 +124,7 @@ void Driver::run(const Line&, const LinkCommand& command) {
     return;
   }
   std::vector<PendingMessage> messages = list_messages();
-  std::erase_if(messages, [&](const PendingMessage& each) {
+  std::erase_if(messages, [&](const PendingMessage& each) {  // keeps those that the command names
     const sim::LinkSpec& link = world_.system().spec().links[each.link];
     if (NodePair(link.from, link.to) != pair) return true;
     return !command.connection.empty() && command.connection != connection_name(link.stream);
@@ -135,14 +134,17 @@ void Driver::run(const Line&, const LinkCommand& command) {
     for (const PendingMessage& each : messages) {
       if (each.heartbeat) take(*each.heartbeat);  // sent now, so it carries the current state
     }
-    return;
+  } else {
+    if (messages.empty()) throw InputError("no message " + route + " would change anything");
+    deliver(messages.front(), command.to);
   }
-  if (messages.empty()) throw InputError("no message " + route + " would change anything");
-  const PendingMessage& message = messages.front();
+}
+
+void Driver::deliver(const PendingMessage& message, const std::string& receiver) {
   if (message.heartbeat) take(*message.heartbeat);
   const sim::Action delivery = make_delivery(message.link);
   if (!world_.is_enabled(delivery)) {
-    throw InputError(command.to + " cannot receive it now: it is paused, blocked or partitioned");
+    throw InputError(receiver + " cannot receive it now: it is paused, blocked or partitioned");
   }
   // Deliver the message and those ahead of it. The link may run empty earlier, because a heartbeat
   // that equals the last queued message is not queued again.
@@ -154,12 +156,11 @@ void Driver::run(const Line&, const TakeEvent& request) {
   std::optional<sim::Action> action = id ? sim::find_action(world_, *id) : std::nullopt;
   if (!action) action = find_event_by_keywords(world_, request.query);
   if (action->kind() == sim::ActionKind::step) {
-    const sim::StepCode code = action->b();
+    // A timer advances the clock to its deadline, but a heartbeat may be sent at any time.
     for (const sim::EnabledStep& step : world_.enabled_steps(action->actor())) {
-      // Advance the clock to the deadline of the step's timer. A heartbeat, recognized by a guard
-      // that needs link capacity, may be sent at any time and does not advance the clock.
-      if (step.code != code || sim::needs_capacity(step.guard)) continue;
-      now_ = std::max(now_, find_deadline(action->actor(), step));
+      if (sim::make_step_action(action->actor(), step.code) != *action) continue;
+      const bool is_heartbeat = sim::needs_capacity(step.guard);  // it needs room on a link
+      if (!is_heartbeat) now_ = std::max(now_, find_deadline(action->actor(), step));
     }
   }
   take(*action);
@@ -183,7 +184,7 @@ void Driver::run(const Line& line, const sim::Fault& fault) {
   update_timers();  // a fault starts and stops some
 }
 
-bool Driver::step_operator(sim::ActorId id) {
+bool Driver::send_next_command(sim::ActorId id) {
   for (const sim::EnabledStep& step : world_.enabled_steps(id)) {
     const sim::Action action = sim::make_step_action(id, step.code);
     if (!world_.is_enabled(action)) continue;
@@ -194,34 +195,38 @@ bool Driver::step_operator(sim::ActorId id) {
   return false;
 }
 
-void Driver::run(const Line&, const serve::StepOperator& request) {
+// The scenario's clients can be stepped like an operator. Without a name, this returns the first.
+sim::ActorId Driver::find_operator(const std::string& name) const {
   std::vector<sim::ActorId> actors = model_->roles->operators;
   if (model_->roles->clients != sim::kNoActor) actors.push_back(model_->roles->clients);
   if (actors.empty()) throw InputError("the scenario has no operator; type the commands yourself");
-  const sim::ActorId id = request.name.empty() ? actors.front() : find_actor(request.name);
-  if (std::ranges::count(actors, id) == 0) {
-    throw InputError("the scenario has no operator " + quote_input(request.name));
-  }
+  const sim::ActorId id = name.empty() ? actors.front() : find_actor(name);
+  if (std::ranges::count(actors, id) > 0) return id;
+  throw InputError("the scenario has no operator " + quote_input(name));
+}
+
+// Runs `count` steps of an operator's plan, or all steps through the one labelled `until`.
+void Driver::run(const Line&, const serve::StepOperator& request) {
+  const sim::ActorId id = find_operator(request.name);
   const std::string& name = world_.system().name(id);
-  const auto* runner = dynamic_cast<const oper::Operator*>(&world_.actor(id));  // null for clients
-  std::size_t steps = request.count;
+  const auto* runner = dynamic_cast<const oper::Operator*>(&world_.actor(id));
+  const bool has_plan = runner != nullptr;  // The clients have none.
+  std::size_t steps_left = request.count;
   if (!request.until.empty()) {
-    steps = runner != nullptr ? count_steps_through(*runner, request.until) : 0;
-    if (steps == 0) {
-      throw InputError(fmt::format("{} has no further step {}", name, quote_input(request.until)));
-    }
+    steps_left = has_plan ? count_steps_through(*runner, request.until) : 0;
+    if (steps_left == 0)
+      throw InputError(name + " has no further step " + quote_input(request.until));
   }
-  for (std::size_t sent = 0; steps > 0 && sent < kMaxOperatorCommands; ++sent) {
-    // A step that migrates keys repeats its commands until none is left.
-    const bool repeats = runner != nullptr && runner->is_running() &&
-                         runner->plan()[runner->phase()].move.has_value();
-    const std::uint32_t phase = world_.actor(id).phase();  // the number of finished steps
-    if (!step_operator(id)) {
+  for (std::size_t sent = 0; steps_left > 0 && sent < kMaxOperatorCommands; ++sent) {
+    // Each command counts as a step, except that a step that moves keys counts once, at its end.
+    const std::uint32_t step_index = world_.actor(id).phase();
+    const bool moves_keys = has_plan && runner->is_running() && runner->plan()[step_index].move;
+    if (!send_next_command(id)) {
       if (sent > 0) return;  // it is an error only if nothing at all could be sent
-      const bool has_ended = runner != nullptr && !runner->is_running();
+      const bool has_ended = has_plan && !runner->is_running();
       throw InputError(name + (has_ended ? " has ended" : " waits for a node or has ended"));
     }
-    if (!repeats || world_.actor(id).phase() != phase) --steps;
+    if (!moves_keys || world_.actor(id).phase() != step_index) --steps_left;
   }
 }
 

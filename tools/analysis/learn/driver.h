@@ -104,8 +104,8 @@ class Driver {
   void run(const Line& line, const serve::Advance& request);
   void run(const Line& line, const serve::Settle&);
 
-  bool take(sim::Action action);    // returns whether the event is visible
-  bool record(EventRecord record);  // likewise; a reply to a typed command makes it visible
+  bool take(sim::Action action);    // executes and records it; returns whether it is visible
+  bool record(EventRecord record);  // reports it to the observer; returns whether it is visible
   // Executes the events that are due within `limit`. Returns true if it stopped at a visible one.
   bool pass_time(sim::Duration limit, Until until);
   std::optional<Due> find_due_event();
@@ -115,9 +115,11 @@ class Driver {
   const Heartbeat& predict_heartbeat(sim::ActorId sender, const sim::EnabledStep& step);
   std::optional<PendingMessage> find_queued_message(sim::LinkId link) const;
   bool can_flow(sim::LinkId link) const;  // whether the link can deliver a message now
-  void complete_migrate_commands();
-  void deliver_routine_messages();
-  bool step_operator(sim::ActorId id);  // sends its next command; returns false if it cannot
+  void complete_migrate_commands();       // takes the remaining events of each MIGRATE in progress
+  void deliver_routine_messages();  // those without a visible effect, which would fill the links
+  void deliver(const PendingMessage& message, const std::string& receiver);
+  sim::ActorId find_operator(const std::string& name) const;
+  bool send_next_command(sim::ActorId id);  // of an operator; returns false if it cannot
   static sim::Action make_delivery(sim::LinkId link) {
     return sim::Action::make(sim::ActionKind::deliver, link);
   }

@@ -32,6 +32,7 @@ class HintSearch {
       State state = std::move(frontier.extract(frontier.begin()).mapped());
       for (const Line& move : list_moves(state, deliveries)) {
         if (events_left_ == 0) return {Hint::Result::unknown};
+        --events_left_;  // even a rejected move uses some of the budget
         std::optional<State> next = follow(state, move);
         if (!next || next->progress.mistake) continue;
         if (is_solved(level_, next->progress)) return {Hint::Result::found, next->lines};
@@ -76,21 +77,16 @@ class HintSearch {
     return moves;
   }
 
-  std::optional<State> follow(const State& state, const Line& move) {
-    std::optional<State> next;
-    std::size_t events = 1;  // even a rejected move uses some of the budget
-    try {
-      referee_.require_allowed(move, state.progress);
-      next = state;
-      const std::vector<Answer> answers = next->driver.execute(move, {});
-      events += next->driver.event_count() - state.driver.event_count();
-      referee_.update(next->driver, answers, next->progress);
-      next->lines.push_back(move.text);
-    } catch (const InputError&) {  // not possible in this state
-      next.reset();
-    }
-    events_left_ -= std::min(events_left_, events);
+  std::optional<State> follow(const State& state, const Line& move) try {
+    referee_.require_allowed(move, state.progress);
+    State next = state;
+    const std::vector<Answer> answers = next.driver.execute(move, {});
+    events_left_ -= std::min(events_left_, next.driver.event_count() - state.driver.event_count());
+    referee_.update(next.driver, answers, next.progress);
+    next.lines.push_back(move.text);
     return next;
+  } catch (const InputError&) {
+    return std::nullopt;  // The move is not possible in this state.
   }
 
   const Level& level_;

@@ -46,9 +46,8 @@ void Console::receive(sim::ActorId, std::uint8_t, const sim::Message& message, s
 }
 
 bool Extensions::add(const RedisCommand& command) {
-  for (const RedisCommand& known : commands) {
-    if (is_same_kind(known.command, command.command)) return false;
-  }
+  const auto is_same = [&](auto& known) { return is_same_kind(known.command, command.command); };
+  if (std::ranges::any_of(commands, is_same)) return false;
   commands.push_back(command);
   return true;
 }

@@ -62,8 +62,7 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
   const auto forbid = [&](const std::string& expression, const std::string& problem) {
     const sim::Predicate is_met =
         properties::parse_goal(expression, target.roles, target.system->spec().names);
-    tests.emplace_back(
-        [=](const sim::SystemView& view) { return is_met(view) ? problem : std::string(); });
+    tests.emplace_back([=](const sim::SystemView& view) { return is_met(view) ? problem : ""; });
   };
   for (const Condition& mistake : level.mistakes) forbid(mistake.state, mistake.text);
   if (!has_faults) {

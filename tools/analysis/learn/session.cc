@@ -50,13 +50,6 @@ void add_injected_fault(std::vector<scenario::FaultSpec>& faults, const sim::Wor
   faults.push_back(std::move(fault));
 }
 
-// Replaces the scenario's only dialect, unless an expectation names a dialect and so depends on it.
-void replace_single_dialect(scenario::Scenario& scenario, const std::string& dialect) {
-  const auto names_dialect = [](const auto& expect) { return !expect.dialect.empty(); };
-  if (scenario.dialects.size() != 1 || std::ranges::any_of(scenario.expects, names_dialect)) return;
-  scenario.dialects.front().value = dialect;
-}
-
 }  // namespace
 
 Session::Session(Setup setup)
@@ -151,7 +144,11 @@ sim::Trace Session::export_trace() const {
     rerun.execute(line, {sim::TraceLevel::notes, on_event});
   }
   extended.faults.insert(extended.faults.end(), faults.begin(), faults.end());
-  if (!setup_.dialect.empty()) replace_single_dialect(extended, model.dialect);
+  // A chosen dialect replaces the scenario's only one, unless an expectation depends on its name.
+  const auto names_dialect = [](const auto& expect) { return !expect.dialect.empty(); };
+  const bool is_named = std::ranges::any_of(extended.expects, names_dialect);
+  if (!setup_.dialect.empty() && extended.dialects.size() == 1 && !is_named)
+    extended.dialects.front().value = model.dialect;
 
   // Try three scenarios, and embed the first that can replay the events: the original, the extended
   // one, and one that also raises the bound on elections, as the session's model does.

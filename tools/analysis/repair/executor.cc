@@ -121,15 +121,12 @@ class Executor {
     throw RepairStop{.reason = printable(error.what()), .retry = true};
   }
 
-  void wait_until_node_tables_agree() {
-    while (!describe_disagreement(merge_views(probe(ProbeScope::topology))).empty()) {
-      if (!try_to_wait()) return;  // The next diagnosis reports the disagreement.
-    }
-  }
-
   // Stops the repair if something else has changed the cluster.
   void diagnose_and_check_drift() {
-    wait_until_node_tables_agree();  // The full probe counts keys, which is too expensive to poll.
+    // Wait until the node tables agree. The full probe counts keys, which is too expensive to poll.
+    while (!describe_disagreement(merge_views(probe(ProbeScope::topology))).empty()) {
+      if (!try_to_wait()) break;  // The diagnosis reports the disagreement.
+    }
     const Topology previous = topology();
     diagnose_cluster(probe(ProbeScope::topology_and_data));
     require_same_cluster(previous, topology());

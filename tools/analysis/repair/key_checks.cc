@@ -120,12 +120,6 @@ std::uint64_t count_growth(std::uint64_t before, std::uint64_t after) {
   return after > before ? after - before : 0;
 }
 
-// Returns the number of keys that only INFO keyspace shows. Some servers hide the keys of a slot
-// that they neither own nor import. Such keys still exist, and are a finding of the diagnosis.
-std::uint64_t count_hidden(const Member& master) {
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(master.facts.uncounted, 0));
-}
-
 bool may_have_keys_in(const Member& master, const SlotSet& slots) {
   const bool do_counts_add_up = master.facts.uncounted == 0;
   return (master.slots & slots).any() || count_keys_in(master.facts.keys, slots) > 0 ||
@@ -172,7 +166,9 @@ KeyDecrease account_for_decrease(const RepairEnvironment& environment, const Top
     const bool is_receiver = receivers.contains(member.line.id);
     if (is_receiver || may_have_keys_in(member, slots) || may_have_keys_in(*earlier, slots))
       decrease.add(*earlier, after, is_receiver);
-    decrease.keys += count_hidden(member);  // any of them may be in a repaired slot
+    // Some servers hide the keys of a slot that they neither own nor import, so that only INFO
+    // keyspace counts them. They still exist, and any of them may be in a repaired slot.
+    decrease.keys += static_cast<std::uint64_t>(std::max<std::int64_t>(member.facts.uncounted, 0));
   }
   return decrease;
 }

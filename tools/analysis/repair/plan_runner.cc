@@ -44,10 +44,10 @@ bool starts_batch(const oper::Operator& op) {
 
 using Polls = std::map<std::string, Backoff>;  // the pauses of each started poll, by step label
 
-// Pauses before each attempt of a poll but the first.
+// Pauses before each attempt of a poll but the first: for 0 ms, then 1 ms, 2 ms, 4 ms and so on.
 void pace_poll(const RepairEnvironment& environment, const oper::Step& step, Polls& polls) {
-  const auto [poll, is_first_attempt] = polls.try_emplace(step.label.value, sim::Duration{});
-  if (is_first_attempt || poll->second.wait(environment)) return;
+  const auto [poll, is_new] = polls.try_emplace(step.label.value, Backoff(sim::Duration{}));
+  if (is_new || poll->second.wait(environment)) return;
   throw RepairStop{.reason = fmt::format("timed out waiting until {} {}", step.to.value,
                                          describe_condition(step, *step.until))};
 }
@@ -56,7 +56,7 @@ void pace_poll(const RepairEnvironment& environment, const oper::Step& step, Pol
 RepairStop explain_refusal(const oper::Operator& op, const std::string& node, const Args& args,
                            const Reply& reply) {
   const oper::Step& step = current_step(op);
-  // A check of each database also sends INFO and SELECT, whose replies it does not test.
+  // A check is a step that tests the reply to a CLUSTER query. It may also send INFO and SELECT.
   const bool is_tested_reply = is_check(step) && args.front() == "CLUSTER";
   if (reply.is_error() || !is_tested_reply) return make_reply_stop(node, args, reply);
   const oper::StepResult result{
@@ -129,8 +129,10 @@ class MoveProgress {
 
 // Verifies that moved keys reach the target and its replicas. MIGRATE connects to the address that
 // the target announces. If another server listens there, it takes the keys, and the source deletes
-// them. So each source first tests its route with a single key. That key is read beforehand, and
-// is saved in the duplicates file if it may have failed to arrive or to replicate.
+// them. So each source first tests its route with a single key, which has a backup in memory:
+//   move_batch()           reads the backup, before the key moves
+//   test_route()           saves it in the duplicates file if the key may not have arrived
+//   require_replication()  saves it if the replicas may lack the key, and otherwise discards it
 class TransferCheck {
  public:
   TransferCheck(const RepairEnvironment& environment, Sessions& sessions)
@@ -173,14 +175,14 @@ class TransferCheck {
                    const std::function<Reply()>& send_migrate) try {
     const std::optional<std::uint64_t> restores_before = sessions_.count_restores(target.name);
     Reply reply = send_migrate();
-    const bool has_key_left = reply == Reply::ok();
-    if (!has_key_left) backup_.reset();
+    const bool was_key_moved = reply == Reply::ok();
+    if (!was_key_moved) backup_.reset();  // There is nothing to lose.
     // Even a RESTORE that the target refuses proves the route. Without statistics, it is trusted.
     if (!restores_before || sessions_.count_restores(target.name) != restores_before) {
       tested_sources_.insert(source);
       return reply;
     }
-    if (!has_key_left) return reply;  // The next MIGRATE repeats the test.
+    if (!was_key_moved) return reply;  // The next MIGRATE repeats the test.
     const std::string reason = fmt::format(
         "the target announces the address {}, but {} reaches another server there. That server "
         "now has one key of the slot{}. Correct cluster-announce-ip or cluster-announce-port, "
@@ -241,31 +243,33 @@ class PlanRunner {
   }
 
  private:
-  // During a move, prepare_batch() calls this again for a few read-only steps, which have no move.
+  // Sends the commands that the operator chooses for `steps`, until it is done or refuses a reply.
+  // repeat_view_checks() also calls this, with steps that move no keys and so cannot recurse.
   void run_steps(oper::Plan steps) {
     oper::Operator op(std::move(steps), config_);
     Polls polls;
-    std::string node;  // `node`, `args` and `reply` describe the last command
-    Args args;
-    Reply reply;
     const auto before_command = [&] {
       environment_.check_interrupt();
       if (current_step(op).until) pace_poll(environment_, current_step(op), polls);
       check_for_other_tools(op);
       if (starts_batch(op)) prepare_batch(op);
-      return true;  // continue
+      return true;  // False would stop the operator, but these checks throw instead.
     };
-    cluster::run_actor(op, before_command, [&](sim::ActorId, const protocol::Command& command) {
-      node = op.next_request().node;
-      args = command.args;
-      reply = dispatch(op, args);
-      return std::optional(reply);
-    });
-    if (!op.is_done()) throw explain_refusal(op, node, args, reply);
+    std::string last_node;
+    Args last_args;
+    Reply last_reply;
+    const auto send_command = [&](sim::ActorId, const protocol::Command& command) {
+      last_node = op.next_request().node;
+      last_args = command.args;
+      last_reply = dispatch(op, command.args);
+      return last_reply;
+    };
+    cluster::run_actor(op, before_command, send_command);  // calls both for each command
+    if (!op.is_done()) throw explain_refusal(op, last_node, last_args, last_reply);
   }
 
   void check_for_other_tools(const oper::Operator& op) {
-    // These queries must not fall into a transaction, or between ASKING and its command.
+    // The queries must not follow MULTI or ASKING. No list of steps or batch begins after those.
     const bool is_first_step = op.state().finished == 0;
     const bool may_query = is_first_step || starts_batch(op);
     if (++commands_since_check_ < kCommandsPerActivityCheck || !may_query) return;

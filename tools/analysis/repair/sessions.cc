@@ -22,9 +22,9 @@ std::string name_command(const Args& args) {
   return args.front() == "CLUSTER" ? join_with_spaces(args) : args.front();
 }
 
-void sanitize(std::string& error) {
-  error = printable(error.substr(0, kMaxReportedErrorBytes));
-  if (error.ends_with('.')) error.pop_back();
+std::string sanitize(const std::string& error) {
+  const std::string text = printable(error.substr(0, kMaxReportedErrorBytes));
+  return text.ends_with('.') ? text.substr(0, text.size() - 1) : text;
 }
 
 // Returns an upper bound on the calls of MIGRATE and SETSLOT that `args` adds to INFO commandstats.
@@ -85,14 +85,12 @@ std::vector<Reply> Sessions::call_all(const std::string& node, const std::vector
   }
   std::vector<Reply> replies = peer.session->call_all(commands, grace);
   for (Reply& reply : replies) {
-    if (reply.is_error()) sanitize(reply.text);
+    if (reply.is_error()) reply.text = sanitize(reply.text);
   }
   return replies;
 } catch (const cluster::ConnectionError& error) {
-  std::string cause = error.what();
-  sanitize(cause);
   throw RepairStop{.reason = fmt::format("no reply from {} to {}: {}", node,
-                                         name_command(commands.front()), cause),
+                                         name_command(commands.front()), sanitize(error.what())),
                    .retry = true};
 }
 

@@ -4,13 +4,8 @@
 
 namespace slotlab::replay {
 
-std::vector<BusPacket> BusLinks::read_packets(Socket& socket) {
-  std::vector<BusPacket> packets;
-  try {
-    packets = take_bus_packets(servers_.receive(socket));
-  } catch (const std::out_of_range&) {
-    throw Divergence{socket.node, other_field("bus packet"), "well-formed", "malformed"};
-  }
+std::vector<BusPacket> BusLinks::read_packets(Socket& socket) try {
+  std::vector<BusPacket> packets = take_bus_packets(servers_.receive(socket));
   for (BusPacket& packet : packets) {
     capabilities_ = packet.capabilities;
     packet.fields.master = servers_.to_model_ids(packet.fields.master);
@@ -20,6 +15,8 @@ std::vector<BusPacket> BusLinks::read_packets(Socket& socket) {
     }
   }
   return packets;
+} catch (const std::out_of_range&) {
+  throw Divergence{socket.node, other_field("bus packet"), "well-formed", "malformed"};
 }
 
 void BusLinks::poll(ActorId node) {

@@ -14,9 +14,9 @@ bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
   return sent.type == PacketType::pong || (sent.type == PacketType::ping && sent.fields.paused);
 }
 
-// Whether a server would send the activation's heartbeat to `peer` only when a timer fires. The
-// replay has to request such a heartbeat. The server must send all other packets unprompted.
-bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun& model) {
+// The model sends some heartbeats at once that a server sends only at some later cron tick. The
+// replay must prompt the server for those. It has to send all other packets by itself.
+bool must_request_heartbeat(const Activation& activation, ActorId peer, const ModelRun& model) {
   using node::StepKind;
   // The first heartbeat on a link follows the tick in which the server connects.
   if (activation.kind == Activation::Kind::restart) return true;
@@ -24,8 +24,8 @@ bool is_sent_by_timer(const Activation& activation, ActorId peer, const ModelRun
     const bool is_connecting = record.handshake || !activation.before.config.nodes.contains(id);
     if (is_connecting && model.actor_of(id) == peer) return true;
   }
-  // A replica sends PONGs when it schedules an election. Unless the model also requests the votes
-  // in this step, the replay may not have let the server schedule its election yet.
+  // A replica broadcasts PONGs when it schedules an election. The replay may hold the server's
+  // election back until the model requests the votes, and until then those PONGs are missing.
   if (activation.is_step(StepKind::election_scheduled))
     return !has_requested_votes(activation.after);
   // After these timeouts the model sends a heartbeat at once, which stands for a later one.
@@ -53,7 +53,7 @@ std::size_t BusProxy::collect(const Activation& activation) {
     });
     ++count;
   }
-  gossip_.discard_early_samples();  // those that deliver() has taken for this activation
+  gossip_.discard_saved_gossip();  // deliver() saves it only for the reply to one PING
   report_unpaired(activation);
   drop_unpaired(activation.node);
   return count;
@@ -74,16 +74,17 @@ void BusProxy::report_unpaired(const Activation& activation) {
   }
 }
 
-// Returns the server's packet for activation.outputs[output].
-BusPacket BusProxy::obtain_server_packet(const Activation& activation, std::size_t output,
+// Returns the server's counterpart of the model's packet, activation.outputs[output_index].
+BusPacket BusProxy::obtain_server_packet(const Activation& activation, std::size_t output_index,
                                          const BusPacket& wanted) {
-  const ActorId from = activation.node, to = activation.outputs[output].to;
-  // A server that is blocked in MIGRATE would not answer a request for another heartbeat.
-  if (!node::is_heartbeat(wanted.type) || is_blocked(activation.after))
-    return take_sent(from, to, wanted);
-  if (is_sent_by_timer(activation, to, model_))
-    return gossip_.select(activation, output, wanted, links_.request_heartbeat(from, to, wanted));
-  return gossip_.select(activation, output, wanted, take_sent(from, to, wanted));
+  const ActorId from = activation.node, to = activation.outputs[output_index].to;
+  const bool can_be_prompted = !is_blocked(activation.after);  // not while it is inside MIGRATE
+  if (!node::is_heartbeat(wanted.type) || !can_be_prompted) return take_sent(from, to, wanted);
+  const bool must_request = must_request_heartbeat(activation, to, model_);
+  const BusPacket heartbeat =
+      must_request ? links_.request_heartbeat(from, to, wanted) : take_sent(from, to, wanted);
+  // Gossip is random, so this requests more heartbeats until one has gossip like that of `wanted`.
+  return gossip_.select(activation, output_index, wanted, heartbeat);
 }
 
 // Takes the packet that equals `wanted`, or else the latest one of its type.
@@ -105,19 +106,21 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   // collect() has reported it if the server did not send the packet.
   if (!in_flight_.contains({activation.message, activation.node})) return;
   const protocol::NodeId sender = packet.header.sender;
-  // A PING can make its receiver forget a node that the reply must still gossip about.
-  if (packet.header.type == PacketType::ping) gossip_.take_early_samples(activation);
+  // A PING may say "forget C". The model's reply can still gossip about C, but no heartbeat that
+  // we request from the server afterwards will. So some of its gossip is saved for that reply.
+  if (packet.header.type == PacketType::ping) gossip_.save_gossip_for_reply(activation);
 
   // The model repeats MEET during a handshake, but a server sends it once. A receiver that does not
-  // know the sender yet gets that one MEET; any other receiver gets the paired heartbeat.
+  // know the sender yet gets that old MEET again, with the current gossip from the paired packet.
   const std::optional<BusPacket>& meet = links_.at(activation.from, activation.node).last_meet;
   const bool knows_sender = activation.before.config.nodes.contains(sender);
-  const BusPacket& sent = in_flight_.at({activation.message, activation.node});
-  if (packet.header.type == PacketType::meet && !knows_sender && meet) {
-    return links_.send_inbound(activation.node, sender, replace_gossip(*meet, sent).bytes);
-  }
+  const BusPacket& paired = in_flight_.at({activation.message, activation.node});
+  if (packet.header.type == PacketType::meet && !knows_sender && meet)
+    return links_.send_inbound(activation.node, sender, replace_gossip(*meet, paired).bytes);
 
-  const BusPacket adapted = adapt_to_model(sent, packet.header, knows_sender);
+  // This adjusts what collect() does not compare. For example, the model's `heartbeat` from a known
+  // sender acts as a PONG, so a PING that was paired with it is turned into a PONG.
+  const BusPacket adapted = adapt_to_model(paired, packet.header, knows_sender);
   // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
   const bool has_one_link = model_.settings().streams == 1;  // the model merges a pair's two links
   const bool is_on_own_link = has_one_link || activation.stream == protocol::kReplies;

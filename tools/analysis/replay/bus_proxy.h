@@ -28,7 +28,7 @@ class BusProxy {
 
  private:
   // `wanted` is the packet of the model. ERRORS: these throw Divergence if the server sends none.
-  BusPacket obtain_server_packet(const Activation& activation, std::size_t output,
+  BusPacket obtain_server_packet(const Activation& activation, std::size_t output_index,
                                  const BusPacket& wanted);
   BusPacket take_sent(ActorId from, ActorId to, const BusPacket& wanted);
   void report_unpaired(const Activation& activation);

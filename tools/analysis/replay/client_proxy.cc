@@ -20,9 +20,8 @@ bool ClientProxy::requeue_postponed_migrate(const Activation& activation) {
   const node::VolatileState& after = activation.after.memory;
   const bool starts_migrate = !is_blocked(activation.before) && is_blocked(activation.after);
   if (!starts_migrate) return false;
-  const bool was_postponed =
-      std::ranges::count(activation.before.memory.waiting, after.migration->caller,
-                         &node::WaitingCommand::caller) > 0;
+  const auto is_migrate = [&](const auto& each) { return each.caller == after.migration->caller; };
+  const bool was_postponed = std::ranges::any_of(activation.before.memory.waiting, is_migrate);
   if (!was_postponed) return false;
   NodeClients& clients = clients_[activation.node];
   std::vector<node::Caller> callers = {after.migration->caller};  // MIGRATE must be sent first

@@ -1,6 +1,6 @@
-// A timer's deadline is its duration plus the `input_time` of its starter, the activation that
-// started it. Each activation that the timer survives sets a lower bound for that `input_time`. The
-// one that fires it chooses the final value. kMargin is 1 ms, the distance kept from a deadline.
+// A timer's deadline is its duration plus the `timer_start` of its starter, the activation that
+// started it. Each activation that the timer survives sets a lower bound for that `timer_start`.
+// The one that fires it chooses the final value. The clock keeps kMargin, 1 ms, from a deadline.
 #include "tools/analysis/replay/clock_plan.h"
 
 namespace slotlab::replay {
@@ -10,10 +10,17 @@ using node::StepKind;
 
 constexpr Milliseconds kRejoinDelay = 500;  // CLUSTER_MIN_REJOIN_DELAY
 
-// A failure report does not expire by itself, as the usual node timeout of a replay is ten minutes.
-// But some activations set it to 2 ms, for example to make the server suspect a peer. If the server
-// counts reports in such an activation, it removes those that are dated in the past.
+// A failure report is a timer of duration 0, which a server checks only when it counts reports.
 bool is_report(sim::StepCode timer) { return node::step_kind(timer) == StepKind::report_timeout; }
+
+// Reports expire only while the replay shortens the node timeout. It does so for the timer steps
+// that count them, and for a packet that must end a wait: to retry, to vote or to clear FAIL.
+bool removes_old_reports(const Activation& activation, const Timing& timing, node::NodeId subject) {
+  const bool has_short_timeout = activation.kind == Activation::Kind::step ||
+                                 timing.retries_election ||
+                                 find_cooldown(activation) == Cooldown::elapsed;
+  return counts_failure_reports(activation, subject) && has_short_timeout;
+}
 
 bool rejoins_as_master(const Activation& activation) {
   if (activation.kind == Activation::Kind::restart) return false;  // it has the start-up delay
@@ -24,10 +31,10 @@ bool rejoins_as_master(const Activation& activation) {
 }  // namespace
 
 // If the time is final and too early, one clock cannot produce the run, and the replay may diverge.
-void ClockPlan::Entry::forbid_input_before(WallTime time) {
-  if (is_input_time_final) return;
-  earliest_input_time = std::max(earliest_input_time, time);
-  input_time = std::max(input_time, time);
+void ClockPlan::Entry::forbid_start_before(WallTime time) {
+  if (is_timer_start_final) return;
+  earliest_timer_start = std::max(earliest_timer_start, time);
+  timer_start = std::max(timer_start, time);
 }
 
 void ClockPlan::append(const Activation& activation) {
@@ -43,9 +50,9 @@ void ClockPlan::append(const Activation& activation) {
   if (activation.kind == Activation::Kind::step) fire_timer(clock, activation.step, current);
   if (ends_manual_failover(activation)) fire_timer(clock, kManualFailoverTimer, current);
 
-  // 2. Plan the activation itself. If it fires a timer, that must be due when the input arrives.
-  entry.event_time = entry.input_time = clock.now;
-  if (entry.event_time > entry.previous_time) entry.forbid_input_before(entry.event_time);
+  // 2. Plan the activation itself. If it fires a timer, backdating it would undo the expiry.
+  entry.event_time = entry.timer_start = clock.now;
+  if (entry.event_time > entry.previous_time) entry.forbid_start_before(entry.event_time);
   if (rejoins_as_master(activation)) entry.rejoin_time = entry.event_time + kRejoinDelay + kMargin;
   clock.now = entry.end_time();
   plan_election(clock, activation, entry);
@@ -54,8 +61,8 @@ void ClockPlan::append(const Activation& activation) {
   for (const auto& [code, timer] : clock.timers) {
     if (!is_report(code)) {
       keep_timer_running(timer, current);
-    } else if (may_remove_old_reports(activation, node::step_node(code), entry.retries_election)) {
-      entries_[timer.started_in].forbid_input_before(entry.event_time);  // so this one is not old
+    } else if (removes_old_reports(activation, entry, node::step_node(code))) {
+      entries_[timer.started_in].forbid_start_before(entry.event_time);  // so this one is not old
     }
   }
   start_and_cancel_timers(clock, activation);
@@ -66,13 +73,13 @@ void ClockPlan::fire_timer(Clock& clock, sim::StepCode code, Number current) {
   const Timer timer = clock.timers.extract(code).mapped();
   require_at_most_a_day(static_cast<std::uint64_t>(timer.duration));
   if (timer.is_setslot_wait) setslot_waits_.at(timer.started_in).expires_in = current;
-  // Backdate the timer, so that the clock advances as little as possible. A report has no duration.
+  // Backdate the timer, so that the clock advances as little as possible. A report is due anyway.
   Entry& starter = entries_[timer.started_in];
   const WallTime best_start = clock.now + kMargin - timer.duration;
-  if (!is_report(code) && !starter.is_input_time_final)
-    starter.input_time = std::max(best_start, starter.earliest_input_time);
-  starter.is_input_time_final = true;
-  const WallTime deadline = starter.input_time + timer.duration;
+  if (!is_report(code) && !starter.is_timer_start_final)
+    starter.timer_start = std::max(best_start, starter.earliest_timer_start);
+  starter.is_timer_start_final = true;
+  const WallTime deadline = starter.timer_start + timer.duration;
   clock.now = std::max(clock.now, deadline) + find_time_to_notice_expiry(code);  // mostly kMargin
 }
 
@@ -83,17 +90,17 @@ void ClockPlan::plan_election(Clock& clock, const Activation& activation, Entry&
   entry.retries_election = std::exchange(clock.has_expired_election, false);
   entry.retries_manual_failover =
       entry.retries_election && activation.before.memory.manual.can_start;
-  // If a bus packet causes the election, a later `input_time` would date the election in the
-  // future, and the server would ignore its votes.
-  if (activation.received_packet() != nullptr) entry.is_input_time_final = true;
+  // An election that a bus packet causes counts from this time too, so no other timer may move it.
+  // For example, a server ignores the votes for an election that is dated in the future.
+  if (activation.received_packet() != nullptr) entry.is_timer_start_final = true;
 }
 
 void ClockPlan::keep_timer_running(const Timer& timer, Number current) {
   Entry& starter = entries_[timer.started_in];
   const WallTime earliest_start = entries_[current].end_time() + kMargin - timer.duration;
-  if (!timer.is_setslot_wait) return starter.forbid_input_before(earliest_start);
+  if (!timer.is_setslot_wait) return starter.forbid_start_before(earliest_start);
   // A SETSLOT is never dated in the future, because finish() can give it a longer TIMEOUT instead.
-  starter.forbid_input_before(std::min(earliest_start, starter.event_time));
+  starter.forbid_start_before(std::min(earliest_start, starter.event_time));
   setslot_waits_.at(timer.started_in).pending_in.push_back(current);
 }
 
@@ -144,12 +151,12 @@ void ClockPlan::extend_setslot_timeout(const SetslotWait& wait) {
   for (const Number pending : wait.pending_in)
     deadline = std::max(deadline, entries_[pending].latest_time() + kMargin);
   Entry& starter = entries_[wait.timer.started_in];
-  if (deadline <= starter.input_time + wait.timer.duration) return;
-  starter.setslot_timeout = deadline - starter.input_time;
+  if (deadline <= starter.timer_start + wait.timer.duration) return;
+  starter.setslot_timeout = deadline - starter.timer_start;
   if (!wait.expires_in) return;
   // The cron tick that ends the wait must see the new deadline, whatever else was planned for it.
   Entry& expiry = entries_[*wait.expires_in];
-  expiry.input_time = std::max(expiry.input_time, deadline + kMargin);
+  expiry.timer_start = std::max(expiry.timer_start, deadline + kMargin);
 }
 
 }  // namespace slotlab::replay

@@ -4,12 +4,11 @@
 // The model's timers fire in any order, but a server derives all its deadlines from one clock. That
 // clock is therefore stopped, and advances only when a timer must fire. While the server handles
 // the input that starts a timer, the clock briefly shows an earlier or later time, chosen so that
-// the deadline passes exactly when the model fires the timer. For example, in ms:
+// the deadline passes exactly when the model fires the timer.
 //
-//   activation           previous_time  event_time  input_time
-//   CLIENT PAUSE 100     2000           2000        2000        the deadline is 2100
-//   WAIT 1 5000          2000           2000        -2999       backdated: the deadline is 2001
-//   the WAIT times out   2000           2002        2002        the shorter pause continues
+// For example, at 12:00:00 a server gets a CLIENT PAUSE of 1 s and a WAIT of 5 s, and the model
+// lets the WAIT time out first. The server reads the WAIT while its clock shows about 11:59:55 (it
+// is "backdated"). Just after 12:00:00 the WAIT then times out, and the pause continues.
 #pragma once
 
 #include "tools/analysis/replay/server_timers.h"
@@ -20,25 +19,27 @@ namespace slotlab::replay {
 struct Timing {
   WallTime previous_time{};  // before the deadline of the timer that it fires, if any
   WallTime event_time{};     // after that deadline
-  WallTime input_time{};     // shown while the server handles the input, so new timers start at it
+  WallTime timer_start{};    // shown while the server handles the input; new timers count from it
   // Set if a master returns to cluster state ok. The model does that at once, but a server only
   // after its rejoin delay, so the activation ends by advancing the clock to this time.
   std::optional<WallTime> rejoin_time = {};
-  // The TIMEOUT that its SETSLOT needs, if the default would expire while the model still waits.
+  // Valkey's SETSLOT waits for the replicas. If the input is a SETSLOT that would time out while
+  // the model still waits, the replay sends it with this longer TIMEOUT.
   std::optional<Milliseconds> setslot_timeout = {};
-  bool retries_election = false;  // It schedules an election after an earlier one has timed out.
+  // A server waits before it repeats a failed election, so the replay must shorten that wait.
+  bool retries_election = false;
   bool retries_manual_failover = false;  // That retry is part of a manual failover.
 
-  bool is_backdated() const { return input_time < event_time; }
+  bool is_backdated() const { return timer_start < event_time; }
   WallTime end_time() const { return rejoin_time.value_or(event_time); }
 };
 
 class ClockPlan {
  public:
-  // Adds the next activation of the run. This may change the `input_time` of earlier ones.
+  // Adds the next activation of the run. This may change the `timer_start` of earlier ones.
   // ERRORS: throws UnsupportedEvent if it fires a timer that is longer than a day.
   void append(const Activation& activation);
-  // Call it once, after appending the run. Later activations get no extended waits.
+  // Sets the final `rejoin_time` and `setslot_timeout` of the activations so far. Call it once.
   void finish();
   std::size_t size() const { return entries_.size(); }
   const Timing& operator[](const Activation& appended) const {
@@ -49,12 +50,12 @@ class ClockPlan {
   using Number = std::size_t;  // Activation::number, the index into `entries_`
   struct Entry : Timing {
     ActorId node = sim::kNoActor;
-    bool is_cluster_ok = true;                 // the node's cluster state after the activation
-    WallTime earliest_input_time = INT64_MIN;  // a lower bound for `input_time`
-    bool is_input_time_final = false;          // append() no longer moves it.
+    bool is_cluster_ok = true;                  // the node's cluster state after the activation
+    WallTime earliest_timer_start = INT64_MIN;  // a lower bound for `timer_start`
+    bool is_timer_start_final = false;          // append() no longer moves it.
 
-    void forbid_input_before(WallTime time);
-    WallTime latest_time() const { return std::max(input_time, end_time()); }
+    void forbid_start_before(WallTime time);
+    WallTime latest_time() const { return std::max(timer_start, end_time()); }
   };
   struct Timer {
     Number started_in;

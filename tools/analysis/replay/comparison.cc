@@ -73,12 +73,6 @@ std::optional<Divergence> compare_fields(ActorId node, Fields model, Fields serv
   return std::nullopt;
 }
 
-// Keeps the range and master of a CLUSTER SLOTS entry. Its replica list depends on their offsets.
-void trim_slots_entry(Reply& entry) {
-  entry.items.resize(3);               // first slot, last slot, master
-  entry.items.back().items.resize(3);  // IP, port, ID
-}
-
 }  // namespace
 
 std::string format_command_name(const Args& command) {
@@ -221,7 +215,10 @@ std::string Comparator::format_comparable(const Args& command, Reply reply) {
     }
     return join_with_spaces(fields);
   } else if (name == "CLUSTER SLOTS") {
-    std::ranges::for_each(reply.items, trim_slots_entry);
+    for (Reply& entry : reply.items) {     // Its list of replicas depends on their offsets.
+      entry.items.resize(3);               // keeps the first slot, last slot and master
+      entry.items.back().items.resize(3);  // keeps the master's IP, port and ID
+    }
     std::ranges::sort(reply.items, {}, [](const Reply& entry) { return entry.items[0].number; });
   } else if (name == "CLUSTER GETKEYSINSLOT" &&
              command.back() == std::to_string(reply.items.size())) {

@@ -54,7 +54,7 @@ std::string find_handshake_reply(const Args& args) {
 
 }  // namespace
 
-// Returns the connections that open_job() has adopted for the message's job, the main one first.
+// Returns the connections that carry the message's job, the main one first.
 std::vector<DataConnection*> DataProxy::find_job_connections(const JobMessage& message,
                                                              ActorId sender, ActorId receiver) {
   poll();
@@ -69,26 +69,27 @@ std::vector<DataConnection*> DataProxy::find_job_connections(const JobMessage& m
 }
 
 // Stores in `in_flight_` the bytes that the server writes for each job message of the model node.
+// Several messages may share a connection, so its bytes are divided only after all are written.
 void DataProxy::collect_jobs(const Activation& activation) {
-  std::map<const DataConnection*, Messages> messages;
+  std::map<const DataConnection*, std::vector<MessageKey>> carried_by;
   for (const sim::Output& output : activation.outputs) {
     const auto* message = message_as<JobMessage>(output.message);
     if (message == nullptr) continue;
     await_job_message(activation, output);
     const MessageKey key{output.message, output.to};
-    const auto connections = find_job_connections(*message, activation.node, output.to);
+    const auto of_job = find_job_connections(*message, activation.node, output.to);
     const bool uses_both = message->kind == JobKind::start || message->kind == JobKind::snapshot;
-    for (DataConnection* connection : connections) {
-      const bool is_main = connection == connections.front();
-      if (ends_job(message->kind)) {  // no bytes: deliver_job() closes the connection
+    for (DataConnection* connection : of_job) {
+      const bool is_main = connection == of_job.front();
+      if (ends_job(message->kind)) {  // It has no bytes. Note the connection that it will close.
         in_flight_[key].chunks.emplace_back(connection, "");
       } else if (is_main || uses_both) {
-        messages[connection].push_back(key);
+        carried_by[connection].push_back(key);
       }
     }
   }
   for (DataConnection& each : connections_) {
-    if (messages.contains(&each)) assign_written_bytes(each, activation.node, messages[&each]);
+    if (carried_by.contains(&each)) assign_written_bytes(each, activation.node, carried_by[&each]);
   }
 }
 
@@ -111,11 +112,12 @@ void DataProxy::await_job_message(const Activation& activation, const sim::Outpu
   if (message.kind == JobKind::snapshot) servers_.tick(node);
 }
 
-// Runs the initiator until it has connected to `peer`, and adopts the connections for the job.
+// Runs the initiator until it has connected to `peer`. Adopting a connection assigns it to the job.
 void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId peer) {
   // Attempt numbers wrap around, so an old connection may have this one's job and attempt.
   for (DataConnection* earlier : find_job_connections(message, initiator, peer)) earlier->job = {};
-  // Redis retries an import every tenth tick, and may have connected to the slots' previous owner.
+  // Redis retries an import by itself, and may have connected to the slots' previous owner. Closing
+  // that connection ends the attempt, so that the next one goes to `peer`.
   for (DataConnection& each : connections_) {
     const bool is_stale = each.is_unadopted_job_of(initiator) && each.acceptor.node != peer;
     if (is_stale && !is_valkey(model_)) servers_.close(each.initiator);
@@ -168,8 +170,9 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
       servers_.close(each->end_at(node));
     }
   }
-  // The model rejects a job for a slot that the target owns. During a pause of writes, a server
-  // would postpone that rejection and then store the keys, so the target gets only the handshake.
+  // A Valkey target rejects the handshake for a slot that it owns, and so never gets a snapshot.
+  // Here the source has written one, as answer_handshake() accepts everything. It must be withheld:
+  // a target with paused writes would send no error in time to stop it, and later store the keys.
   const node::DurableState& config = activation.before.config;
   const bool is_rejected =
       opens_job && is_valkey(model_) && config.owner.slots_of(config.me).overlaps(message.slots);

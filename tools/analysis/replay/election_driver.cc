@@ -9,37 +9,43 @@ namespace slotlab::replay {
 // retries only when the replay sets this node timeout.
 constexpr Milliseconds kNodeTimeoutForRetry = 1000;
 
+// The model retries when it gets a message or takes a step. The server's retry is pending until
+// allow_retry_on_message() or make_server_schedule(), respectively, sets the timeout above.
 void ElectionDriver::prepare(const Activation& activation, const Timing& timing) {
   if (timing.retries_election) is_retry_pending_ = true;
   if (!has_requested_votes(activation.after)) {
     if (has_failed_master(activation.after)) hold();
-    return;
+    return;  // An earlier hold stays, since the server sees a FAIL master until it gets the input.
   }
-  // Most retries happen in a timer step, which calls make_server_schedule(). If a message makes the
-  // model retry, the server must be able to retry while it handles that message.
-  if (is_retry_pending_ && activation.kind == Activation::Kind::receive) {
-    is_retry_pending_ = false;
-    if (!has_caught_up(activation)) servers_.set_node_timeout(node_, kNodeTimeoutForRetry);
-  }
+  if (activation.kind == Activation::Kind::receive) allow_retry_on_message(activation);
   const bool requests_votes_now = !has_requested_votes(activation.before);
   if (requests_votes_now) return release(activation.after);
-  hold_if_tick_would_advance(activation.after);
+  hold_or_release(activation.after);
 }
 
-// In some versions, the best replica skips the delay, and requests votes as soon as it schedules an
-// election. Such a server must not schedule it before the model requests the votes. That is now in
-// a manual failover, which has no delay, and otherwise in end_delay().
-void ElectionDriver::start_delay(const Activation& activation) {
+// To retry a manual failover, the replay has just sent CLUSTER FAILOVER FORCE. That may have
+// requested the votes already, in which case the server has caught up and must not retry again.
+void ElectionDriver::allow_retry_on_message(const Activation& activation) {
+  const bool is_retry = std::exchange(is_retry_pending_, false);
+  if (is_retry && !has_caught_up(activation))
+    servers_.set_node_timeout(node_, kNodeTimeoutForRetry);
+}
+
+// The model's cron step schedules an election, or advances one, for example by counting its votes.
+// In some versions, the best replica skips the delay and requests votes as soon as it schedules an
+// election. Unless the model requests them now too, such a server schedules only in end_delay().
+void ElectionDriver::run_cron_step(const Activation& activation) {
   const bool may_skip_delay = activation.has_rule(protocol::Rule::best_replica_skips_delay);
   const bool must_wait = may_skip_delay && !has_requested_votes(activation.after);
   if (schedules_election(activation) && !must_wait) make_server_schedule(activation);
   servers_.tick_until(node_, [&] { return has_caught_up(activation); });
 }
 
+// The model now requests the votes, unless it no longer may, as when its master has recovered.
 void ElectionDriver::end_delay(const Activation& activation, const Timing& timing) {
   const bool may_skip_delay = activation.has_rule(protocol::Rule::best_replica_skips_delay);
   if (may_skip_delay && has_requested_votes(activation.after)) {
-    // start_delay() has scheduled nothing. In case this is not the best replica, the clock goes
+    // run_cron_step() has scheduled nothing. In case this is not the best replica, the clock goes
     // back to the start of the delay for the scheduling, and then forward to its end.
     servers_.set_wall_clock(node_, timing.previous_time);
     make_server_schedule(activation);
@@ -62,11 +68,10 @@ void ElectionDriver::make_server_schedule(const Activation& activation) {
 
 // Compares roles and epochs. A request for votes shows there, as it raises the current epoch.
 bool ElectionDriver::has_caught_up(const Activation& activation) {
-  const auto difference = comparator_.compare_view(node_, activation.after);
-  return !difference;
+  return comparator_.compare_view(node_, activation.after) == std::nullopt;  // no difference
 }
 
-void ElectionDriver::hold_if_tick_would_advance(const node::NodeState& state) {
+void ElectionDriver::hold_or_release(const node::NodeState& state) {
   const bool would_request = !has_requested_votes(state);
   const bool would_win = state.memory.election.votes >= node::quorum(state);
   if (has_failed_master(state) && (would_request || would_win)) return hold();

@@ -4,7 +4,7 @@
 //
 //   the model's replica       function           its server
 //   flags its master FAIL     prepare()          is held
-//   schedules an election     start_delay()      is released for the tick that schedules it
+//   schedules an election     run_cron_step()    is released for the tick that schedules it
 //   requests the votes        end_delay()        is released, and runs until it has requested them
 #pragma once
 
@@ -22,16 +22,17 @@ class ElectionDriver {
   // Call this before every activation. It lets the server request votes if and only if the model
   // does. It may shorten the node timeout, which the caller restores after the activation.
   void prepare(const Activation& activation, const Timing& timing);
-  void start_delay(const Activation& activation);
+  void run_cron_step(const Activation& activation);
   void end_delay(const Activation& activation, const Timing& timing);
-  // Call this after every activation. It releases an election that a tick would not advance.
-  void hold_if_tick_would_advance(const node::NodeState& state);
+  // Call this after every activation. It holds the election only if a tick would advance it.
+  void hold_or_release(const node::NodeState& state);
 
   void hold();
   void release(const node::NodeState& state);  // gives the option the value that it has in `state`
 
  private:
   bool has_caught_up(const Activation& activation);
+  void allow_retry_on_message(const Activation& activation);
   void make_server_schedule(const Activation& activation);
 
   const ActorId node_;

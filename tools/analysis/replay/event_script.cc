@@ -89,13 +89,12 @@ scenario::Scenario add_script_commands(scenario::Scenario scenario, const EventS
 }
 
 bool ScriptPlayer::take_first(const std::function<bool(sim::Action)>& matches) {
-  for (const sim::Action action : world_.enabled_actions()) {
-    if (!matches(action)) continue;
-    world_.take(action, sim::TraceLevel::none);
-    actions_.push_back(action);
-    return true;
-  }
-  return false;
+  const std::vector<sim::Action> enabled = world_.enabled_actions();
+  const auto action = std::ranges::find_if(enabled, matches);
+  if (action == enabled.end()) return false;
+  world_.take(*action, sim::TraceLevel::none);
+  actions_.push_back(*action);
+  return true;
 }
 
 bool ScriptPlayer::take(const std::string& prefix) {

@@ -3,7 +3,7 @@
 namespace slotlab::replay {
 
 constexpr int kMaxSamples = 200;  // for one packet
-constexpr int kEarlySamples = 50;
+constexpr int kSavedSamples = 50;
 
 void GossipSelector::look_ahead(const Activation& activation) {
   for (std::size_t i = 0; i < activation.outputs.size(); ++i) {
@@ -39,7 +39,7 @@ BusPacket GossipSelector::select(const Activation& activation, std::size_t outpu
   const auto use_if_better = [&](const BusPacket& sample) {
     if (count_errors(sample) < count_errors(sent)) sent = replace_gossip(std::move(sent), sample);
   };
-  std::ranges::for_each(early_samples_, use_if_better);
+  std::ranges::for_each(saved_samples_, use_if_better);
   for (int attempt = 0; count_errors(sent) > 0 && attempt < kMaxSamples; ++attempt)
     use_if_better(take_sample(from, to, wanted, attempt));
   return sent;
@@ -64,8 +64,8 @@ GossipSelector::Mentions GossipSelector::list_required_mentions(
   return required;
 }
 
-// request_heartbeat() prefers a PONG to an unknown node. Those may never mention some node, because
-// of the order of the server's hash table, so the later attempts use PINGs on the link to `to`.
+// request_heartbeat() usually pings as an unknown node. The PONGs may never mention some node, due
+// to the order of the server's hash table, so the later attempts use PINGs on the link to `to`.
 BusPacket GossipSelector::take_sample(ActorId from, ActorId to, const BusPacket& wanted,
                                       int attempt) {
   if (attempt >= kMaxSamples / 2 && servers_.is_open(links_.at(from, to).outbound))
@@ -73,11 +73,11 @@ BusPacket GossipSelector::take_sample(ActorId from, ActorId to, const BusPacket&
   return links_.request_heartbeat(from, to, {.type = wanted.type, .has_extensions = false});
 }
 
-void GossipSelector::take_early_samples(const Activation& activation) {
+void GossipSelector::save_gossip_for_reply(const Activation& activation) {
   const bool forgets_node = activation.after.memory.blacklist != activation.before.memory.blacklist;
   const BusPacket any_pong{.type = protocol::PacketType::pong};
-  while (forgets_node && early_samples_.size() < kEarlySamples)
-    early_samples_.push_back(links_.request_heartbeat(activation.node, activation.from, any_pong));
+  while (forgets_node && saved_samples_.size() < kSavedSamples)
+    saved_samples_.push_back(links_.request_heartbeat(activation.node, activation.from, any_pong));
 }
 
 }  // namespace slotlab::replay

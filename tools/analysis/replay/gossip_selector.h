@@ -24,8 +24,8 @@ class GossipSelector {
   // A PING can carry the extension "forget C". The receiver replies before it forgets C, so its
   // PONG may still name C, but no later sample does. Call the first function before a server gets a
   // PING, and the second after select() has handled the reply.
-  void take_early_samples(const Activation& activation);
-  void discard_early_samples() { early_samples_.clear(); }
+  void save_gossip_for_reply(const Activation& activation);
+  void discard_saved_gossip() { saved_samples_.clear(); }
 
  private:
   // The number of the activation that sends a packet, and its index among the outputs. Unlike a
@@ -41,11 +41,11 @@ class GossipSelector {
   ServerGroup& servers_;
   BusLinks& links_;
   std::map<MessageKey, PacketId> packet_ids_;  // of the look-ahead
-  // For each packet that will be delivered, the nodes that its receiver would add if it named them.
+  // For each packet that will be delivered, the nodes that its gossip could add to the receiver.
   std::map<PacketId, protocol::NodeSet> new_nodes_;
   // By sender and receiver: the IDs that the model has ever gossiped as PFAIL or FAIL.
   std::map<std::pair<ActorId, ActorId>, std::set<std::string>> reported_as_failing_;
-  std::vector<BusPacket> early_samples_;
+  std::vector<BusPacket> saved_samples_;
 };
 
 }  // namespace slotlab::replay

@@ -1,6 +1,6 @@
 // The replay sets a server's clock freely, even backwards. A Timing gives the planned time before
-// an activation (`previous_time`) and during it (`event_time`). A timer that it starts must count
-// from `input_time`, which is 5 s for a failover that is to time out at 10 s.
+// an activation (`previous_time`) and during it (`event_time`). Its new timers must count from
+// `timer_start`: a 5 s failover that is to time out at 12:00:10 must seem to start at 12:00:05.
 #include "tools/analysis/replay/manual_failover_driver.h"
 
 #include "models/node/modules.h"
@@ -30,32 +30,39 @@ bool could_advance_election(const Activation& activation) {
 
 }  // namespace
 
+// Handles an activation of a replica that has caught up with its paused master.
 void ManualFailoverDriver::suspend_or_resume(const Activation& activation, const Timing& timing) {
-  const bool was_suspended = std::exchange(is_suspended_, false);
-  const bool is_ready_for_election =
-      activation.before.memory.manual.can_start && find_own_record(activation.before).replica;
-  if (!is_ready_for_election || starts_manual_failover(activation)) return;  // nothing to resume
   if (timing.retries_manual_failover) {
     // The model has lost an election, and starts another one within the same failover. A server's
     // failover times out before it may start a second election, so the server needs a new failover.
-    deadline_ = timing.input_time + kFailoverTimeout;
+    deadline_ = timing.timer_start + kFailoverTimeout;
     force_failover(activation, timing.event_time, deadline_);
+    is_suspended_ = false;
   } else if (advances_election(activation)) {
-    if (was_suspended) force_failover(activation, timing.event_time, deadline_);
-  } else {  // The model takes an unrelated event, during which the server must not get ahead.
-    is_suspended_ = was_suspended || could_advance_election(activation);
-    if (is_suspended_ && !was_suspended) suspend(activation, timing);
+    if (is_suspended_) force_failover(activation, timing.event_time, deadline_);
+    is_suspended_ = false;
+  } else if (!is_suspended_ && could_advance_election(activation)) {
+    suspend(activation, timing);  // The model takes another event first, so the server must wait.
+    is_suspended_ = true;
   }
 }
 
 void ManualFailoverDriver::prepare_and_set_clock(const Activation& activation,
                                                  const Timing& timing) {
-  suspend_or_resume(activation, timing);
-  // If the model retries its election, `input_time` was meant for the failover just started above.
-  const WallTime now = timing.retries_manual_failover ? timing.event_time : timing.input_time;
-  servers_.set_wall_clock(node_, now);
+  // 1. Steer the failover that is in progress. This may leave the clock at any time.
+  const bool is_ready_for_election =
+      activation.before.memory.manual.can_start && find_own_record(activation.before).replica;
+  if (is_ready_for_election && !starts_manual_failover(activation)) {
+    suspend_or_resume(activation, timing);
+  } else {
+    is_suspended_ = false;  // There is no failover to resume.
+  }
+  // 2. Set the clock for the input. In a retry, step 1 has already started the planned timer.
+  const bool has_started_timer = timing.retries_manual_failover;
+  servers_.set_wall_clock(node_, has_started_timer ? timing.event_time : timing.timer_start);
+  // 3. If the input starts a failover, a replica may need another clock setting for its deadline.
   if (!starts_manual_failover(activation)) return;
-  deadline_ = timing.input_time + kFailoverTimeout;
+  deadline_ = timing.timer_start + kFailoverTimeout;
   const bool is_replica = find_own_record(activation.after).replica;
   if (is_replica) arrange_deadline(activation, timing.event_time, deadline_);
 }
@@ -64,11 +71,11 @@ void ManualFailoverDriver::prepare_and_set_clock(const Activation& activation,
 // versions where FORCE requests votes immediately, the clock jumps beyond the deadline instead.
 void ManualFailoverDriver::suspend(const Activation& activation, const Timing& timing) {
   if (!activation.has_rule(protocol::Rule::forced_failover_immediate)) {
-    const WallTime some_past_time = timing.previous_time - kFailoverTimeout;
-    force_failover(activation, timing.event_time, /*deadline=*/some_past_time);
-    servers_.set_wall_clock(node_, timing.previous_time);
+    const WallTime past_deadline = timing.previous_time - kFailoverTimeout;
+    force_failover(activation, timing.event_time, past_deadline);
+    servers_.set_wall_clock(node_, timing.previous_time);  // No other timer is due at this time.
   } else {
-    // A PING sent during the jump would be dated in the future, and so would never time out.
+    // A PING sent during the jump would never time out. The replay needs no random PINGs later.
     servers_.query(node_, {"DEBUG", "DISABLE-CLUSTER-RANDOM-PING", "1"});
     servers_.set_wall_clock(node_, deadline_ + kMargin);
   }

@@ -302,11 +302,9 @@ std::vector<std::string> ReplayObserver::select_keys(ActorId node) {
       }
     }
   }
-  std::vector<std::string> keys;
+  std::vector<std::string> keys(keys_.begin(), keys_.end());
   const auto& expires = model_.state(node).expires;
-  for (const std::string& key : keys_) {
-    if (!expires.contains(key) || !expires.at(key).expired) keys.push_back(key);
-  }
+  std::erase_if(keys, [&](auto& key) { return expires.contains(key) && expires.at(key).expired; });
   return keys;
 }
 

@@ -50,8 +50,7 @@ class DialectProber {
         if (measurement.evidence != RuleEvidence::measured) measure(probe, measurement);
       }
     }
-    for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i)
-      result_.rules[i].enabled = rules_[i];
+    for (std::size_t i = 0; i < result_.rules.size(); ++i) result_.rules[i].enabled = rules_[i];
     result_.name = format_name(rules_);
     return result_;
   }

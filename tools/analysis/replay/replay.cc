@@ -1,8 +1,8 @@
 // The main loop of a replay. For the event "deliver A -> B: PING", for example, it lets the model's
 // B handle that packet, gives the server B the PING that the server A has sent, and compares both.
 // An activation is one call of a model node's handler. A node "is blocked" while it is in MIGRATE.
-// A difference throws Divergence. An observing replay must go on, so most collaborators record it
-// instead. catch_and_report() does that for a sync or a delivery, which cannot continue halfway.
+// When comparing, a difference throws Divergence and ends the replay. When observing, `servers_`
+// stores it instead, and the replay goes on. catch_and_report() applies this rule to a whole call.
 #include "tools/analysis/replay/replay.h"
 
 #include <fmt/format.h>
@@ -20,7 +20,7 @@
 namespace slotlab::replay {
 namespace {
 
-// Whether a link of the model carries replication, MIGRATE or an atomic migration.
+// The model numbers its streams: first the bus, then replication, MIGRATE and atomic migration.
 bool is_data_stream(std::uint8_t stream) { return stream >= protocol::kReplication; }
 
 // Partitions and pauses need no counterpart: a server only ever receives what its model node does.
@@ -114,7 +114,8 @@ class Replayer {
     if (!options_.observes) return;
     ObservationLog& log = observer_.observations();
     for (const Divergence& each : servers_.take_divergences()) {
-      log.add({result_.event, model_.name(each.node), each.field, each.server, each.model});
+      log.add({result_.event, model_.name(each.node), each.field, /*value=*/each.server,
+               /*default_output=*/each.model});
     }
     for (const auto& [link, packets] : bus_.take_dropped()) {  // those that the model does not send
       log.add({.event = result_.event,
@@ -130,12 +131,6 @@ class Replayer {
     observer_.read_server_output(result_.event);
   }
 
-  // Whether the node responds while its timers run. A postponed MIGRATE would block it.
-  bool can_idle(ActorId node) const {
-    const node::NodeState& state = model_.state(node);
-    return model_.is_alive(node) && !is_blocked(state) && state.memory.waiting.empty();
-  }
-
   // A replay fires only the model's timers, so it would miss a server that acts on another one.
   // This lets the servers' own timers run. The first wait exceeds the election delay of rank 0, but
   // not that of rank 1. The second ends a manual failover and the replica migration delay.
@@ -146,7 +141,9 @@ class Replayer {
       start_event({.description = fmt::format("{} ms pass, and no message arrives", time),
                    .id = {.args = {"idle"}}});
       for (const ActorId node : model_.nodes()) {
-        if (!can_idle(node)) continue;
+        const node::NodeState& state = model_.state(node);
+        const bool has_postponed_commands = !state.memory.waiting.empty();  // perhaps a MIGRATE
+        if (!model_.is_alive(node) || is_blocked(state) || has_postponed_commands) continue;
         drivers_.at(node).run_freely(time);
         links_.poll(node);
         bus_.drop_unpaired(node);  // record_outputs() lists them
@@ -199,7 +196,7 @@ class Replayer {
     if (activation.kind == Activation::Kind::restart) {
       servers_.start(node);
       start_timer_driver(node, activation.after, clock_plan_[activation].event_time);
-      syncs_.advance_offset_of_master(activation.after);  // A replica misses PINGs while down.
+      syncs_.make_replica_lag(activation.after);  // In the model, it has missed its master's PINGs.
     }
     run_server(activation, drivers_.at(node));
     if (activation.before.config.me != activation.after.config.me) {  // CLUSTER RESET HARD
@@ -213,35 +210,34 @@ class Replayer {
     syncs_.update_replica_links(activation);
   }
 
-  // timers.prepare() sets the server's clock and options for the input, and timers.finish()
-  // restores them. Both send commands, which a server that is blocked in MIGRATE does not read.
-  // So an input that starts a MIGRATE is not finished until the activation that ends that MIGRATE.
+  // The usual order is: prepare() sets the server's clock and options, the server gets the input,
+  // and finish() restores them. Both send commands, so each is skipped while the server is blocked.
   void run_server(const Activation& activation, TimerDriver& timers) {
     if (is_blocked(activation.before)) {
-      give_input(activation, timers);
+      fire_or_deliver(activation, timers);
       if (!is_blocked(activation.after)) timers.prepare_after_migrate(activation);
     } else {
-      // The input may end a pause of writes that has postponed a MIGRATE. The server would then
-      // block too early, so that MIGRATE is taken back, and is sent again after finish().
+      // If the input ends a pause of writes, a postponed MIGRATE would block the server at once.
+      // That MIGRATE goes back into the queue of client commands, so finish() can run before it.
       const bool has_requeued = clients_.requeue_postponed_migrate(activation);
       timers.prepare(activation);
-      give_input(activation, timers);
+      fire_or_deliver(activation, timers);
       if (has_requeued) timers.finish(activation);
     }
-    clients_.send_queued(activation);  // the server gets all client commands here
+    clients_.send_queued(activation);  // deliver() only queues a client's command
     // A manual failover needs the master's exact offset, so deliver the rest of the stream.
     if (activation.after.memory.manual.offset_known)
       syncs_.deliver_unmodelled_commands(activation.node);
     if (!is_blocked(activation.after)) timers.finish(activation);
   }
 
-  void give_input(const Activation& activation, TimerDriver& timers) {
+  void fire_or_deliver(const Activation& activation, TimerDriver& timers) {
     if (activation.kind == Activation::Kind::step) timers.fire(activation);
     if (activation.kind == Activation::Kind::receive)
       servers_.catch_and_report([&] { deliver(activation); });
   }
 
-  // Client commands and the messages of a sync are direct calls in the model, and use no stream.
+  // Passes the message that the model node has received to the proxy for its kind of traffic.
   void deliver(const Activation& activation) {
     const sim::MessagePtr& message = activation.message;
     const node::VolatileState& after = activation.after.memory;
@@ -299,10 +295,11 @@ class Replayer {
     }
     if (action.kind() == sim::ActionKind::deliver) {
       const sim::LinkSpec& link = model_.world().system().spec().links[/*link ID*/ action.a()];
-      const bool carries_migrated_keys = link.stream == protocol::kData;
-      if (carries_migrated_keys) return is_blocked(model_.state(link.from));
-      return is_blocked(model_.state(link.to)) ||
-             (is_data_stream(link.stream) && data_.has_partial_command(link.to));
+      // A MIGRATE ends once its RESTOREs have reached the target, and the replies the source.
+      const bool carries_restores = link.stream == protocol::kData;
+      if (carries_restores) return is_blocked(model_.state(link.from));
+      const bool awaits_replies = is_blocked(model_.state(link.to));
+      return awaits_replies || (is_data_stream(link.stream) && data_.has_partial_command(link.to));
     }
     if (action.kind() != sim::ActionKind::step || !model_.is_node(action.actor())) return false;
     const node::StepKind step = node::step_kind(/*code=*/action.b());

@@ -17,7 +17,7 @@ constexpr Milliseconds kCooldownTime = 2 * kShortNodeTimeout;  // to clear FAIL,
 constexpr Milliseconds kReportValidity = 2 * kShortNodeTimeout;
 constexpr Milliseconds kElectionRetryTime = 4000;
 constexpr Milliseconds kElectionDelayPerRank = 1000;
-constexpr Milliseconds kPauseAfterGrant = 2000;  // Valkey's shortest pause for a slot handoff
+constexpr Milliseconds kMinMigrationPause = 2000;  // after a Valkey source sends FAILOVER-GRANTED
 
 // Most timers last as long on a server as in the model. Returns nullopt if `step` is not movable.
 std::optional<Milliseconds> find_movable_duration(const sim::EnabledStep& step) {
@@ -95,10 +95,10 @@ Milliseconds find_fixed_delay(const Activation& activation) {
       });
       return ranks * kElectionDelayPerRank;
     }
-    case StepKind::election_timeout:
+    case StepKind::election_timeout:  // It must be late enough for the server to try again.
       return kElectionRetryTime + kMargin;
-    case StepKind::job_pause_timeout:  // The pause is movable, but a handoff adds this fixed part.
-      return kPauseAfterGrant;
+    case StepKind::job_pause_timeout:  // An atomic migration may have extended its movable pause.
+      return kMinMigrationPause;
     case StepKind::key_expiry: {  // the TTL elapses (kKeyExpires), or the key is deleted
       if (node::step_b(activation.step) != node::kKeyExpires) return 0;
       // For this kind of step, step_node() is the key's position in `expires`.
@@ -128,15 +128,16 @@ Milliseconds require_at_most_a_day(std::uint64_t ms) {
   return static_cast<Milliseconds>(ms);
 }
 
-// The model has no clocks, so its master learns of the replica's timeout from a message: a header
-// without FORCEACK. A server ignores that signal, and its own timer must fire instead.
+// A replica's manual failover times out. The model's master learns that from the replica's next
+// packet, which lacks FORCEACK. A server ignores this signal, so its own timer must fire instead.
 bool ends_manual_failover(const Activation& activation) {
   if (activation.kind != Activation::Kind::receive) return false;
   const node::NodeId replica = activation.before.memory.manual.replica;
-  if (replica == protocol::kNoNode || activation.after.memory.manual.running) return false;
-  if (!find_own_record(activation.after).replica) return true;  // It ended without a new master.
-  // A replica that has won sends the signal too, and the demotion ends a server's failover as well.
-  // But a server answers a PING before it is demoted, and that PONG must not have the PAUSED flag.
+  const bool has_ended = replica != protocol::kNoNode && !activation.after.memory.manual.running;
+  if (!has_ended) return false;
+  if (!find_own_record(activation.after).replica) return true;  // Still master: it was the signal.
+  // The master was demoted, which ends a server's failover without any timer. Only a PING with the
+  // signal needs it: a server replies before it is demoted, and its PONG would still say PAUSED.
   const auto* packet = activation.received_packet();
   return packet != nullptr && packet->header.type == protocol::PacketType::ping &&
          packet->header.sender == replica && !packet->header.force_ack &&
@@ -154,7 +155,7 @@ Cooldown find_cooldown(const Activation& activation) {
   const node::DurableState& config = activation.before.config;
   const auto sender = config.nodes.find(packet->header.sender);
   if (sender == config.nodes.end()) return irrelevant;
-  const bool has_ever_voted = config.last_vote_epoch > 0;
+  const bool has_ever_voted = config.last_vote_epoch > 0;  // The first vote needs no wait.
   if (packet->header.type == protocol::PacketType::auth_request && has_ever_voted &&
       activation.has_rule(protocol::Rule::votes_rate_limited)) {
     const node::NodeId failed_master = sender->second.master;  // the limit is per master
@@ -166,9 +167,7 @@ Cooldown find_cooldown(const Activation& activation) {
   return node::peer_state(activation.before, sender->first).fail_undo_elapsed ? elapsed : running;
 }
 
-// A server removes old reports when it counts them. None is old under the usual node timeout.
-bool may_remove_old_reports(const Activation& activation, node::NodeId subject,
-                            bool retries_election) {
+bool counts_failure_reports(const Activation& activation, node::NodeId subject) {
   if (activation.before.config.nodes.at(subject).fail) return false;  // it is FAIL already
   const bool is_about_subject = node::step_node(activation.step) == subject;
   if (activation.is_step(StepKind::report_timeout)) return is_about_subject;
@@ -178,11 +177,8 @@ bool may_remove_old_reports(const Activation& activation, node::NodeId subject,
     return is_about_subject &&
            (activation.has_rule(protocol::Rule::suspicion_counts_reports) || flags_fail);
   }
-  // A server also counts on gossip about the failure. The replay shortens the node timeout for a
-  // packet only to end the wait before a second election, or to end a cooldown.
-  const auto* packet = activation.received_packet();
-  const bool has_short_timeout = retries_election || find_cooldown(activation) == Cooldown::elapsed;
-  if (packet == nullptr || !has_short_timeout) return false;
+  const auto* packet = activation.received_packet();  // Gossip about the failure causes a count.
+  if (packet == nullptr) return false;
   return std::ranges::any_of(packet->gossip, [&](const auto& entry) {
     return entry.node == subject && (entry.pfail || entry.fail);
   });

@@ -1,8 +1,8 @@
 // Tells which timers of a server an activation (one event at one model node) starts or fires, and
-// how long they last. From this, ClockPlan decides what the server's stopped clock shows, so that
-// timers fire in the model's order. There are two kinds:
-//   movable  A command or packet starts it. To make WAIT 1 5000 time out next, the clock is set
-//            back by 4999 ms while the server reads that command, and later advances by only 2 ms.
+// how long they last. A replay stops the server's clock, and moves it so that the timers fire in
+// the model's order. There are two ways to make a timer expire:
+//   movable  The clock is set back while the server reads the input that starts the timer, and is
+//            then restored. A WAIT of 5 s that seems to have begun 5 s ago is about to time out.
 //   fixed    Its start cannot be chosen, as for an election delay. The clock advances by all of it.
 #pragma once
 
@@ -12,10 +12,9 @@ namespace slotlab::replay {
 
 inline constexpr Milliseconds kStartupDelay{2000};  // a started master is in state FAIL this long
 inline constexpr Milliseconds kMargin{1};  // by which the clock passes a deadline, or stays before
-// The usual node timeout of a replay is ten minutes. To fire a timer that derives from it, such as
-// a suspicion, the replay sets the short one for one input.
-inline constexpr Milliseconds kShortNodeTimeout{2};
-inline constexpr Milliseconds kLongNodeTimeout{86'400'000};  // a day; keeps a Cooldown running
+// The replay sets these node timeouts for a single input, to control the timers derived from it.
+inline constexpr Milliseconds kShortNodeTimeout{2};          // makes them expire
+inline constexpr Milliseconds kLongNodeTimeout{86'400'000};  // a day; keeps them running
 
 inline constexpr sim::StepCode kManualFailoverTimer =
     node::make_step(node::StepKind::manual_failover_timeout);
@@ -41,10 +40,8 @@ bool schedules_election(const Activation& activation);
 // of this cooldown in the model, if the input is a packet whose effect can depend on it.
 enum class Cooldown : std::uint8_t { irrelevant, running, elapsed };
 Cooldown find_cooldown(const Activation& activation);
-// Whether the server may remove its old failure reports about `subject` in this activation. The
-// plan must then date those that the model keeps as recent. Pass Timing::retries_election, because
-// the replay shortens the node timeout for such a retry, and with it the validity of reports.
-bool may_remove_old_reports(const Activation& activation, node::NodeId subject,
-                            bool retries_election);
+// Whether the server may count its failure reports about `subject` in this activation. Counting
+// also removes the reports that are older than two node timeouts.
+bool counts_failure_reports(const Activation& activation, node::NodeId subject);
 
 }  // namespace slotlab::replay

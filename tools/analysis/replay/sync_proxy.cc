@@ -17,7 +17,7 @@ void SyncProxy::sync_initial_replicas(ActorId master) {
       throw UnsupportedEvent{model_.name(replica) +
                              " cannot load the initial snapshot of its newer master"};
     }
-    load_snapshot(replica, master, relay_psync(replica, master));
+    load_snapshot(replica, master, start_sync(replica, master));
     acknowledge_snapshot(replica, master);
   }
   // Servers treat a replica at offset 0 as new, so advance the offset. Depending on the version,
@@ -29,36 +29,36 @@ void SyncProxy::sync_initial_replicas(ActorId master) {
 
 void SyncProxy::sync_fully(const Activation& activation, const protocol::SyncData& message) {
   const ActorId replica = activation.node, master = activation.from;
-  std::string snapshot = relay_psync(replica, master);
+  std::string snapshot = start_sync(replica, master);
   if (!protocol::can_load_rdb(model_.settings(replica).dialect.rdb_version, message.rdb_version)) {
     return send_unreadable_snapshot(replica, master, snapshot);
   }
-  // If the model acknowledges in a later event, the replica keeps the snapshot's offset until then.
+  // In Valkey 9.1, the best replica skips the election delay, unless its offset is 0. A replica
+  // keeps the snapshot's offset until it acknowledges. If the model does that only in a later
+  // event, an election may come first, so a snapshot at offset 0 is replaced.
   const bool acks_later = activation.after.memory.loading;
-  if (acks_later && needs_nonzero_offset(master)) {
+  const bool may_skip_delay =
+      model_.settings(master).dialect.has(protocol::Rule::best_replica_skips_delay);
+  if (acks_later && may_skip_delay && is_writable_at_offset_zero(master)) {
     servers_.intervene(master, {"FUNCTION", "FLUSH"});
-    snapshot = relay_psync(replica, master);  // a new one, with the advanced offset
+    snapshot = start_sync(replica, master);  // a new one, with the advanced offset
   }
   load_snapshot(replica, master, snapshot);
   if (!acks_later) acknowledge_snapshot(replica, master);
 }
 
-// Whether the master's offset is 0, and must and can be advanced. Valkey 9.1 does not let a replica
-// at offset 0 skip the election delay.
-bool SyncProxy::needs_nonzero_offset(ActorId master) {
-  if (!model_.settings(master).dialect.has(protocol::Rule::best_replica_skips_delay)) return false;
+bool SyncProxy::is_writable_at_offset_zero(ActorId master) {
   if (node::writes_are_paused(model_.state(master))) return false;
   const Reply info = servers_.execute(master, {"INFO", "replication"});
   return protocol::find_info_field(info.text, "master_repl_offset") == "0";
 }
 
 void SyncProxy::sync_partially(ActorId replica, ActorId master) {
-  const std::string reply = relay_psync(replica, master);
-  if (!reply.starts_with("+CONTINUE")) {
-    load_snapshot(replica, master, reply);
-    return acknowledge_snapshot(replica, master);
-  }
-  servers_.send(data_.find_replication(replica, master)->replica_end(), reply);
+  const std::string reply = start_sync(replica, master);
+  if (reply.starts_with("+CONTINUE"))
+    return servers_.send(data_.find_replication(replica, master)->replica_end(), reply);
+  load_snapshot(replica, master, reply);
+  acknowledge_snapshot(replica, master);
 }
 
 // Valkey's SETSLOT waits until the master's replicas have acknowledged it. A server includes a new
@@ -72,8 +72,8 @@ void SyncProxy::set_awaited_by_setslot(ActorId replica, ActorId master, bool is_
                          {{"CLIENT", "REPLY", "SKIP"}, {"REPLCONF", "VERSION", version}});
 }
 
-// The reply is +FULLRESYNC and a snapshot, or +CONTINUE and the missing commands.
-std::string SyncProxy::relay_psync(ActorId replica, ActorId master) {
+// Starts a sync. The master replies +FULLRESYNC and a snapshot, or +CONTINUE and missing commands.
+std::string SyncProxy::start_sync(ActorId replica, ActorId master) {
   DataConnection* link = reconnect_replica(replica, master);
   if (must_force_full_sync_[replica] || !model_.settings().partial_resync) {
     link->replica_end().input.clear();  // replaces the replica's own PSYNC
@@ -90,9 +90,10 @@ std::string SyncProxy::relay_psync(ActorId replica, ActorId master) {
     throw Divergence{master, reply_field("PSYNC"), "a snapshot", link->master_end().input};
   }
   const std::string reply = std::exchange(link->master_end().input, {});
-  if (model_.state(master).memory.syncing.contains(model_.state(replica).config.me)) {
-    set_awaited_by_setslot(replica, master, /*is_awaited=*/false);
-  }
+  // A SETSLOT must not wait for a replica that the model's master regards as still loading.
+  const bool is_loading =
+      model_.state(master).memory.syncing.contains(model_.state(replica).config.me);
+  if (is_loading) set_awaited_by_setslot(replica, master, /*is_awaited=*/false);
   return reply;
 }
 
@@ -108,11 +109,10 @@ DataConnection* SyncProxy::reconnect_replica(ActorId replica, ActorId master) {
                       [&](DataConnection& each) { return servers_.is_open(each.replica_end()); });
     return link != nullptr;
   };
-  if (!servers_.tick_until(replica, has_connected)) {
-    throw Divergence{replica, other_field("connection to " + model_.name(master)), "opened",
-                     "none"};
-  }
-  link->is_adopted = true;
+  const Field field = other_field("connection to " + model_.name(master));
+  if (!servers_.tick_until(replica, has_connected))
+    throw Divergence{replica, field, "opened", "none"};
+  link->is_adopted = true;  // From now on, find_replication() returns this connection.
   link->master_end() = servers_.connect(master, Port::client);
   const auto requests_sync = [&] {
     return servers_.receive(link->replica_end()).find("PSYNC") != std::string::npos;
@@ -134,10 +134,9 @@ void SyncProxy::load_snapshot(ActorId replica, ActorId master, const std::string
            protocol::find_info_field(info.text, "aof_rewrite_in_progress") == "0" &&
            protocol::find_info_field(info.text, "aof_rewrite_scheduled") == "0";
   };
-  if (!servers_.tick_until(replica, has_loaded)) {
-    throw Divergence{replica, other_field("snapshot from " + model_.name(master)), "loaded",
-                     "not loaded"};
-  }
+  if (servers_.tick_until(replica, has_loaded)) return;
+  const Field field = other_field("snapshot from " + model_.name(master));
+  throw Divergence{replica, field, "loaded", "not loaded"};
 }
 
 void SyncProxy::send_unreadable_snapshot(ActorId replica, ActorId master,
@@ -148,10 +147,9 @@ void SyncProxy::send_unreadable_snapshot(ActorId replica, ActorId master,
     servers_.receive(link->replica_end());
     return !servers_.is_open(link->replica_end());
   };
-  if (!servers_.tick_until(replica, has_failed)) {
-    throw Divergence{replica, other_field("snapshot from " + model_.name(master)), "rejected",
-                     "loaded"};
-  }
+  const Field field = other_field("snapshot from " + model_.name(master));
+  if (!servers_.tick_until(replica, has_failed))
+    throw Divergence{replica, field, "rejected", "loaded"};
   servers_.close(link->master_end());
 }
 
@@ -195,15 +193,15 @@ bool SyncProxy::deliver_unmodelled_commands(ActorId replica) {
   return link != nullptr && forward(link->master_end(), link->replica_end());
 }
 
-// Without this, a replica on Redis 8.8 would be up to date, as it restores its offset from the AOF.
-void SyncProxy::advance_offset_of_master(const node::NodeState& restarted_replica) {
+// In the model, a restarted replica lags behind its master, because it has missed PINGs. On Redis
+// 8.8 it restores its offset from the AOF, so it lags only if the master has moved on.
+void SyncProxy::make_replica_lag(const node::NodeState& restarted_replica) {
   const protocol::NodeId id = find_own_record(restarted_replica).master;
   if (id == protocol::kNoNode || !model_.is_alive(model_.actor_of(id))) return;
   const node::NodeState& master = model_.state(model_.actor_of(id));
-  if (is_blocked(master) || node::writes_are_paused(master) || node::has_zero_offset(master)) {
-    return;  // it cannot execute a write now, or its offset must stay 0 as in the model
-  }
-  servers_.intervene(model_.actor_of(id), {"FUNCTION", "FLUSH"});
+  if (node::has_zero_offset(master)) return;  // The server's offset must then stay 0 too.
+  const bool can_write = !is_blocked(master) && !node::writes_are_paused(master);
+  if (can_write) servers_.intervene(model_.actor_of(id), {"FUNCTION", "FLUSH"});
 }
 
 bool SyncProxy::forward(Socket& from, const Socket& to) {

@@ -25,19 +25,19 @@ class SyncProxy {
   // Tells a master's server which replicas have come online or were dropped in the activation.
   void update_replica_links(const Activation& activation);
   // Advances the offset of the master, in place of the PINGs that a replica misses while down.
-  void advance_offset_of_master(const node::NodeState& restarted_replica);
+  void make_replica_lag(const node::NodeState& restarted_replica);
   // A master also replicates commands that the model lacks, such as SELECT. This delivers them if
   // the model's replica has received everything else. Returns true if there were any.
   bool deliver_unmodelled_commands(ActorId replica);
 
  private:
-  std::string relay_psync(ActorId replica, ActorId master);            // returns the master's reply
+  std::string start_sync(ActorId replica, ActorId master);             // returns the master's reply
   DataConnection* reconnect_replica(ActorId replica, ActorId master);  // stops before PSYNC
   void load_snapshot(ActorId replica, ActorId master, const std::string& snapshot);
   void send_unreadable_snapshot(ActorId replica, ActorId master, const std::string& snapshot);
   void acknowledge_snapshot(ActorId replica, ActorId master);
   void set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited);
-  bool needs_nonzero_offset(ActorId master);
+  bool is_writable_at_offset_zero(ActorId master);
   bool forward(Socket& from, const Socket& to);  // returns true if there were any bytes
 
   const ModelRun& model_;

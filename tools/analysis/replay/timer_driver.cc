@@ -1,8 +1,9 @@
-// The replay sets a server's clock freely, even backwards. The timer that an activation fires is
-// not due at its `previous_time`, and is due at its `event_time`. While the input arrives, the
-// clock shows `input_time`, from which new timers count. For example, a WAIT 1 5000 with an
-// `event_time` of 9 s that must time out at 10 s is "backdated" to an `input_time` of 5 s. A
-// keepalive is an empty packet in the name of a peer, which restarts the node timeout for it.
+// The replay sets a server's clock freely. The plan gives three readings for each activation:
+//   previous_time  The timer that the activation fires is not yet due.
+//   event_time     It is due. This is the present, to which the clock returns afterwards.
+//   timer_start    Shown while the input arrives. It is in the past ("backdated") if a timer that
+//                  the input starts must expire early, and in the future if it must expire late.
+// A keepalive is an empty packet in the name of a peer, which restarts the node timeout for it.
 #include "tools/analysis/replay/timer_driver.h"
 
 #include "models/node/failover/cluster_state.h"
@@ -27,7 +28,7 @@ bool flags_node_as_failed(const Activation& activation) {
 
 void TimerDriver::pass_startup_delay(const node::NodeState& state, WallTime ready_at) {
   configure_full_coverage(state);
-  election_.hold_if_tick_would_advance(state);
+  election_.hold_or_release(state);
   allow_replica_migration(false);
   tick();  // begins the start-up delay
   set_clock(ready_at);
@@ -39,7 +40,8 @@ void TimerDriver::pass_startup_delay(const node::NodeState& state, WallTime read
 void TimerDriver::prepare(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.before));
   const Timing& timing = plan_[activation];
-  manual_failover_.prepare_and_set_clock(activation, timing);          // normally to `input_time`
+  // This sets the clock to `timer_start`, unless a manual failover starts and needs another time.
+  manual_failover_.prepare_and_set_clock(activation, timing);
   if (timing.event_time - last_keepalives_ > kUsualNodeTimeout / 4) {  // well before any timeout
     last_keepalives_ = timing.event_time;
     bus_.send_keepalives(node_, activation.before);
@@ -53,6 +55,7 @@ void TimerDriver::prepare(const Activation& activation) {
   if (adds_node) servers_.query(node_, {"PING"});
   close_link_to_suspected_master(activation);
   prepare_cooldown(activation);
+  keep_clock_after_fail_flags(activation);
   election_.prepare(activation, timing);
   configure_full_coverage(activation.after);
 }
@@ -74,25 +77,24 @@ void TimerDriver::prepare_cooldown(const Activation& activation) {
   const Cooldown cooldown = find_cooldown(activation);
   if (cooldown == Cooldown::running) servers_.set_node_timeout(node_, kLongNodeTimeout);
   if (cooldown == Cooldown::elapsed) servers_.set_node_timeout(node_, kShortNodeTimeout);
-  const WallTime arrival = find_arrival_time(activation);
-  if (arrival != plan_[activation].input_time) set_clock(arrival);
-  if (flags_node_as_failed(activation))
-    last_fail_flag_time_ = std::max(last_fail_flag_time_, arrival);
 }
 
-// The server flags B as FAIL while its clock briefly shows 9 s. B's PONG is planned for 3 s, when
-// it could not clear that flag, so it arrives just after 9 s instead. A backdated packet keeps its
-// time even so, because the timer that it starts depends on it.
-WallTime TimerDriver::find_arrival_time(const Activation& activation) const {
+// The server has flagged B as FAIL during an input that was dated in the future. A PONG from B can
+// clear the flag only after that date, so the clock moves there. A backdated input keeps its time,
+// because the timer that it starts depends on it.
+void TimerDriver::keep_clock_after_fail_flags(const Activation& activation) {
   const Timing& timing = plan_[activation];
-  if (find_cooldown(activation) != Cooldown::elapsed || timing.is_backdated())
-    return timing.input_time;
-  return std::max(timing.input_time, last_fail_flag_time_ + 2 * kShortNodeTimeout + kMargin);
+  const WallTime cooldown_end = last_fail_flag_time_ + 2 * kShortNodeTimeout + kMargin;
+  const bool is_too_early = find_cooldown(activation) == Cooldown::elapsed &&
+                            timing.timer_start < cooldown_end && !timing.is_backdated();
+  if (is_too_early) set_clock(cooldown_end);
+  const WallTime now = is_too_early ? cooldown_end : timing.timer_start;
+  if (flags_node_as_failed(activation)) last_fail_flag_time_ = std::max(last_fail_flag_time_, now);
 }
 
 void TimerDriver::prepare_after_migrate(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.after));
-  set_clock(plan_[activation].input_time);
+  set_clock(plan_[activation].timer_start);
   configure_full_coverage(activation.after);
 }
 
@@ -103,7 +105,7 @@ void TimerDriver::finish(const Activation& activation) {
   servers_.set_node_timeout(node_, kUsualNodeTimeout);
   manual_failover_.restore_timeout();
   set_clock(timing.event_time);
-  election_.hold_if_tick_would_advance(activation.after);
+  election_.hold_or_release(activation.after);
   run_deferred_ticks(activation);
 
   // A master that regains the majority stays in cluster state FAIL for a delay, which the model
@@ -113,9 +115,8 @@ void TimerDriver::finish(const Activation& activation) {
     if (!comparator_.is_cluster_ok(node_)) tick_with_short_timeout(activation.after);
   }
   bus_.open_links(node_, activation.after);
-  // The clock stays as it is now, unless the input was backdated. The caller may need more ticks to
-  // collect the server's output, and the timers that start in those must be backdated too.
-  if (timing.is_backdated()) set_clock(timing.input_time);
+  // The server may start the input's timer only in the ticks that collect its output, after this.
+  if (timing.is_backdated()) set_clock(timing.timer_start);
 }
 
 // The model does three things at once that a server does only at its next tick.
@@ -199,7 +200,7 @@ void TimerDriver::fire(const Activation& activation) {
     case StepKind::report_timeout:
       return expire_failure_report(activation);
     case StepKind::election_scheduled:
-      return election_.start_delay(activation);
+      return election_.run_cron_step(activation);
     case StepKind::election_due:
       return election_.end_delay(activation, plan_[activation]);
     case StepKind::migrate_replica:
@@ -225,16 +226,16 @@ void TimerDriver::fire(const Activation& activation) {
   }
 }
 
-// Makes the server flag a peer PFAIL: it sends a PING that gets no reply, the clock moves, and one
-// tick runs with the short node timeout.
+// Makes the server flag a peer PFAIL: the peer is silent after `previous_time`, and ignores a PING.
+// Keepalives precede each of the two reconnections, because Valkey otherwise reconnects slowly.
 void TimerDriver::suspect_peer(const Activation& activation) {
   const protocol::NodeId peer = node::step_node(activation.step);
   set_clock(plan_[activation].previous_time);
-  bus_.send_keepalives(node_, activation.before);  // Without them, Valkey reconnects slowly.
-  bus_.reconnect(node_, model_.actor_of(peer));    // The new link's PING gets no reply.
-  // The tick would drop that link as too old, so it is renewed. The time of the PING survives that.
+  bus_.send_keepalives(node_, activation.before);
+  bus_.reconnect(node_, model_.actor_of(peer));  // The server sends that PING on the new link.
   bus_.send_keepalives(node_, activation.before);
   set_clock(plan_[activation].event_time);
+  // The tick would drop that link as too old, so it is renewed. The time of the PING survives that.
   bus_.reconnect(node_, model_.actor_of(peer));
   tick_with_short_timeout(activation.before, /*silent_peer=*/peer);
   tick();  // gossip includes a suspect from the next tick on
@@ -290,7 +291,7 @@ void TimerDriver::fail_migrate(const Activation& activation) {
   const bool is_refused = activation.is_step(StepKind::migrate_refused);
   if (!is_refused && !activation.is_step(StepKind::migrate_reset)) {  // the others are timeouts
     set_clock(plan_[activation].event_time);
-    servers_.advance(node_, sim::milliseconds(migration.timeout_ms));
+    servers_.advance(node_, sim::milliseconds(migration.timeout_ms));  // the monotonic clock
   }
   data_.reset_migrate(node_, migration.target);  // resets its connection
   // The server retries a refused connection once.

@@ -31,7 +31,7 @@ class TimerDriver {
   void pass_startup_delay(const node::NodeState& state, WallTime ready_at);
   // Sets the clock and the options for the input. REQUIRES: MIGRATE does not block the server now.
   void prepare(const Activation& activation);
-  // Does the same for the commands that run next, if the input has just ended a MIGRATE.
+  // Replaces prepare() if the input ends a MIGRATE. Call it after the input, for the next commands.
   void prepare_after_migrate(const Activation& activation);
   void fire(const Activation& activation);  // ERRORS: throws UnsupportedEvent.
   // Restores the options, and runs the server's deferred work. REQUIRES: as for prepare().
@@ -47,7 +47,7 @@ class TimerDriver {
                                node::NodeId silent_peer = protocol::kNoNode);
   void close_link_to_suspected_master(const Activation& activation);
   void prepare_cooldown(const Activation& activation);  // the wait to clear FAIL or to vote again
-  WallTime find_arrival_time(const Activation& activation) const;
+  void keep_clock_after_fail_flags(const Activation& activation);
   void run_deferred_ticks(const Activation& activation);
   void configure_full_coverage(const node::NodeState& state);  // cluster-require-full-coverage
   void allow_replica_migration(bool is_allowed);

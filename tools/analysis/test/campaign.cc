@@ -73,17 +73,142 @@ class Campaign {
  public:
   Campaign(const ToolTestOptions& options, const AnalysisContext& context)
       : options_(options), context_(context), search_(options) {}
-  CampaignResult run_all();
+
+  CampaignResult run_all() {
+    result_.assumptions = list_assumptions(options_);
+    const double cpu_before = os::cpu_seconds_with_children();
+    if (run_baselines()) {
+      workers_ =
+          count_workers(options_, result_.baselines, os::cpu_seconds_with_children() - cpu_before);
+      run_faults();
+    }
+    if (const auto ignored = list_untested(options_); !ignored.empty()) {
+      result_.baselines.front().outcome.add_inconclusive(
+          fmt::format("the test ignores the scenario's {}", fmt::join(ignored, ", ")));
+    }
+    result_.status = compute_status();
+    return std::move(result_);
+  }
 
  private:
   std::uint64_t budget() const { return options_.budget.value_or(kDefaultBudget); }
-  OptionalRun run_one(TestRunner& runner, const RunRequest& request) const;
-  TestRun run_baseline(std::uint64_t seed);
-  bool run_baselines();
-  std::vector<OptionalRun> run_batch(std::span<const PlannedRun> batch);
-  void run_plan(const FaultPlan& plan);
-  void run_faults();
-  Status compute_status() const;
+
+  OptionalRun run_one(TestRunner& runner, const RunRequest& request) const {
+    const bool has_faults = !request.faults.empty();
+    const TestRun* baseline =
+        has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr;
+    OptionalRun result;
+    try {
+      result.push_back(runner.run(request, baseline));
+    } catch (const os::Interrupted&) {
+      return {};
+    }
+    if (options_.is_interrupted()) return {};  // the signal may have ended this run
+    // A run with the maximum number of faults is not used to plan more, so free its largest parts.
+    if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {
+      result.front().commands = std::vector<ToolCommand>();
+      result.front().resolved = std::vector<TestViolation>();
+    }
+    return result;
+  }
+
+  // Every MPI rank executes the fault-free run, so that all detect invalid input. All then use the
+  // result of rank 0, so that they derive the same plan even from a nondeterministic program.
+  TestRun run_baseline(std::uint64_t seed) {
+    context_.on_progress("fault-free run with seed " + std::to_string(seed));
+    std::vector<OptionalRun> results =
+        sim::run_local_batch({.is_pinned = true}, 1, [&](std::size_t) {
+          TestRunner runner(options_, search_);
+          return run_one(runner, {.seed = seed});
+        });
+    sim::share_results(context_.communicator, results);
+    OptionalRun& run = results.front();
+    if (run.empty()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
+    run.front().request.seed = seed;  // ranks do not exchange the request
+    return std::move(run.front());
+  }
+
+  // Executes one fault-free run per seed, until these runs have used a quarter of the budget.
+  // Returns false if one fails, times out or reaches the command limit; no faults are injected in
+  // that case.
+  bool run_baselines() {
+    const unsigned count = options_.requested.empty() ? options_.seed_count : 1;
+    std::uint64_t cost = 0;
+    for (unsigned i = 0; i < count && cost <= budget() / 4; ++i) {
+      const TestRun& run = result_.baselines.emplace_back(run_baseline(options_.seed + i));
+      if (run.outcome.compute_status(options_.fail_on) == Status::failed) return false;
+      if (run.outcome.timed_out || run.commands.size() >= kMaxRunCommands) return false;
+      cost += kRunOverhead + run.commands.size();
+    }
+    return true;
+  }
+
+  std::vector<OptionalRun> run_batch(std::span<const PlannedRun> batch) {
+    const sim::Workers workers{.threads = workers_,
+                               .ranks = context_.communicator,
+                               .is_pinned = true,  // to one core, as simulated binaries require
+                               .threads_per_rank = true};
+    // Each thread gets a copy of the lambda, and so its own runner, which serves all its runs.
+    std::shared_ptr<TestRunner> runner;
+    return sim::run_batch(workers, batch.size(), [this, batch, runner](std::size_t i) mutable {
+      if (options_.is_interrupted()) return OptionalRun();
+      if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
+      return run_one(*runner, batch[i].request);
+    });
+  }
+
+  // Works in batches, because only the calling thread may report progress. Ranks may have different
+  // numbers of threads, so they use a single batch.
+  void run_plan(const FaultPlan& plan) {
+    const std::size_t count = plan.runs.size();
+    const std::size_t size =
+        context_.communicator != nullptr ? count : kRunsPerWorker * options_.threads;
+    std::set<std::size_t> groups;
+    for (std::size_t first = 0; first < count; first += size) {
+      context_.on_progress(format_number(first) + " of " + format_count(count, "run"));
+      const auto batch = std::span(plan.runs).subspan(first, std::min(size, count - first));
+      std::vector<OptionalRun> results = run_batch(batch);
+      for (std::size_t i = 0; i < batch.size(); ++i) {
+        if (results[i].empty()) {
+          ++result_.missing;
+          continue;
+        }
+        result_.runs.push_back(std::move(results[i].front()));
+        result_.runs.back().request = batch[i].request;  // ranks do not exchange the request
+        groups.insert(batch[i].group);
+      }
+    }
+    result_.coverage.points += plan.point_count;
+    result_.coverage.groups += plan.group_count;
+    result_.coverage.points_run = result_.runs.size();
+    result_.coverage.groups_run += groups.size();
+    // Groups without a run make the test inconclusive, unless the user has chosen the budget.
+    if (!options_.budget && count < plan.group_count) result_.exceeds_budget = true;
+  }
+
+  void run_faults() {
+    if (!options_.requested.empty()) {  // the user has named the faults
+      const RunRequest request{.seed = options_.seed, .faults = options_.requested};
+      return run_plan({.runs = {{request}}, .point_count = 1, .group_count = 1});
+    }
+    if (options_.max_faults >= 1) run_plan(plan_faults(options_, result_.baselines, budget()));
+    if (options_.max_faults >= 2 && result_.missing == 0) {
+      run_plan(plan_faults(options_, result_.runs, budget()));  // adds a second fault to each run
+    }
+  }
+
+  Status compute_status() const {
+    Status worst =
+        result_.missing > 0 || result_.exceeds_budget ? Status::inconclusive : Status::passed;
+    for (const std::vector<TestRun>* runs : {&result_.baselines, &result_.runs}) {
+      for (const TestRun& run : *runs) {
+        const Status status = run.outcome.compute_status(options_.fail_on);
+        if (status == Status::failed) return status;
+        if (status == Status::inconclusive) worst = status;
+      }
+    }
+    return worst;
+  }
 
   const ToolTestOptions& options_;
   const AnalysisContext& context_;
@@ -91,136 +216,6 @@ class Campaign {
   CampaignResult result_;
   unsigned workers_ = 1;  // the number of runs with faults that execute in parallel
 };
-
-OptionalRun Campaign::run_one(TestRunner& runner, const RunRequest& request) const {
-  const bool has_faults = !request.faults.empty();
-  const TestRun* baseline = has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr;
-  OptionalRun result;
-  try {
-    result.push_back(runner.run(request, baseline));
-  } catch (const os::Interrupted&) {
-    return {};
-  }
-  if (options_.is_interrupted()) return {};  // the signal may have ended this run
-  // A run with the maximum number of faults is not used to plan more, so free its largest parts.
-  if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {
-    result.front().commands = std::vector<ToolCommand>();
-    result.front().resolved = std::vector<TestViolation>();
-  }
-  return result;
-}
-
-// Every MPI rank executes the fault-free run, so that all detect invalid input. All then use the
-// result of rank 0, so that they derive the same plan even from a nondeterministic program.
-TestRun Campaign::run_baseline(std::uint64_t seed) {
-  context_.on_progress("fault-free run with seed " + std::to_string(seed));
-  std::vector<OptionalRun> results = sim::run_local_batch({.is_pinned = true}, 1, [&](std::size_t) {
-    TestRunner runner(options_, search_);
-    return run_one(runner, {.seed = seed});
-  });
-  sim::share_results(context_.communicator, results);
-  OptionalRun& run = results.front();
-  if (run.empty()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
-  run.front().request.seed = seed;  // ranks do not exchange the request
-  return std::move(run.front());
-}
-
-// Executes one fault-free run per seed, until these runs have used a quarter of the budget. Returns
-// false if one fails, times out or reaches the command limit; no faults are injected in that case.
-bool Campaign::run_baselines() {
-  const unsigned count = options_.requested.empty() ? options_.seed_count : 1;
-  std::uint64_t cost = 0;
-  for (unsigned i = 0; i < count && cost <= budget() / 4; ++i) {
-    const TestRun& run = result_.baselines.emplace_back(run_baseline(options_.seed + i));
-    if (run.outcome.compute_status(options_.fail_on) == Status::failed) return false;
-    if (run.outcome.timed_out || run.commands.size() >= kMaxRunCommands) return false;
-    cost += kRunOverhead + run.commands.size();
-  }
-  return true;
-}
-
-std::vector<OptionalRun> Campaign::run_batch(std::span<const PlannedRun> batch) {
-  const sim::Workers workers{.threads = workers_,
-                             .ranks = context_.communicator,
-                             .is_pinned = true,  // to one core, as simulated binaries require
-                             .threads_per_rank = true};
-  // Each thread gets a copy of the lambda, and so its own runner, which serves all its runs.
-  std::shared_ptr<TestRunner> runner;
-  return sim::run_batch(workers, batch.size(), [this, batch, runner](std::size_t i) mutable {
-    if (options_.is_interrupted()) return OptionalRun();
-    if (!runner) runner = std::make_shared<TestRunner>(options_, search_);
-    return run_one(*runner, batch[i].request);
-  });
-}
-
-// Works in batches, because only the calling thread may report progress. Ranks may have different
-// numbers of threads, so they use a single batch.
-void Campaign::run_plan(const FaultPlan& plan) {
-  const std::size_t count = plan.runs.size();
-  const std::size_t size =
-      context_.communicator != nullptr ? count : kRunsPerWorker * options_.threads;
-  std::set<std::size_t> groups;
-  for (std::size_t first = 0; first < count; first += size) {
-    context_.on_progress(format_number(first) + " of " + format_count(count, "run"));
-    const auto batch = std::span(plan.runs).subspan(first, std::min(size, count - first));
-    std::vector<OptionalRun> results = run_batch(batch);
-    for (std::size_t i = 0; i < batch.size(); ++i) {
-      if (results[i].empty()) {
-        ++result_.missing;
-        continue;
-      }
-      result_.runs.push_back(std::move(results[i].front()));
-      result_.runs.back().request = batch[i].request;  // ranks do not exchange the request
-      groups.insert(batch[i].group);
-    }
-  }
-  result_.coverage.points += plan.point_count;
-  result_.coverage.groups += plan.group_count;
-  result_.coverage.points_run = result_.runs.size();
-  result_.coverage.groups_run += groups.size();
-  // Groups without a run make the test inconclusive, unless the user has chosen the budget.
-  if (!options_.budget && count < plan.group_count) result_.exceeds_budget = true;
-}
-
-void Campaign::run_faults() {
-  if (!options_.requested.empty()) {  // the user has named the faults
-    const RunRequest request{.seed = options_.seed, .faults = options_.requested};
-    return run_plan({.runs = {{request}}, .point_count = 1, .group_count = 1});
-  }
-  if (options_.max_faults >= 1) run_plan(plan_faults(options_, result_.baselines, budget()));
-  if (options_.max_faults >= 2 && result_.missing == 0) {
-    run_plan(plan_faults(options_, result_.runs, budget()));  // adds a second fault to each run
-  }
-}
-
-Status Campaign::compute_status() const {
-  Status worst =
-      result_.missing > 0 || result_.exceeds_budget ? Status::inconclusive : Status::passed;
-  for (const std::vector<TestRun>* runs : {&result_.baselines, &result_.runs}) {
-    for (const TestRun& run : *runs) {
-      const Status status = run.outcome.compute_status(options_.fail_on);
-      if (status == Status::failed) return status;
-      if (status == Status::inconclusive) worst = status;
-    }
-  }
-  return worst;
-}
-
-CampaignResult Campaign::run_all() {
-  result_.assumptions = list_assumptions(options_);
-  const double cpu_before = os::cpu_seconds_with_children();
-  if (run_baselines()) {
-    workers_ =
-        count_workers(options_, result_.baselines, os::cpu_seconds_with_children() - cpu_before);
-    run_faults();
-  }
-  if (const auto ignored = list_untested(options_); !ignored.empty()) {
-    result_.baselines.front().outcome.add_inconclusive(
-        fmt::format("the test ignores the scenario's {}", fmt::join(ignored, ", ")));
-  }
-  result_.status = compute_status();
-  return std::move(result_);
-}
 
 }  // namespace
 

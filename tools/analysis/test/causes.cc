@@ -148,11 +148,8 @@ std::optional<std::string> find_extra_opening(std::span<const ToolCommand> comma
     if (args.size() < 4 || to_upper(args[0] + " " + args[1]) != "CLUSTER SETSLOT") continue;
     if (!command.executed || !command.error.empty()) continue;
     const std::string action = to_upper(args[3]);  // args[2] is the slot
-    if (action != "IMPORTING" && action != "MIGRATING") {
-      open.erase({command.node, args[2]});
-    } else {
-      open[{command.node, args[2]}] = &command;
-    }
+    open.erase({command.node, args[2]});
+    if (action == "IMPORTING" || action == "MIGRATING") open[{command.node, args[2]}] = &command;
   }
   for (const auto& entry : open) {
     const ToolCommand& opening = *entry.second;

@@ -1,6 +1,8 @@
 // Judges the state in which the program has left the cluster. check_end_state() gets the violations
 // from the monitor, such as "slot 7 has no owner", and adds each to the run with the command at
 // which it began. If a fault excuses the program from finishing, unfinished work is rated as mild.
+// `samples_` has watched the cluster between the commands. It knows where each violation began, and
+// whether it is still active() or has been resolved().
 #include <fmt/format.h>
 
 #include "models/properties/violation_kinds.h"
@@ -37,15 +39,15 @@ bool can_migration_correct(const Violation& read, const ClusterSnapshot& members
   if (closed.verdict != Verdict::violated) return false;
   if (read.kind != Violation::Kind::wrong_read)
     return cluster::has_copy(read.key, members).value_or(false);
-  const auto has_key = [&](const auto& node) { return is_stored_on_master(read.key, {{node}}); };
-  return std::ranges::count_if(members.nodes, has_key) >= 2;
+  return count_copies_on_masters(read.key, members) >= 2;
 }
 
 // Refines the violation of a final read, which has returned a wrong value or missed the key. A
 // missed key is either lost, or orphaned on a node that does not serve it.
-Violation refine_read(Violation read, const ClusterSnapshot& members, bool is_program_excused) {
-  if (read.excuse.empty() && can_migration_correct(read, members))
-    read.set_rating(rate_unfinished_task(is_program_excused));
+Violation refine_read(Violation read, const ClusterSnapshot& members, bool must_finish) {
+  const bool is_explained = !read.excuse.empty();  // as a documented loss, such as in a failover
+  if (!is_explained && can_migration_correct(read, members))
+    read.set_rating(rate_unfinished_task(must_finish));
   if (read.kind == Violation::Kind::wrong_read) return read;
   const bool is_orphaned = cluster::has_copy(read.key, members).value_or(false);
   return {.property = is_orphaned ? properties::kNoOrphanedKeys : properties::kNoKeyLoss,
@@ -57,12 +59,12 @@ Violation refine_read(Violation read, const ClusterSnapshot& members, bool is_pr
 
 }  // namespace
 
-void RunChecks::check_end_state(bool must_be_complete) {
-  is_program_excused_ = !must_be_complete;
+void RunChecks::check_end_state(bool must_finish) {
+  must_finish_ = must_finish;  // for describe_task(), which monitor_.finish() calls
   // Look at the cluster before finish(), which advances time in order to read every key.
   observe_views_and_keys();
   const ClusterSnapshot all_nodes = snapshot_with_keys();
-  const auto unmet_goal = must_be_complete ? find_unmet_goal() : std::nullopt;
+  const auto unmet_goal = must_finish ? find_unmet_goal() : std::nullopt;
   const cluster::FinalJudgement judgement = monitor_.finish();
 
   TestOutcome& outcome = run_.outcome;
@@ -77,7 +79,7 @@ void RunChecks::check_end_state(bool must_be_complete) {
   }
   if (baseline_ == nullptr) require_keys_in_moved_slots(all_nodes);  // only in the fault-free run
 
-  run_.resolved = invariants_.resolved();
+  run_.resolved = samples_.resolved();
   run_.final_masters = list_masters(all_nodes);
   outcome.client_writes = traffic_.acknowledged_writes();
 }
@@ -86,21 +88,20 @@ void RunChecks::add_final_violations(const cluster::FinalJudgement& judgement) {
   TestOutcome& outcome = run_.outcome;
   const ClusterSnapshot& members = judgement.members;
   for (Violation each : judgement.violations) {
-    if (each.property == properties::kNoLostWrites)
-      each = refine_read(each, members, is_program_excused_);
+    if (each.property == properties::kNoLostWrites) each = refine_read(each, members, must_finish_);
     outcome.add(attribute_to_command(each));
   }
   for (const Violation& bad_reply : judgement.defects) outcome.add(attribute_to_command(bad_reply));
   // The samples do not look for slots of stopped masters, so no command is known for these.
   for (const Violation& slot : find_unserved_slots(members)) outcome.add({slot});
   // A violation that has ended still counts if its property must hold at all times.
-  for (const TestViolation& each : invariants_.resolved()) {
-    if (invariants_.is_invariant(each.property) && each.origin != Origin::initial_state)
+  for (const TestViolation& each : samples_.resolved()) {
+    if (samples_.is_invariant(each.property) && each.origin != Origin::initial_state)
       outcome.add(each);
   }
   if (std::ranges::count(options_.scenario.skipped_checks, properties::kMembersRunning) > 0) return;
   if (auto stopped = find_stopped_member(members)) {
-    stopped->set_rating(rate_unfinished_task(is_program_excused_));
+    stopped->set_rating(rate_unfinished_task(must_finish_));
     outcome.add({*stopped});
   }
 }
@@ -108,22 +109,23 @@ void RunChecks::add_final_violations(const cluster::FinalJudgement& judgement) {
 // monitor_.finish() calls this to ask whether a violation is unfinished work rather than damage. It
 // is if the program was started to repair it, builds a new cluster, or has yet to move a replica.
 properties::LossFacts RunChecks::describe_task(const std::string& property) const {
-  const auto& active = invariants_.active();
+  const auto& active = samples_.active();
   const bool is_initial =
       active.contains(property) && active.at(property).origin == Origin::initial_state;
-  const bool is_new_cluster = add_assigned_slots({}, initial_).empty();
+  const cluster::SlotRanges initial_slots = add_assigned_slots(/*slots=*/{}, initial_);
+  const bool is_new_cluster = initial_slots.empty();
   const bool is_work_of_program =
       is_initial || is_new_cluster || property == properties::kReplicasHaveMaster;
-  return {.is_unfinished = is_work_of_program, .was_interrupted = is_program_excused_};
+  return {.is_unfinished = is_work_of_program, .was_interrupted = !must_finish_};
 }
 
 // Adds the position at which the property was last seen to become false, and the names of nodes.
 TestViolation RunChecks::attribute_to_command(Violation violation) const {
   violation.rename_nodes([&](const std::string& text) { return log_.substitute_names(text); });
-  // A wrong TTL and a missing key both violate no-key-loss, but the samples see only the latter.
+  // The samples do not see a wrong TTL, so it is attributed to the current position in the run.
   if (violation.kind == Violation::Kind::expiring_key) return position_.locate(violation);
-  const auto known = invariants_.active().find(violation.property);
-  if (known == invariants_.active().end()) return {violation};
+  const auto known = samples_.active().find(violation.property);
+  if (known == samples_.active().end()) return {violation};
   return {violation, known->second.origin, known->second.since};
 }
 
@@ -165,7 +167,7 @@ std::optional<TestViolation> RunChecks::find_unmet_goal() {
         {.property = properties::kGoal, .values = {*options_.goal, describe_roles(snapshot)}}};
   }
   // Without --goal, something must have changed, and all slots need owners if the servers say so.
-  if (encode_topology(snapshot) == initial_topology_) {
+  if (encode_topology(snapshot) == encode_topology(initial_)) {
     return TestViolation{{.property = properties::kGoal, .kind = Violation::Kind::no_change}};
   }
   if (!options_.scenario.servers.require_full_coverage) return std::nullopt;
@@ -177,7 +179,7 @@ std::optional<TestViolation> RunChecks::find_unmet_goal() {
 std::optional<TestViolation> RunChecks::find_open_slot() {
   observe_views();
   if (!is_violated(properties::kNoOpenSlots)) return std::nullopt;
-  return attribute_to_command(invariants_.active().at(properties::kNoOpenSlots));
+  return attribute_to_command(samples_.active().at(properties::kNoOpenSlots));
 }
 
 }  // namespace slotlab::test

@@ -12,8 +12,8 @@
 namespace slotlab::test {
 namespace {
 
-// If the parent has more commands, a run stops kShortenedTail commands after its fault.
-constexpr std::size_t kMinShortenedCommands = 1000;
+// A run whose parent is longer than this is shortened: it stops soon after its fault.
+constexpr std::size_t kMaxUnshortenedCommands = 1000;
 
 std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t number,
                                    const ToolCommand& command) {
@@ -38,7 +38,8 @@ std::vector<TestFault> list_faults(const ToolTestOptions& options, std::uint64_t
   add("program killed after the command", {inject(FaultKind::abort)}, Timing::after);
   add("connection closed before the command", {CommandFault{.kind = CommandFault::Kind::reject}});
   add("reply dropped", {CommandFault{.kind = CommandFault::Kind::drop_reply}});
-  add("gossip stalls", {serve::SetPace{sim::milliseconds(0)}});  // commands take no cluster time
+  // The nodes gossip in the cluster time that passes with each command, which is called the pace.
+  add("gossip stalls", {serve::SetPace{sim::milliseconds(0)}});
   if (options.inject_hangs) {
     add("reply never arrives", {CommandFault{.kind = CommandFault::Kind::hang}});
   }
@@ -101,6 +102,12 @@ struct FaultSituation {
   auto operator<=>(const FaultSituation&) const = default;
 };
 
+struct FaultGroup {
+  std::uint32_t id = 0;
+  std::uint32_t fault = 0;       // index into list_faults()
+  std::uint64_t first_seed = 0;  // of the parent in which the group was first seen
+};
+
 // The order in which points are selected. The first three are for the first point of a group.
 enum Priority : std::uint8_t {
   kDuringViolation,  // an invariant is briefly violated, and a fault may make that permanent
@@ -151,19 +158,17 @@ class FaultPlanner {
     const TestRun& run = parents_[parent];
     if (!run.outcome.inapplicable.empty()) return;  // its own fault could not be injected
     const std::vector<TestFault>& faults = run.request.faults;
-    const std::uint64_t fault_number = faults.empty() ? 0 : faults.back().command();
-    FaultSituation situation;
-    CommandShapes& shapes = situation.command;
+    const std::uint64_t last_faulty_command = faults.empty() ? 0 : faults.back().command();
+    const std::uint32_t parent_fault = faults.empty() ? 0 : faults.back().index;
+    CommandShapes shapes, shapes_at_parent_fault;
     bool has_listed_nodes = false;
     for (std::uint32_t number = 1; number <= run.faultable_commands().size(); ++number) {
       const ToolCommand& command = run.commands[number - 1];
       shapes.current = describe_shape(command);
-      situation.is_at_parent_fault = number == fault_number;
-      if (situation.is_at_parent_fault) {
-        situation.command_of_parent_fault = shapes;
-        situation.parent_fault = faults.back().index;
-      }
-      if (number >= fault_number) add_points(parent, number, situation, has_listed_nodes);
+      const bool is_at_fault = number == last_faulty_command;
+      if (is_at_fault) shapes_at_parent_fault = shapes;
+      const FaultSituation situation{shapes, shapes_at_parent_fault, parent_fault, is_at_fault};
+      if (number >= last_faulty_command) add_points(parent, number, situation, has_listed_nodes);
       if (lists_nodes(command)) has_listed_nodes = true;
       if (command.is_mutating)
         shapes.earlier_mutation = std::exchange(shapes.last_mutation, shapes.current);
@@ -173,35 +178,33 @@ class FaultPlanner {
   // Adds one point at command `number` to each group of the situation.
   void add_points(std::uint32_t parent, std::uint32_t number, const FaultSituation& situation,
                   bool has_listed_nodes) {
-    const bool is_new = !first_points_.contains(situation);
-    if (is_new) first_points_[situation] = start_groups(parent, number, situation);
+    const bool is_new = !groups_.contains(situation);
+    if (is_new) groups_[situation] = start_groups(parent, number, situation);
     const Priority priority = is_new ? prioritize_command(parents_[parent], number) : kRepeated;
-    for (const FaultPoint& first : first_points_.at(situation)) {
+    for (const FaultGroup& group : groups_.at(situation)) {
       ++point_count_;  // the report also counts the points that are not run
       // Until the program has read a list of nodes, another seed only repeats the same points.
-      const bool has_other_seed =
-          parents_[first.parent].request.seed != parents_[parent].request.seed;
-      if (has_other_seed && !has_listed_nodes) continue;
-      points_by_priority_[priority].push_back({parent, number, first.fault, first.group});
+      if (parents_[parent].request.seed != group.first_seed && !has_listed_nodes) continue;
+      points_by_priority_[priority].push_back({parent, number, group.fault, group.id});
     }
   }
 
-  // Starts a group for each fault at command `number`, and returns their first points.
-  std::vector<FaultPoint> start_groups(std::uint32_t parent, std::uint32_t number,
+  // Returns a new group for each fault that is possible at command `number`.
+  std::vector<FaultGroup> start_groups(std::uint32_t parent, std::uint32_t number,
                                        const FaultSituation& situation) {
     const auto faults = list_faults(options_, number, parents_[parent].commands[number - 1]);
-    std::vector<FaultPoint> points;
+    std::vector<FaultGroup> groups;
     for (std::uint32_t fault = 0; fault < faults.size(); ++fault) {
       // Two faults at the same command are tried in one order only.
       if (situation.is_at_parent_fault && fault <= situation.parent_fault) continue;
-      points.push_back({parent, number, fault, group_count_++});
+      groups.push_back({group_count_++, fault, parents_[parent].request.seed});
     }
-    return points;
+    return groups;
   }
 
   bool shortens(const TestRun& parent) const {
     return !options_.requires_recovery() &&  // such a program must finish its task
-           (parent.request.shorten || parent.faultable_count > kMinShortenedCommands);
+           (parent.request.shorten || parent.faultable_count > kMaxUnshortenedCommands);
   }
 
   std::uint64_t estimate_cost(const FaultPoint& point) const {
@@ -224,7 +227,7 @@ class FaultPlanner {
 
   const ToolTestOptions& options_;
   std::span<const TestRun> parents_;
-  std::map<FaultSituation, std::vector<FaultPoint>> first_points_;  // one for each of its groups
+  std::map<FaultSituation, std::vector<FaultGroup>> groups_;
   std::array<std::vector<FaultPoint>, kPriorityCount> points_by_priority_;
   std::uint32_t group_count_ = 0;
   std::uint64_t point_count_ = 0;

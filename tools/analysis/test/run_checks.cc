@@ -1,5 +1,5 @@
 // The checks while the program runs; those of the end state are in end_state.cc. They sample the
-// cluster, and note in `invariants_` the command at which each violation begins: slot 7 has had no
+// cluster, and note in `samples_` the command at which each violation begins: slot 7 has had no
 // owner since command 12. `baseline_` is the run without faults, and is null in that run itself.
 #include "tools/analysis/test/run_checks.h"
 
@@ -37,10 +37,9 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
       baseline_(baseline),
       monitor_(server.cluster(), server.scenario(), properties::kToolTest,
                list_testable_checks(options.scenario)),
-      invariants_(monitor_.checks()),
+      samples_(monitor_.checks()),
       traffic_(options, server.cluster(), monitor_, position_, run.outcome),
-      initial_(snapshot_with_keys()),
-      initial_topology_(encode_topology(initial_)) {
+      initial_(snapshot_with_keys()) {
   monitor_.set_participants(*this);  // it calls the private overrides, such as describe_task()
   if (options.goal) evaluate_goal(initial_);  // report an invalid goal before the program starts
   observe_views_and_keys();
@@ -49,26 +48,25 @@ RunChecks::RunChecks(const ToolTestOptions& options, serve::ClusterServer& serve
 
 ClusterSnapshot RunChecks::observe_views() {
   ClusterSnapshot members = monitor_.take_members(/*key_slots=*/{});
-  invariants_.observe(members, position_);
+  samples_.observe(members, position_);
   return members;
 }
 
 void RunChecks::observe_views_and_keys() {
   using properties::kNoKeyLoss, properties::kNoOrphanedKeys;
   const ClusterSnapshot members = monitor_.take_members(traffic_.key_slots());
-  invariants_.observe(members, position_);
+  samples_.observe(members, position_);
   if (!are_all_running(members)) return;  // a key may be on a node that cannot be read
   const properties::SnapshotResult orphan = monitor_.evaluate(kNoOrphanedKeys, members);
   std::optional<Violation> orphaned;
   if (orphan.verdict == Verdict::violated) orphaned = orphan.violation;
-  invariants_.record(kNoOrphanedKeys, orphaned, position_);
+  samples_.record(kNoOrphanedKeys, orphaned, position_);
   const std::optional<std::string> key = traffic_.find_missing_key(members);
   // If the missing key is no longer the same, end its violation, so that a new one begins here.
-  if (is_violated(kNoKeyLoss) && invariants_.active().at(kNoKeyLoss).key != key) {
-    invariants_.record(kNoKeyLoss, std::nullopt, position_);
+  if (is_violated(kNoKeyLoss) && samples_.active().at(kNoKeyLoss).key != key) {
+    samples_.record(kNoKeyLoss, std::nullopt, position_);
   }
-  if (key)
-    invariants_.record(kNoKeyLoss, Violation{.property = kNoKeyLoss, .key = *key}, position_);
+  if (key) samples_.record(kNoKeyLoss, Violation{.property = kNoKeyLoss, .key = *key}, position_);
 }
 
 void RunChecks::record_command(std::uint64_t number, const ToolCommand& command,
@@ -131,8 +129,8 @@ void RunChecks::swap_names_of_replaced_masters(ClusterSnapshot& snapshot) const 
 
 properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) const {
   if (*options_.goal == kUnchangedGoal) {  // the program must leave the topology as it is
-    const bool has_mutated = position_.command != 0;
-    if (!has_mutated || encode_topology(snapshot) == initial_topology_) return {Verdict::holds};
+    if (position_.command == 0) return {Verdict::holds};  // It has sent no mutating command.
+    if (encode_topology(snapshot) == encode_topology(initial_)) return {Verdict::holds};
     const bool has_failover =
         std::ranges::any_of(monitor_.history().failovers(), &cluster::Failover::follows_fault);
     if (baseline_ == nullptr || !has_failover) return {Verdict::violated};
@@ -144,7 +142,7 @@ properties::SnapshotResult RunChecks::evaluate_goal(ClusterSnapshot snapshot) co
 
 std::optional<std::string> RunChecks::encode_topology_if_at_goal() {
   const ClusterSnapshot members = observe_views();
-  for (const auto& [property, violation] : invariants_.active()) {
+  for (const auto& [property, violation] : samples_.active()) {
     if (is_snapshot_property(*properties::find_property(property))) return std::nullopt;
   }
   if (evaluate_goal(snapshot_with_keys()).verdict != Verdict::holds) return std::nullopt;
@@ -161,7 +159,7 @@ void RunChecks::check_failovers() {
 void RunChecks::check_owners() {
   observe_views_and_keys();
   if (!is_violated(properties::kSlotHasOwner)) return;
-  const TestViolation& violation = invariants_.active().at(properties::kSlotHasOwner);
+  const TestViolation& violation = samples_.active().at(properties::kSlotHasOwner);
   if (violation.origin != Origin::initial_state) run_.outcome.add(violation);
 }
 

@@ -11,9 +11,10 @@
 
 namespace slotlab::test {
 
-// Rates a task that the program has not finished: mildly if a fault excuses that, else as damage.
-inline properties::Rating rate_unfinished_task(bool is_excused) {
-  return properties::classify({.is_unfinished = true, .was_interrupted = is_excused});
+// Rates a task that the program has not finished. That is damage if the program had to finish, and
+// is only mild if a fault has excused it from that.
+inline properties::Rating rate_unfinished_task(bool must_finish) {
+  return properties::classify({.is_unfinished = true, .was_interrupted = !must_finish});
 }
 
 // The check_*() functions add violations to the run; find_*() return one for the caller to judge.
@@ -28,11 +29,13 @@ class RunChecks final : private cluster::Participants {
   void record_fault() { observe_views_and_keys(); }  // call before a fault is injected
   // Call just before a node executes a command of the program.
   void record_command(std::uint64_t number, const ToolCommand& command, const protocol::Args& args);
-  // Call before each command and during sleeps. A sample is a look at the nodes and a round of
-  // client traffic. It is expensive, so after a few per mutating command, this only returns false.
+  // Takes a sample, which is a look at the nodes and a round of client traffic, and returns true.
+  // Samples are expensive, so it returns false instead if it has enough since the last mutation.
   bool try_sample();
-  ClusterSnapshot observe_views();  // Updates is_violated(), and returns the cluster's members.
-  bool is_violated(const char* property) const { return invariants_.active().contains(property); }
+  // Samples the views of the nodes that belong to the cluster, and returns them.
+  ClusterSnapshot observe_views();
+  // Whether the last sample has shown a violation of `property`.
+  bool is_violated(const char* property) const { return samples_.active().contains(property); }
   // Returns the topology as a string that can be compared with an earlier one. Returns nullopt if
   // the goal is not met, or if the nodes' views show a violation, such as an open slot.
   std::optional<std::string> encode_topology_if_at_goal();
@@ -48,15 +51,13 @@ class RunChecks final : private cluster::Participants {
   std::optional<TestViolation> find_unmet_goal();
   std::optional<TestViolation> find_open_slot();
 
-  // At the end, reports all violations. Pass false if a fault excuses the program from
-  // finishing: an open slot, for example, then has only the mild severity `documented`.
-  void check_end_state(bool must_be_complete);
+  // At the end, reports all violations. Unless the program must finish, an open slot is mild.
+  void check_end_state(bool must_finish);
 
  private:
-  // Tells `monitor_` which slots must have an owner: those that have ever had one.
-  cluster::SlotRanges list_slots(const ClusterSnapshot&) const override {
-    return invariants_.slots();
-  }
+  // These four are callbacks, through which `monitor_` asks about the run when it judges the end.
+  // Tells it which slots must have an owner: those that have ever had one.
+  cluster::SlotRanges list_slots(const ClusterSnapshot&) const override { return samples_.slots(); }
   // Tells it whether a violation of `property` is merely work that the program has not finished.
   properties::LossFacts describe_task(const std::string& property) const override;
   // Gives it the client with which it reads the final values of the keys.
@@ -81,13 +82,12 @@ class RunChecks final : private cluster::Participants {
   CommandLog& log_;
   TestRun& run_;
   const TestRun* baseline_;
-  RunPosition position_;         // what a violation that begins now is attributed to
-  cluster::Monitor monitor_;     // decides what is violated at the end
-  InvariantMonitor invariants_;  // remembers at which command each violation began
+  RunPosition position_;      // what a violation that begins now is attributed to
+  cluster::Monitor monitor_;  // judges the end state
+  InvariantMonitor samples_;  // judges the samples, and notes where each violation began
   Traffic traffic_;
   ClusterSnapshot initial_;
-  std::string initial_topology_;
-  bool is_program_excused_ = false;          // from finishing its task; set by check_end_state()
+  bool must_finish_ = true;                  // the argument of check_end_state()
   std::optional<protocol::Slot> last_slot_;  // of the last mutating command
   bool affects_keys_ = true;                 // false if that slot has no keys
   unsigned remaining_samples_ = 1;           // calls of try_sample() until it does nothing

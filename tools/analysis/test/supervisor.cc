@@ -1,6 +1,7 @@
 // There are two clocks, and either can end the program. Cluster time is simulated, and advances
 // with the program's commands and waits; at each of them, find_reason_to_stop() applies its limits.
 // The frontend applies --timeout in wall-clock time; classify_timeout() then tells what that means.
+// Progress is a CLUSTER, MIGRATE or RESTORE command that was not sent recently.
 #include "tools/analysis/test/supervisor.h"
 
 #include <utility>
@@ -170,13 +171,13 @@ void Supervisor::supervise() {
 // The faults of other programs end at their exit, but a controller never exits.
 void Supervisor::end_faults_when_due() {
   if (watchdog_.now() >= recovery_due_ && recover_nodes()) watchdog_.record_fault_or_recovery();
-  // One kind of fault stalls gossip by letting no cluster time pass per command. It ends when the
-  // normal time per command (the pace) is restored, which is harmless after any other fault.
-  constexpr std::uint64_t kMaxCommandsWithoutGossip = 30;
-  if (server_.command_count() == last_fault_command_ + kMaxCommandsWithoutGossip)
-    server_.set_pace(sim::milliseconds(1));
+  // The fault "gossip stalls" sets the time per command to zero. Without it, this changes nothing.
+  constexpr std::uint64_t kGossipStallCommands = 30;
+  const std::uint64_t end_of_gossip_stall = last_fault_command_ + kGossipStallCommands;
+  if (server_.command_count() == end_of_gossip_stall) server_.set_pace(kTimePerCommand);
 }
 
+// A controller keeps its goal for as long as the goal holds and the topology stays the same.
 void Supervisor::sample_goal() {
   const bool follows_mutation = current_ != nullptr && current_->is_mutating;
   const bool may_have_lost_goal = watchdog_.is_at_goal() && follows_mutation;
@@ -200,9 +201,9 @@ std::optional<Ending> Supervisor::find_reason_to_stop() const {
   if (server_.command_count() >= kMaxRunCommands) return Ending::too_many_commands;
   if (server_.command_count() < last_fault_command_) return std::nullopt;  // a fault is still due
   if (should_shorten()) return Ending::shortened;
-  if (recoveries_.empty() && watchdog_.has_kept_goal_for(sim::seconds(10)))
-    return Ending::goal_reached;
-  if (!must_progress() || watchdog_.is_resting_at_goal()) return std::nullopt;
+  if (!awaits_recovery() && watchdog_.has_kept_goal_for(sim::seconds(10)))
+    return Ending::goal_reached;  // Only a controller can be at its goal.
+  if (!must_progress() || watchdog_.is_idle_because_done()) return std::nullopt;
   // A program with real timers may be waiting for one, however much cluster time has passed.
   if (run_.outcome.used_real_time()) return std::nullopt;
   const sim::Duration stall_period = sim::seconds(120) + options_.node_timeouts(10);
@@ -217,9 +218,9 @@ Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
   // The fault-free run may just be slow, so it must also have used several seconds of CPU time.
   const bool is_busy = reaches_half_timeout(cpu_time, options_);
   if (is_busy && (has_faults() || cpu_time >= sim::seconds(5))) return Ending::spinning;
-  // A controller that still waits for a failed node cannot be judged.
-  if (awaits_recovery()) return Ending::timed_out;
-  if (watchdog_.is_resting_at_goal()) return Ending::goal_reached;
+  if (awaits_recovery()) return Ending::timed_out;  // The controller cannot be judged yet.
+  if (watchdog_.is_idle_because_done()) return Ending::goal_reached;
+  // A silent program may be waiting for a timer. It is stuck only if it has polled in vain.
   const bool is_stuck = watchdog_.has_only_polled_for(compute_failover_time(options_));
   return must_progress() && is_stuck ? Ending::stalled : Ending::timed_out;
 }

@@ -14,6 +14,7 @@
 namespace slotlab::test {
 
 inline constexpr std::uint64_t kMaxRunCommands = 1'000'000;
+inline constexpr sim::Duration kTimePerCommand = sim::milliseconds(1);  // in cluster time
 
 enum class Ending : std::uint8_t {
   exited,

@@ -22,10 +22,10 @@ bool is_conclusive(const Invocation& invocation) {
 }
 
 // A `stalled` program kept waiting, although the cluster had time to recover.
-TestViolation make_stall_violation(bool is_excused) {
+TestViolation make_stall_violation(bool must_finish) {
   TestViolation stall{
       {.property = properties::kProgramSucceeds, .kind = TestViolation::Kind::endless_wait}};
-  stall.set_rating(rate_unfinished_task(is_excused));
+  stall.set_rating(rate_unfinished_task(must_finish));
   return stall;
 }
 
@@ -56,7 +56,7 @@ void TestRunner::prepare_cluster(std::uint64_t seed) {
 // Runs the program once. Then searches whether some order of the remaining gossip loses the slot of
 // its last SETSLOT or MIGRATE, unless it is a controller or was stopped early to save time.
 Invocation TestRunner::invoke() {
-  server().set_pace(sim::milliseconds(1));  // the virtual time that a command takes
+  server().set_pace(kTimePerCommand);
   const Invocation invocation = supervisor_->invoke(args_);
   if (invocation.ending == Ending::too_many_commands) {
     run_.outcome.add_inconclusive("the program was stopped after " +
@@ -107,7 +107,7 @@ void TestRunner::check_reported_success(const std::optional<std::string>& skippe
   unmet->since = 0;
   unmet->follows_success = true;
   unmet->skipped_work = skipped.value_or("");
-  unmet->set_rating(rate_unfinished_task(/*is_excused=*/!skipped));
+  unmet->set_rating(rate_unfinished_task(/*must_finish=*/skipped.has_value()));
   run_.outcome.add(*unmet);
 }
 
@@ -117,7 +117,7 @@ void TestRunner::run_tool(const TestRun* baseline) {
   checks_->settle();                                // waits until the cluster is quiescent
   if (baseline == nullptr) {  // without faults, the first invocation must complete the task
     check_fault_free_exit(invocation);
-    checks_->check_end_state(/*must_be_complete=*/is_conclusive(invocation));
+    checks_->check_end_state(/*must_finish=*/is_conclusive(invocation));
     const bool has_passed = run_.outcome.compute_status(options_.fail_on) == Status::passed;
     if (options_.rerun && has_passed) rerun_tool();  // which must not undo the task
   } else if (options_.rerun) {
@@ -134,8 +134,8 @@ void TestRunner::judge_single_invocation(const Invocation& invocation, const Tes
   if (supervisor_->recover_nodes()) checks_->settle();
   if (has_succeeded(invocation)) check_reported_success(skipped);
   if (invocation.ending == Ending::stalled)
-    run_.outcome.add(make_stall_violation(/*is_excused=*/true));
-  checks_->check_end_state(/*must_be_complete=*/false);
+    run_.outcome.add(make_stall_violation(/*must_finish=*/false));
+  checks_->check_end_state(/*must_finish=*/false);
 }
 
 void TestRunner::rerun_tool() {
@@ -145,8 +145,8 @@ void TestRunner::rerun_tool() {
   supervisor_->recover_nodes();
   checks_->settle();  // even if no node has recovered, because the program has sent commands
   if (second.ending == Ending::stalled)
-    run_.outcome.add(make_stall_violation(/*is_excused=*/false));
-  checks_->check_end_state(/*must_be_complete=*/is_conclusive(second));
+    run_.outcome.add(make_stall_violation(/*must_finish=*/true));
+  checks_->check_end_state(/*must_finish=*/is_conclusive(second));
 }
 
 // Restarts the controller if it exits after a fault. REQUIRES: the options have a goal.
@@ -173,7 +173,7 @@ void TestRunner::run_controller() {
   }
   supervisor_->recover_nodes();
   checks_->settle();
-  checks_->check_end_state(/*must_be_complete=*/is_conclusive(invocation));
+  checks_->check_end_state(/*must_finish=*/is_conclusive(invocation));
 }
 
 void TestRunner::check_faults_fired() {

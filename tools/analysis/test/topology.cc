@@ -11,11 +11,6 @@
 namespace slotlab::test {
 namespace {
 
-// Returns the same slots as ascending ranges that neither overlap nor touch.
-protocol::SlotRanges merge_ranges(const protocol::SlotRanges& ranges) {
-  return intersect_ranges(protocol::kEverySlot, ranges);
-}
-
 // Returns the slots of `owner` that certainly no running node claims.
 protocol::SlotRanges list_exclusive_slots(const NodeSnapshot& owner, const ClusterSnapshot& all) {
   protocol::SlotRanges served;
@@ -53,7 +48,7 @@ protocol::SlotRanges add_assigned_slots(protocol::SlotRanges slots,
       std::ranges::copy(line.slots, std::back_inserter(slots));
     }
   }
-  return merge_ranges(slots);
+  return intersect_ranges(protocol::kEverySlot, slots);  // sorts and merges the ranges
 }
 
 std::vector<std::string> list_masters(const ClusterSnapshot& snapshot) {
@@ -81,7 +76,8 @@ std::string describe_roles(const ClusterSnapshot& snapshot) {
     } else if (node.view->myself().slots.empty()) {
       text += node.view->nodes.size() == 1 ? " alone" : " without slots";
     } else {
-      const protocol::SlotRanges ranges = merge_ranges(node.view->myself().slots);
+      // The intersection with all slots merges adjacent ranges.
+      const auto ranges = intersect_ranges(protocol::kEverySlot, node.view->myself().slots);
       for (std::size_t shown = 0; shown < std::min(ranges.size(), kMaxRangesShown); ++shown) {
         text += " " + protocol::format_slot_range(ranges[shown]);
       }
@@ -97,8 +93,8 @@ bool are_all_running(const ClusterSnapshot& snapshot) {
   });
 }
 
-bool is_stored_on_master(const std::string& key, const ClusterSnapshot& snapshot) {
-  return std::ranges::any_of(snapshot.nodes, [&](const NodeSnapshot& node) {
+std::ptrdiff_t count_copies_on_masters(const std::string& key, const ClusterSnapshot& snapshot) {
+  return std::ranges::count_if(snapshot.nodes, [&](const NodeSnapshot& node) {
     const auto keys = node.keys.find(protocol::key_slot(key));
     return node.view && node.view->myself().master && keys != node.keys.end() &&
            std::ranges::binary_search(keys->second, key);

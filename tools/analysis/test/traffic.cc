@@ -157,7 +157,7 @@ void Traffic::report_unwritable_slots() {
 std::optional<std::string> Traffic::find_missing_key(const ClusterSnapshot& snapshot) const {
   for (const auto& [key, history] : values_.registers) {
     const bool must_exist = !history.possible_values().contains(std::nullopt);
-    if (must_exist && !is_stored_on_master(key, snapshot)) return key;
+    if (must_exist && count_copies_on_masters(key, snapshot) == 0) return key;
   }
   return std::nullopt;
 }

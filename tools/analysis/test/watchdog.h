@@ -17,8 +17,7 @@ class Watchdog {
   explicit Watchdog(const serve::ClusterServer& server) : server_(server) {}
 
   sim::Instant now() const { return server_.cluster().now() + unsimulated_time_; }
-  // Moves now() forward without the cluster, whose clock stops if no model node has a pending
-  // timer.
+  // Moves now() forward without the cluster, whose clock stops if no model node has a timer.
   void skip_to(sim::Instant time) { unsimulated_time_ = unsimulated_time_ + (time - now()); }
 
   void record_start();                                                          // of the program
@@ -35,7 +34,7 @@ class Watchdog {
 
   bool is_at_goal() const { return topology_at_goal_.has_value(); }
   bool has_kept_goal_for(sim::Duration period) const;
-  bool is_resting_at_goal() const;  // whether being done explains its lack of progress
+  bool is_idle_because_done() const;  // whether being done explains its lack of progress
   std::uint64_t commands_before_goal() const { return at_goal_since_.commands; }
 
  private:

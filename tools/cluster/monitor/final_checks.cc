@@ -107,44 +107,43 @@ Judgement check_failovers(const Cluster& cluster, Monitor& monitor) {
   return result;
 }
 
-// Evaluates properties in the final state. The participants are the run's operators and clients.
-struct FinalProperties {
+// Evaluates checks in the final state. The participants are the run's operators and clients.
+struct FinalChecks {
   Cluster& cluster;
   const scenario::Scenario& scenario;
   Monitor& monitor;
-  const Verdicts& verdicts;
+  const Verdicts& evaluator;
   const ClusterSnapshot& members;
 
-  Judgement check_all() const {
+  Judgement check_properties() const {
     Judgement result;
     for (const scenario::CheckSpec& check : monitor.checks()) {
       // The clients of `slotlab test` may delete keys, so a missing key is not necessarily lost.
       // The reads of no-lost-writes tell the difference.
-      if (verdicts.is_tool_test() && check.name() == properties::kNoKeyLoss) continue;
+      if (evaluator.is_tool_test() && check.name() == properties::kNoKeyLoss) continue;
       Judgement found = check_one(check);
       for (Violation& violation : found.violations) {
         violation = find_worse_violation(violation).value_or(violation);
-        violation.report_as(check.name());  // a violation of Q counts for "P leads to Q"
+        violation.report_as(check.name());  // even if another property has detected it
       }
       result.merge(found);
     }
     // A key that is about to expire counts as lost, even if clients may delete keys.
     if (monitor.is_checked(properties::kNoKeyLoss)) result.merge(check_ttls());
-    verdicts.participants().add_own_checks(members, result);
+    evaluator.participants().add_own_checks(members, result);
     return result;
   }
 
   Judgement check_one(const scenario::CheckSpec& check) const {
     if (check.name() == properties::kNoLostWrites && check.modality != sim::Modality::sometimes) {
-      RoutingClient& client = verdicts.participants().prepare_reads();  // a snapshot has no values
-      return monitor.values().read_all(client, members, verdicts.do_down_nodes_stay_down());
+      RoutingClient& client = evaluator.participants().prepare_reads();  // a snapshot has no values
+      return monitor.values().read_all(client, members, evaluator.do_down_nodes_stay_down());
     }
-    auto [verdict, violation, reason] = verdicts.evaluate_check(check, members);
+    auto [verdict, violation, reason] = evaluator.evaluate_check(check, members);
     if (verdict == sim::Verdict::inconclusive)
       return {.unchecked = {Unchecked{check.name(), reason}}};
     if (verdict != sim::Verdict::violated) return {};
-    violation.set_rating(
-        verdicts.find_rating(violation, members));  // sets its severity and its excuse
+    violation.set_rating(evaluator.find_rating(violation, members));
     return {.violations = {violation}};
   }
 
@@ -168,12 +167,12 @@ struct FinalProperties {
   Judgement check_ttls() const {
     Judgement result;
     for (const std::string& key : monitor.values().ttl_suspects) {
-      RoutingClient& client = verdicts.participants().prepare_reads();
+      RoutingClient& client = evaluator.participants().prepare_reads();
       if (const auto ttl = client.read_even_if_down({"PTTL", key})) {  // in spite of CLUSTERDOWN
         result.add(Values::check_ttl(key, ttl));
       } else {
         result.unchecked.insert(explain_failed_read(properties::kNoKeyLoss, key, members,
-                                                    verdicts.do_down_nodes_stay_down()));
+                                                    evaluator.do_down_nodes_stay_down()));
       }
     }
     return result;
@@ -181,7 +180,7 @@ struct FinalProperties {
 
   // Finds a node in cluster_state:fail, unless a missing owner or a partition explains it.
   std::optional<Violation> find_needless_outage() const {
-    auto ok = verdicts.evaluate_node_property(properties::kStateOk, members, protocol::kEverySlot);
+    auto ok = evaluator.evaluate_node_property(properties::kStateOk, members, protocol::kEverySlot);
     if (ok.verdict != sim::Verdict::violated || !has_reachable_owners()) return std::nullopt;
     ok.violation.kind = Violation::Kind::needless_outage;
     return ok.violation;
@@ -189,7 +188,7 @@ struct FinalProperties {
 
   // Whether all slots that the servers require have running owners that can reach each other.
   bool has_reachable_owners() const {
-    const SlotRanges slots = verdicts.participants().list_slots(members);  // those in use
+    const SlotRanges slots = evaluator.participants().list_slots(members);  // those in use
     ClusterSnapshot running = members;
     std::erase_if(running.nodes, [](const auto& node) { return node.status != sim::Status::up; });
     if (slots.empty() || running.nodes.empty()) return false;
@@ -207,7 +206,7 @@ struct FinalProperties {
         if (!line.slots.empty() && !running_ids.contains(line.id)) return false;
       }
     }
-    const auto views = verdicts.evaluate_node_property(properties::kViewsAgree, running, required);
+    const auto views = evaluator.evaluate_node_property(properties::kViewsAgree, running, required);
     return views.verdict == sim::Verdict::holds;
   }
 };
@@ -216,33 +215,34 @@ struct FinalProperties {
 
 FinalJudgement Monitor::finish() {
   const ClusterSnapshot members = take_final_members();
-  const FinalProperties final_properties{cluster_, scenario_, *this, verdicts_, members};
-  const Judgement topology = check_topology_replies(cluster_, members, verdicts_.participants());
-  Judgement availability = check_failovers(cluster_, *this);
-  availability.add(final_properties.find_needless_outage());
-  availability.merge(check_replicas(cluster_, members));
+  const FinalChecks final_checks{cluster_, scenario_, *this, verdicts_, members};
+  // Wrong topology replies are separate bugs of the server, so they are returned in their own list.
+  const Judgement replies = remove_skipped(
+      check_topology_replies(cluster_, members, verdicts_.participants()), scenario_);
+  Judgement built_in = check_failovers(cluster_, *this);
+  built_in.add(final_checks.find_needless_outage());
+  built_in.merge(check_replicas(cluster_, members));
 
   // The properties are checked last, because reading the keys advances time. They are listed first,
   // because they say most about the cause.
-  Judgement result = final_properties.check_all();
-  result.merge(availability);
-  result.merge({.unchecked = topology.unchecked});
-  // Wrong topology replies are separate bugs of the server, so they are returned in their own list.
-  const std::vector<Violation> defects = remove_skipped(topology, scenario_).violations;
-  return {remove_skipped(result, scenario_), defects, members,
+  Judgement result = final_checks.check_properties();
+  result.merge(built_in);
+  result.merge({.unchecked = replies.unchecked});
+  return {remove_skipped(result, scenario_), /*defects=*/replies.violations, members,
           membership_.find_foreign_nodes(cluster_, members)};
 }
 
-// Returns false if there is a violation without an excuse, which may still end if the caller waits.
+// Returns false if waiting may still improve the result of finish(): a property is violated without
+// an evident excuse, or a built-in check finds a severe violation. Past failovers cannot improve.
 bool Monitor::is_healthy() {
   const ClusterSnapshot members = take_final_members();
   for (const scenario::CheckSpec& check : checks_) {
     const auto found = verdicts_.evaluate_check(check, members);
     if (found.verdict == sim::Verdict::violated && found.violation.excuse.empty()) return false;
   }
-  const FinalProperties final_properties{cluster_, scenario_, *this, verdicts_, members};
+  const FinalChecks final_checks{cluster_, scenario_, *this, verdicts_, members};
   Judgement built_in = check_topology_replies(cluster_, members, verdicts_.participants());
-  built_in.add(final_properties.find_needless_outage());
+  built_in.add(final_checks.find_needless_outage());
   built_in.merge(check_replicas(cluster_, members));
   const std::vector<Violation> violations = remove_skipped(built_in, scenario_).violations;
   return std::ranges::count(violations, sim::Severity::permanent, &Violation::severity) == 0;

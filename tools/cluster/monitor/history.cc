@@ -40,7 +40,7 @@ void History::on_fault(const sim::Fault& fault) {
     NodeRecord& record = nodes_.at(name);
     record.had_fault = true;
     // The fault may keep a stale master from learning of its failover, which excuses later writes.
-    if (record.is_stale()) record.replacement->is_master_faulty = true;
+    if (record.is_stale()) record.replacement->is_stale_by_fault = true;
   }
   if (!is_process_fault(fault.kind)) return;  // neither a crash nor a pause
   observe(fault.actor, keys());               // the last chance: the node is about to stop replying
@@ -127,7 +127,7 @@ void History::record_failover(const std::string& old_master, const std::string& 
       .successor = successor,
       .slot = slot,
       .was_forced = promoted.is_forcing_failover,
-      .is_master_faulty = has_failed || cluster_.is_partitioned(old_master),
+      .is_stale_by_fault = has_failed || cluster_.is_partitioned(old_master),
       .was_master_of_successor = successor_line && successor_line->master_id == master_id};
   failovers_.push_back({old_master, successor, /*follows_fault=*/master.had_fault});
   // In a coordinated failover, the successor first catches up with the master, and so nothing that
@@ -147,7 +147,7 @@ LossFacts History::Replacement::describe_lost_write() const {
   return {.holder = master,
           .successor = successor,
           .holder_was_master = true,
-          .holder_failed = is_master_faulty,
+          .holder_failed = is_stale_by_fault,
           .failover_was_forced = was_forced,
           .was_unreplicated = true};
 }
@@ -179,7 +179,7 @@ void History::record_command(const std::string& node, const protocol::Args& args
     // A paused node may not have executed an earlier forced failover yet, so that one still counts.
     const bool is_pending = record.is_forcing_failover && cluster_.status(node) != sim::Status::up;
     const bool is_forced = args.size() > 2;  // any option counts, such as FORCE or TAKEOVER
-    record.was_forcing_failover = record.is_forcing_failover;
+    record.previous_is_forcing = record.is_forcing_failover;
     record.is_forcing_failover = is_forced || is_pending;
     was_disrupted_ = was_disrupted_ || is_forced;
   }
@@ -195,7 +195,7 @@ void History::record_reply(const Exchange& exchange) {
   const protocol::Args& args = exchange.args;
   if (exchange.reply && exchange.reply->is_error() && is_call_of(args, "CLUSTER FAILOVER")) {
     NodeRecord& record = nodes_.at(node);
-    record.is_forcing_failover = record.was_forcing_failover;  // a refused command has no effect
+    record.is_forcing_failover = record.previous_is_forcing;  // a refused command has no effect
   }
   if (!exchange.succeeded()) return;
   const std::string command = to_upper(args[0]);
@@ -277,7 +277,7 @@ void History::observe(const std::string& name, const std::vector<std::string>& k
 void History::observe_stale_master(const std::string& name, const std::vector<std::string>& keys) {
   NodeRecord& master = nodes_.at(name);
   const ObservedNode before = master;
-  const bool has_read_keys = observer_.refresh(master, name, keys);
+  const bool has_read_keys = observer_.refresh(master, name, keys);  // may get only the view
   master.replacement->has_yielded = !master.claims(master.replacement->slot);
   if (!has_read_keys) return;
   for (const std::string& key : keys) {
@@ -372,7 +372,7 @@ Rating History::rate_stale_read(const std::string& key, const KeyContents& expec
   if (server.loses_writes_of(key)) {  // it is a replaced master
     facts.holder_was_master = true;
     facts.successor = server.replacement->successor;
-    facts.holder_failed = server.replacement->is_master_faulty;
+    facts.holder_failed = server.replacement->is_stale_by_fault;
     facts.failover_was_forced = server.replacement->was_forced;
   } else if (server.view) {
     facts.replica_is_behind = server.view->myself().master_id == owner->second.view->myself().id;

@@ -2,6 +2,7 @@
 // SET k x and crashes, and its replica A1 is promoted without "x". History reads the nodes' keys at
 // each of these moments, and records a risk: this failover may have destroyed "x". If "x" is
 // missing in the end, the risk is its excuse, unless the owner was seen to have "x" in between.
+// Since History sees every fault and failover, it also keeps the facts about them for other checks.
 #pragma once
 
 #include <map>
@@ -38,7 +39,8 @@ struct ObservedNode {
   bool claims(protocol::Slot slot) const { return view->find_owner(slot) == &view->myself(); }
   bool owns(const std::string& key) const;
   bool owns_or_imports(const std::string& key) const;
-  KeyContents list_losable_contents(const std::string& key) const;  // if this node were lost
+  // What would be lost with this node: all contents if it serves the key, else only the existence.
+  KeyContents list_losable_contents(const std::string& key) const;
 };
 
 // Reads the role, the slots and the keys of a running node, in no virtual time.
@@ -62,7 +64,7 @@ class NodeObserver {
   std::map<std::string, KeyContents> contents_by_digest_;  // of each value that has been read
 };
 
-struct Failover {
+struct Failover {  // an entry in the log of all failovers
   std::string master, successor;
   bool follows_fault = false;  // a fault was injected at `master` before the failover
 };
@@ -78,9 +80,9 @@ class History final : private ClusterListener {
 
   // Call before an operator's command is sent.
   void record_command(const std::string& node, const protocol::Args& args);
-  // Call as soon as a client has received a reply.
+  // Call as soon as a client has received a reply. It records SET, MSET, DEL and workload writes.
   void record_reply(const Exchange& exchange);
-  // Call when a command, which record_reply() may not know, has written `key`.
+  // Call when an arbitrary command has written `key`. Only the existence of the key is recorded.
   void record_key(const std::string& node, const std::string& key);
   // Call when an operator has stopped a node. That is no fault, so its absence excuses nothing.
   void record_shutdown(const std::string& node) { shut_down_.insert(node); }
@@ -103,22 +105,22 @@ class History final : private ClusterListener {
   bool was_disrupted() const { return was_disrupted_; }  // by a fault or a forced failover
 
  private:
-  // The failover that replaced a master. Until the master learns of it and gives up `slot`, it is
-  // stale: it still accepts writes, which will be lost.
+  // The state of a master that a failover has replaced. Until it learns of that and gives up
+  // `slot`, it is stale: it still accepts writes, which will be lost.
   struct Replacement {
     std::string master, successor;
-    protocol::Slot slot = 0;        // a slot that both the old master and its successor claimed
-    bool was_forced = false;        // by CLUSTER FAILOVER FORCE or TAKEOVER
-    bool is_master_faulty = false;  // a fault explains why it is stale, and so excuses its writes
+    protocol::Slot slot = 0;         // a slot that both the old master and its successor claimed
+    bool was_forced = false;         // by CLUSTER FAILOVER FORCE or TAKEOVER
+    bool is_stale_by_fault = false;  // which excuses the writes that it loses
     bool was_master_of_successor = false;  // the old master listed the successor as its replica
     bool has_yielded = false;              // the old master no longer claims `slot`
 
     LossFacts describe_lost_write() const;
   };
   struct NodeRecord : ObservedNode {
-    bool had_fault = false;
+    bool had_fault = false;                       // at any time in the run
     bool is_forcing_failover = false;             // it got CLUSTER FAILOVER FORCE or TAKEOVER
-    bool was_forcing_failover = false;            // restored if CLUSTER FAILOVER is refused
+    bool previous_is_forcing = false;             // undoes a refused CLUSTER FAILOVER
     std::optional<Replacement> replacement = {};  // set from its replacement until it is promoted
     // What survives a crash:
     bool has_aof = true, syncs_aof = true;  // appendonly yes, appendfsync always
@@ -126,8 +128,8 @@ class History final : private ClusterListener {
     std::map<std::string, KeyContents> saved_keys = {};  // `keys` at the last SAVE
 
     bool is_stale() const { return replacement && !replacement->has_yielded; }
-    // Whether a write of `key` here is lost to a failover. A node that has learned of the failover
-    // and still serves the key has kept or regained that slot, so its writes are safe.
+    // Whether a write of `key` that this node has just acknowledged is lost to a failover. Either
+    // the node is stale, or its reply was late and it has given up the slot in the meantime.
     bool loses_writes_of(const std::string& key) const {
       return replacement && (is_stale() || !owns_or_imports(key));
     }

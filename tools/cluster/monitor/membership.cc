@@ -64,11 +64,11 @@ ClusterSnapshot Membership::select_members(ClusterSnapshot snapshot) const {
   return snapshot;
 }
 
-void Membership::attach_linked_nodes() {
+void Membership::require_promised_joins() {
   const auto is_unjoined = [&](const std::string& node) { return unjoined_.contains(node); };
   for (std::size_t before = 0; before != unjoined_.size();) {  // until a pass attaches nothing
     before = unjoined_.size();
-    for (const std::vector<std::string>& nodes : links_) {
+    for (const std::vector<std::string>& nodes : joins_) {
       if (std::ranges::all_of(nodes, is_unjoined)) continue;
       for (const std::string& node : nodes) unjoined_.erase(node);
     }

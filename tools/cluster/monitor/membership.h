@@ -1,6 +1,8 @@
-// Decides which nodes are members of the checked cluster; the others are not judged. A node is
-// detached if it started outside the cluster (`joined: false`) or was removed from it. It is not a
-// member as long as it knows only other detached nodes, even if they own slots.
+// Decides which nodes are members of the checked cluster; the others are not judged.
+//
+// A node is detached if it is not expected to be a member: it started outside the cluster, or was
+// removed from it. Suppose that D and E are detached. While they know only each other, they form
+// another cluster. Once D knows a node that is not detached, D counts as a member all the same.
 #pragma once
 
 #include <set>
@@ -22,15 +24,16 @@ class Membership {
   explicit Membership(const scenario::Scenario& scenario);
 
   void record_removal(const std::string& node) { removed_.insert(node); }
-  // Records that a command, such as CLUSTER MEET, claims to have joined these nodes to each other.
-  void record_link(const std::vector<std::string>& nodes) { links_.push_back(nodes); }
-  // Attaches the unjoined nodes that the links connect to the cluster, directly or through others.
-  void attach_linked_nodes();
-  // If no initial member is left, the largest cluster that the run has built is checked instead.
+  // Records that a command, such as CLUSTER MEET, has promised to join these nodes to each other.
+  void record_join(const std::vector<std::string>& nodes) { joins_.push_back(nodes); }
+  // Call before the checks. The new nodes that were promised to join the cluster cease to be
+  // detached, so that the checks notice if they have failed to join.
+  void require_promised_joins();
+  // Call before the checks. If no initial member is left, they apply to the largest new cluster.
   void adopt_new_cluster(Cluster& cluster, const scenario::Scenario& scenario);
 
-  // Returns the snapshot without the nodes that are not members. Besides detached nodes, that is a
-  // node without slots that the owners of slots do not know, or that does not know them.
+  // Removes the nodes of other clusters from the snapshot. A node without slots stays only if it
+  // and some owner of slots know each other.
   ClusterSnapshot select_members(ClusterSnapshot snapshot) const;
   // Returns the nodes that have never joined `members`, but own slots in another cluster.
   std::set<std::string> find_foreign_nodes(Cluster& cluster, const ClusterSnapshot& members) const;
@@ -40,7 +43,7 @@ class Membership {
   bool is_in_other_cluster(const NodeSnapshot& node, const ClusterSnapshot& snapshot) const;
 
   std::set<std::string> unjoined_, removed_;  // the two kinds of detached nodes
-  std::vector<std::vector<std::string>> links_;
+  std::vector<std::vector<std::string>> joins_;
 };
 
 }  // namespace slotlab::cluster

@@ -43,7 +43,7 @@ class Monitor {
   void record_command(const std::string& node, const protocol::Args& args);
   void record_removal(const std::string& node);  // by --cluster del-node
   // Call when a command or a tool claims to have joined these nodes, so that they are all checked.
-  void record_link(const std::vector<std::string>& nodes) { membership_.record_link(nodes); }
+  void record_join(const std::vector<std::string>& nodes) { membership_.record_join(nodes); }
   // Call before the nodes.conf of a node that is down is deleted. Its present identity remains in
   // snapshots as a permanently down node.
   void record_new_identity(const std::string& node);

@@ -79,8 +79,7 @@ class BinaryBackend final : public NodeBackend {
                cluster_->query(fault.actor, {"PING"});
       });
     } else if (fault.kind == sim::FaultKind::crash) {
-      const auto streams = session_.streams;  // a copy, because close() erases entries
-      for (const auto& [id, stream] : streams) {
+      for (const auto& [id, stream] : std::map(session_.streams)) {  // a copy: close() erases
         if (session_.clients.at(stream).node == node) close(id);
       }
     }

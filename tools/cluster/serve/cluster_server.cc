@@ -356,9 +356,8 @@ void ClusterServer::record_reply(ConnectionId id, const Client& client, const st
 }
 
 void ClusterServer::finish_command(ConnectionId id, std::string_view bytes) {
-  const auto it = clients_.find(id);
-  if (it == clients_.end()) return;
-  it->second.busy = false;
+  if (!clients_.contains(id)) return;
+  clients_.at(id).busy = false;
   transport_.write(id, bytes);
   transport_.notify_ready(id);
 }

@@ -117,16 +117,13 @@ class SocketFrontend::Impl final : public Transport {
 
   // Transport implementation.
   void write(ConnectionId to, std::string_view bytes) override {
-    const auto it = peers_.find(to);
-    if (it == peers_.end()) return;
-    it->second->out += bytes;
-    enqueue(it->second);
+    if (!peers_.contains(to)) return;
+    peers_.at(to)->out += bytes;
+    enqueue(peers_.at(to));
   }
   void close(ConnectionId id, bool abruptly) override {
-    const auto it = peers_.find(id);
-    if (it == peers_.end()) return;
-    const PeerPtr peer = it->second;
-    peers_.erase(it);
+    if (!peers_.contains(id)) return;
+    const PeerPtr peer = peers_.extract(id).mapped();
     if (abruptly) return close_socket(peer, /*abruptly=*/true);
     peer->closing = true;
     enqueue(peer);
@@ -150,9 +147,8 @@ class SocketFrontend::Impl final : public Transport {
     }
   }
   bool kill_program() override {
-    if (!program_) return false;
-    program_->kill();
-    return true;
+    if (program_) program_->kill();
+    return program_.has_value();
   }
   void send_control_reply(std::uint64_t request_id, const Json& reply) override {
     const std::string line = reply.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";

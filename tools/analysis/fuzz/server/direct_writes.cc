@@ -112,14 +112,10 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     for (const auto& [key, digest] : before.digests) tracked_keys_.insert(key);  // for the EXEC
     return {};
   }
-  if (!reply) {
-    record_unanswered(exchange, session, before);
-    session.queued.clear();
-    return {};
-  }
-  std::vector<std::string> written = record_answered(exchange, session, before);
-  // An error before EXEC, such as that of a nested MULTI, leaves the transaction open.
-  if (!reply->is_error() || is_call_of(args, "EXEC")) session.queued.clear();
+  if (!reply) record_unanswered(exchange, session, before);
+  auto written = reply ? record_answered(exchange, session, before) : std::vector<std::string>();
+  // Inside MULTI, a command that is not queued ends the transaction, unless it is refused.
+  if (!reply || !reply->is_error() || is_call_of(args, "EXEC")) session.queued.clear();
   return written;
 }
 

@@ -103,26 +103,27 @@ RunParticipants::RunParticipants(RunContext& context, const ActorGroup& actors)
   rate_wrong_reads();  // there are none yet, but this initializes valid_values_
 }
 
-// Returns the slots for which a member has ever listed an owner. With
-// cluster-require-full-coverage, a slot that was never assigned takes the cluster down; in that
-// case, returns all slots.
-cluster::SlotRanges RunParticipants::list_assigned_slots(const ClusterSnapshot& members) const {
+// Returns the slots that should have an owner: normally, those that a member has ever seen with
+// one. But if a run assigns only some slots, cluster-require-full-coverage may keep the cluster
+// down. All slots are then required, so that the missing ones are reported as the cause.
+cluster::SlotRanges RunParticipants::infer_required_slots(const ClusterSnapshot& members) const {
   protocol::SlotRanges never_owned = protocol::kEverySlot;
   for (const Timeline::Node& node : context_.timeline.nodes()) {
     if (!cluster::is_member(node.name, members)) continue;
     never_owned = intersect_ranges(never_owned, node.never_owned);
   }
   const protocol::SlotRanges owned = subtract_ranges(protocol::kEverySlot, never_owned);
+  if (owned.empty()) return {};  // The run has not begun to create a cluster.
   const auto is_ok = [](const NodeSnapshot& node) { return node.view && node.view->state_ok; };
-  const bool is_cluster_down = context_.scenario.servers.require_full_coverage && !owned.empty() &&
-                               std::ranges::none_of(members.nodes, is_ok);
+  const bool is_cluster_down =
+      context_.scenario.servers.require_full_coverage && std::ranges::none_of(members.nodes, is_ok);
   return is_cluster_down ? protocol::kEverySlot : owned;
 }
 
 // Returns the slots that must have an owner. A master's anchor is a slot that only serves to give
 // it a vote, so it is exempt once that master is permanently down.
 cluster::SlotRanges RunParticipants::list_slots(const ClusterSnapshot& members) const {
-  if (roles_.slots.count() == 0) return list_assigned_slots(members);  // the scenario names none
+  if (roles_.slots.count() == 0) return infer_required_slots(members);  // the scenario names none
   std::set<sim::ActorId> lost;
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !context_.is_node(node.name)) continue;
@@ -135,7 +136,7 @@ cluster::SlotRanges RunParticipants::list_slots(const ClusterSnapshot& members) 
   return slots;
 }
 
-// Evaluates a property of the operators and clients, such as "an operator has aborted".
+// Evaluates a property of the operators and clients, and returns nullopt if it is true.
 std::optional<Violation> RunParticipants::find_actor_violation(std::string_view property) const {
   return properties::find_property(property)->find_violation(roles_, ActorView(context_, actors_));
 }
@@ -143,15 +144,15 @@ std::optional<Violation> RunParticipants::find_actor_violation(std::string_view 
 // The monitor excuses a violation if the operators' task `was_interrupted`, and finishing that task
 // would have repaired the violation (`is_unfinished`). It sets the latter itself for open slots.
 properties::LossFacts RunParticipants::describe_task(const std::string& property) const {
-  const auto holds = [&](const char* name) { return !find_actor_violation(name); };
-  const bool has_aborted = holds(properties::kOperatorAborted);
+  const auto is_true = [&](const char* predicate) { return !find_actor_violation(predicate); };
+  const bool has_aborted = is_true(properties::kOperatorAborted);
   if (property == properties::kSlotsMoved) {
     // A slot that has not moved is no damage, so even a refused command or any fault excuses it.
-    const bool has_stopped = has_aborted || holds(properties::kCommandRefused);
+    const bool has_stopped = has_aborted || is_true(properties::kCommandRefused);
     return {.is_unfinished = true, .was_interrupted = has_stopped || context_.last_fault()};
   }
   // After an abort, the operator's recovery steps may still have finished the procedure.
-  return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
+  return {.was_interrupted = has_aborted && !is_true(properties::kProcedureDone)};
 }
 
 // Any lasting fault but a crash can hold up gossip, so the monitor cannot judge failure flags.
@@ -216,6 +217,7 @@ std::optional<properties::Rating> RunParticipants::rate(const std::string& prope
   const std::map<std::string, Violation>& reads = monitor_.values().wrong_reads;
   const auto worst =
       std::ranges::max_element(reads, {}, [](const auto& entry) { return entry.second.severity; });
+  // Only a wrong read can have an excuse. Without one, the violation has the full severity.
   if (worst == reads.end()) return properties::Rating{sim::Severity::permanent};
   return properties::Rating{worst->second.severity, worst->second.excuse};
 }

@@ -12,11 +12,6 @@ namespace {
 using properties::Violation;
 using sim::Verdict;
 
-// A violation of the check "P leads to Q" counts as one of the property Q.
-bool is_violation_of(const Violation& violation, const char* property) {
-  return violation.detected_by() == property;
-}
-
 // Records the checks that have reached a verdict. A pass requires that of each check in some run.
 void record_evaluated_checks(RunContext& context, const cluster::FinalJudgement& result) {
   std::vector<std::string> evaluated = properties::list_default_checks(properties::kServerFuzz);
@@ -63,9 +58,10 @@ bool has_undecided_leads_to(const RunContext& context, const cluster::FinalJudge
 // The violation with the greatest rank is reported. At equal severity, unfinished work such as an
 // open slot ranks below the others, unless a tool has left the slot open and reported success.
 std::pair<sim::Severity, bool> rank_violation(const Violation& violation) {
-  const bool is_unfinished_work = is_violation_of(violation, properties::kNoOpenSlots) ||
-                                  is_violation_of(violation, properties::kReplicasHaveMaster) ||
-                                  is_violation_of(violation, properties::kSlotsMoved);
+  using properties::kNoOpenSlots, properties::kReplicasHaveMaster, properties::kSlotsMoved;
+  const std::string& property = violation.detected_by();  // for "P leads to Q", this is Q
+  const bool is_unfinished_work =
+      property == kNoOpenSlots || property == kReplicasHaveMaster || property == kSlotsMoved;
   return {violation.severity,
           !is_unfinished_work || violation.kind == Violation::Kind::left_open_by_tool};
 }
@@ -112,7 +108,7 @@ cluster::FinalJudgement judge_end_state(RunContext& context) {
   }
   cluster::FinalJudgement result = context.monitor.finish();
   std::erase_if(result.violations, [&](const Violation& each) {  // An expired key is not lost.
-    return is_violation_of(each, properties::kNoLostWrites) &&
+    return each.detected_by() == properties::kNoLostWrites &&
            context.direct_writes.may_have_expired(each.key);
   });
   if (context.monitor.is_checked(properties::kNoLostWrites))

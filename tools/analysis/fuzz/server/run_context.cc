@@ -12,7 +12,6 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-constexpr sim::Duration kCommandTimeout = sim::seconds(70);  // longer than MIGRATE's own timeout
 constexpr std::size_t kMaxSummaryBytes = 120;
 
 bool is_network_fault(const sim::Fault& fault) {
@@ -58,7 +57,7 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       start_(servers.now()),
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
-  // `loop.foreign_nodes` were once outside the cluster; is_member() tells whether they still are.
+  // A foreign node has at some time been outside the cluster. is_member() tells if it still is.
   const bool has_cluster = std::ranges::any_of(scenario.nodes, &scenario::NodeSpec::joined);
   for (const scenario::NodeSpec& node : scenario.nodes) {
     const std::string& name = node.name.value;
@@ -92,13 +91,14 @@ void RunContext::advance(sim::Duration time, const std::function<bool()>& until)
   });
 }
 
+// Lets the timeline look for changes on the servers, and reacts to each new one.
 void RunContext::update_timeline() {
   timeline.update();
   while (traced_changes_ < timeline.changes().size()) {
     const Change& change = timeline.changes()[traced_changes_++];
     if (change.kind == Change::Kind::restart) update_id(change.node);  // its ID may be new
     if (change.kind == Change::Kind::gain || change.kind == Change::Kind::promotion) {
-      report_pending_shutdowns();  // a terminating node may have gained keys to lose
+      record_keys_of_exiting_nodes();  // one of them may have gained keys
     }
     const std::string text = request.records ? describe_change(change) : "";
     if (!text.empty()) trace({sim::EventKind::step, change.node}, summarize(text));
@@ -120,13 +120,14 @@ void RunContext::call(const std::string& caller, const std::string& node,
           fmt::format("{} -> {}: {}", caller, node, summarize(join_with_spaces(shown))));
   }
   const NodeBefore before = before_send(node, args);
-  loop.call(node, args, connection, kCommandTimeout, [=, this](const auto& reply) {
+  loop.call(node, args, connection, cluster::kCommandTimeout, [=, this](const auto& reply) {
     if (request.records) {
       const std::string text = reply ? summarize(protocol::to_text(*reply)) : "no reply";
       trace({sim::EventKind::reply, caller, node, {text}},
             fmt::format("{} <- {}: {}", caller, node, text));
     }
-    after_reply({node, args, reply}, before);
+    track_admin_command({node, args, reply}, before);
+    observe_reply({node, args, reply});
     if (scenario::may_write_keys(args[0])) track_writes({node, args, reply}, connection, before);
     on_reply(reply);
   });
@@ -145,25 +146,25 @@ RunContext::NodeBefore RunContext::before_send(const std::string& node,
   return before;
 }
 
-void RunContext::after_reply(const cluster::Exchange& exchange, const NodeBefore& before) {
+void RunContext::track_admin_command(const cluster::Exchange& exchange, const NodeBefore& before) {
   const auto& [node, args, reply] = exchange;
   const bool is_refused = reply && reply->is_error();  // without a reply, it may have executed
   if (!is_refused && is_call_of(args, "CONFIG SET")) {
     for (std::size_t i = 3; i < args.size(); i += 2) update_node_timeout(args[i - 1], args[i]);
   }
   if (!is_refused && is_call_of(args, "CLUSTER RESET")) update_id(node);
-  // In a scenario with a script, the two nodes must join. Otherwise, the handshake may time out.
+  // Only in a scenario with a script does the monitor require that a MEET joins the two nodes.
   if (!is_refused && scenario.script && is_call_of(args, "CLUSTER MEET", 2)) {
     const std::string peer = cluster.find_name(args[2] + ":" + args[3]);
-    if (!peer.empty()) monitor.record_link({node, peer});
+    if (!peer.empty()) monitor.record_join({node, peer});
   }
   const bool has_shut_down = is_call_of(args, "SHUTDOWN") && before.was_up && !reply;
   if (has_shut_down) monitor.history().record_shutdown(node);
   timeline.record_reply(node, args, is_refused);
-  if (is_call_of(args, "MIGRATE")) report_pending_shutdowns();  // its target may be exiting
-  observe_reply(exchange);
+  if (is_call_of(args, "MIGRATE")) record_keys_of_exiting_nodes();  // its target may be exiting
 }
 
+// Records which keys a command has written, so that the monitor can later detect their loss.
 void RunContext::track_writes(const cluster::Exchange& exchange, std::uint32_t connection,
                               const NodeBefore& before) {
   const std::string& node = exchange.node;
@@ -213,15 +214,15 @@ void RunContext::update_id(const std::string& node) {
   identities.push_back(std::move(old));
 }
 
-// Reports a SHUTDOWN of each terminating server, so that the monitor records which keys it may
+// Reports a SHUTDOWN of each exiting server, so that the monitor records which keys it may
 // lose. This is repeated until the server exits, because it can still receive keys after SIGTERM.
-void RunContext::report_pending_shutdowns() {
-  for (const std::string& node : terminating_) monitor.record_command(node, {"SHUTDOWN"});
+void RunContext::record_keys_of_exiting_nodes() {
+  for (const std::string& node : exiting_nodes_) monitor.record_command(node, {"SHUTDOWN"});
 }
 
 bool RunContext::terminate(const std::string& node) {
-  if (is_down(node) || !terminating_.insert(node).second) return false;
-  report_pending_shutdowns();
+  if (is_down(node) || !exiting_nodes_.insert(node).second) return false;
+  record_keys_of_exiting_nodes();
   cluster.terminate(node);
   last_fault_ = cluster.now();
   trace({.kind = sim::EventKind::control, .args = {"terminate", node}}, "terminate " + node);
@@ -230,8 +231,8 @@ bool RunContext::terminate(const std::string& node) {
 
 void RunContext::record_exit(const std::string& node) {
   const sim::Fault crash{.kind = sim::FaultKind::crash, .actor = node};
-  report_pending_shutdowns();
-  terminating_.erase(node);
+  record_keys_of_exiting_nodes();
+  exiting_nodes_.erase(node);
   std::erase_if(active_faults_, [&](const sim::Fault& each) { return ends_fault(crash, each); });
   active_faults_.push_back(crash);
   last_fault_ = cluster.now();
@@ -291,6 +292,7 @@ void RunContext::trace(sim::EventId id, const std::string& label) {
   if (!request.records) return;
   outcome.events.push_back({cluster.now(), std::move(id), printable(label)});
   if (!request.breakpoint || request.breakpoint->event != outcome.events.size()) return;
+  // The user has asked to stop at this event, in order to attach a debugger to the servers.
   std::vector<replay::DebugTarget> targets;
   for (const std::string& node : scenario.node_names()) {
     if (cluster.status(node) >= sim::Status::down) continue;  // down or permanently_down

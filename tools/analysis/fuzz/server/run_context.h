@@ -108,20 +108,20 @@ class RunContext {
   };
 
   NodeBefore before_send(const std::string& node, const protocol::Args& args);
-  void after_reply(const cluster::Exchange& exchange, const NodeBefore& before);
+  void track_admin_command(const cluster::Exchange& exchange, const NodeBefore& before);
   void track_writes(const cluster::Exchange& exchange, std::uint32_t connection,
                     const NodeBefore& before);
   bool is_member(const std::string& node);  // false while it is outside the tested cluster
   void update_node_timeout(const std::string& option, const std::string& value);
   void update_id(const std::string& node);  // in `binding`
-  void report_pending_shutdowns();          // to the monitor
-  bool apply(const sim::Fault& fault);      // inject() for one peer, without recording an event
+  void record_keys_of_exiting_nodes();
+  bool apply(const sim::Fault& fault);  // inject() for one peer, without recording an event
 
   sim::Instant start_;
   sim::Duration node_timeout_;
   std::vector<sim::Fault> active_faults_;
   std::optional<sim::Instant> last_fault_;
-  std::set<std::string> terminating_;  // the nodes that got SIGTERM and have not exited
+  std::set<std::string> exiting_nodes_;  // the nodes that got SIGTERM and have not exited
   std::set<std::string> nodes_with_untracked_keys_;
   std::size_t traced_changes_ = 0;  // how many of the timeline's changes are in the trace
 };

@@ -1,6 +1,7 @@
 // Executes the steps of a script that send a command or search a log, and tests their assertions.
 // For example, a step sends CLUSTER INFO to A every 50 ms, until the reply contains "state:ok". If
-// the step's time limit (`within`) passes first, it reports a violation.
+// the step's time limit (`within`) passes first, it reports a violation. Step::fail() alone only
+// says that the step could not be executed, and fail_without_effect() also notes that in the trace.
 #include <fmt/format.h>
 
 #include "models/properties/violation_kinds.h"
@@ -101,7 +102,7 @@ struct CommandPart {
   void send() const {
     protocol::Args args = context.binding.resolve(action.command.args);
     for (std::string& arg : args) {
-      const bool has_old_id_placeholder = contains_any(arg, {".old.id>"});
+      const bool has_old_id_placeholder = contains_any(arg, {".old.id>"});  // such as <A.old.id>
       if (has_old_id_placeholder && lacks_old_id(context, arg))
         return step.fail_without_effect(kNoOldId);
       arg = step.expand_placeholders(arg);
@@ -115,6 +116,7 @@ struct CommandPart {
     });
   }
 
+  // `raw` is the server's text. `result` has it with names for IDs, as a script would write it.
   void on_reply(const std::optional<protocol::Reply>& reply) const {
     using enum oper::StepResult::Status;
     const std::string raw = reply ? oper::flatten_reply(*reply) : "";
@@ -138,7 +140,7 @@ struct CommandPart {
     if (holds && !holds_vacuously) return step.succeed();
     if (context.cluster.now() < step.start + action.within)
       return context.loop.schedule(kAssertionInterval, [*this] { send(); });
-    if (holds_vacuously) return step.fail(outcome, raw);
+    if (holds_vacuously) return step.fail(outcome, /*output=*/raw);
 
     const std::string assertion =
         action.command.command_text.value + ": " + oper::format_condition(*action.assertion);
@@ -154,7 +156,8 @@ struct CommandPart {
   }
 };
 
-// The part of a `log` step for one node. Callbacks hold a copy of it.
+// The part of a `log` step for one node. Callbacks hold a copy of it. With `since: 3`, it searches
+// from log_positions[3]: where the log stood at step 3 (index 2), or after the line that it found.
 struct LogPart {
   Step& step;
   const scenario::LogAction& action;
@@ -163,7 +166,7 @@ struct LogPart {
   std::size_t first_byte = step.script.log_positions.at(action.since).at(node);
   std::size_t next_unread_byte = first_byte;
 
-  // Reads complete lines until one has the assertion's text, and returns that.
+  // Reads complete lines until one has the assertion's text ('*' is a wildcard), and returns it.
   std::optional<std::string> read_until_match(const std::string& log) {
     const Patterns patterns = list_patterns(step, action.assertion.text);
     for (std::size_t end; (end = log.find('\n', next_unread_byte)) != log.npos;) {

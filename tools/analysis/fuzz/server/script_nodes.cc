@@ -10,9 +10,10 @@ namespace {
 constexpr sim::Duration kNodePollInterval = sim::milliseconds(1);
 // SOURCE: Kubernetes, the default of terminationGracePeriodSeconds.
 constexpr sim::Duration kGracePeriod = sim::seconds(30);
+constexpr sim::Duration kNewIdTimeout = sim::seconds(30);
 
-// Gives the node the first address of `former_holder`, or an unused one if that is "". Returns
-// false if that is impossible.
+// Gives the node the address that `former_holder` had at the start of the run, or by default an
+// unused one. Returns false if that is impossible.
 bool move_node(RunContext& context, const std::string& node,
                const std::string& former_holder = "") {
   try {
@@ -50,35 +51,43 @@ void delete_files(RunContext& context, const std::string& node, scenario::Delete
                 fmt::format("delete {} of {}", files == all ? "all files" : name, node));
 }
 
-// A step with a fault or a recovery. Callbacks hold a copy of it.
+// A script can crash A with a duration, after which the same step restarts it. Or one step crashes
+// A, and a later step is the recovery. Other faults are alike. Callbacks hold a copy of FaultStep.
 struct FaultStep {
   Step& step;
   const scenario::FaultAction& action;
   RunContext& context = step.context;
-  const std::string& node = action.fault.actor;
+  const sim::Fault& fault = action.fault;
+  const std::string& node = fault.actor;
 
-  // Injects a fault, or a recovery such as a restart. The step then passes through wait_for_exit()
-  // (only after SIGTERM), schedule_recovery() and wait_for_new_id().
-  void start() const {
-    const sim::Fault& fault = action.fault;
-    if (fault.recovery) {
-      if (const std::string error = prepare_restart(); !error.empty())
-        return step.fail_without_effect(error);
-    }
+  void start_fault() const {
     const bool is_done = action.is_graceful ? context.terminate(node) : context.inject(fault);
-    if (!is_done) {
-      return step.fail_without_effect(
-          fmt::format("cannot {} {} in its current state", action.key(), node));
-    }
-    if (!fault.recovery)
-      step.count_operation(action.key());  // its keyword in the script, such as "crash"
+    if (!is_done) return fail_as_impossible();
+    step.count_operation(action.key());  // its keyword in the script, such as "crash"
     if (action.is_graceful) return wait_for_exit();
-    schedule_recovery();
+    finish_or_schedule_recovery();
   }
+
+  void start_recovery() const {
+    if (is_crashed() && action.address == scenario::kNewAddress) move_node(context, node);
+    if (const auto error = prepare_restart()) return step.fail_without_effect(*error);
+    if (!context.inject(fault)) return fail_as_impossible();
+    wait_for_new_id(last_known_id(), context.cluster.now());
+  }
+
+  void fail_as_impossible() const {
+    step.fail_without_effect(fmt::format("cannot {} {} in its current state", action.key(), node));
+  }
+
+  bool is_crashed() const { return fault.kind == sim::FaultKind::crash && context.is_down(node); }
+  bool try_kill() const { return context.inject(fault); }  // A graceful fault is a crash.
+
+  // Right after a restart, this is still the old ID. The context learns the new one as time passes.
+  std::string last_known_id() const { return context.binding.find_node(node).id; }
 
   // Polls until the node has exited after SIGTERM, and kills it once the grace period is over.
   void wait_for_exit() const {
-    if (context.cluster.now() >= step.start + kGracePeriod && context.inject(action.fault)) {
+    if (context.cluster.now() >= step.start + kGracePeriod && try_kill()) {
       context.outcome.unchecked.insert(
           fmt::format("the shutdown of {}, which was killed 30 s after SIGTERM", node));
     }
@@ -88,20 +97,18 @@ struct FaultStep {
     context.record_exit(node);
     // A permanent shutdown is not a fault, so the node's absence must not excuse a violation.
     if (!action.duration) context.monitor.history().record_shutdown(node);
-    schedule_recovery();
+    finish_or_schedule_recovery();
   }
 
-  // If the fault has a duration, schedules its end. A node that will return with a new address
-  // releases its old one at once, as a Kubernetes pod does.
-  void schedule_recovery() const {
-    const std::string id = context.is_node(node) ? context.binding.find_node(node).id : "";
-    if (!action.duration) return wait_for_new_id(id, context.cluster.now());
+  void finish_or_schedule_recovery() const {
+    if (!action.duration) return step.succeed();
+    // A node that will return with a new address releases its old one now, like a Kubernetes pod.
     if (action.address == scenario::kNewAddress) move_node(context, node);
-    context.loop.schedule(*action.duration, [*this, id] {
-      const std::string error = prepare_restart();
-      context.recover(action.fault);
-      if (!error.empty()) return step.fail(error);
-      wait_for_new_id(id, context.cluster.now());
+    context.loop.schedule(*action.duration, [*this, old_id = last_known_id()] {
+      const std::optional<std::string> error = prepare_restart();
+      context.recover(fault);
+      if (error) return step.fail(*error);
+      wait_for_new_id(old_id, context.cluster.now());
     });
   }
 
@@ -110,19 +117,17 @@ struct FaultStep {
     using enum scenario::DeletedFiles;
     const bool keeps_id = action.deleted_files == none || action.deleted_files == data;
     if (keeps_id || context.is_down(node)) return step.succeed();
-    if (context.binding.find_node(node).id != old_id) return step.succeed();
-    if (context.cluster.now() >= start + kGracePeriod)
+    if (last_known_id() != old_id) return step.succeed();
+    if (context.cluster.now() >= start + kNewIdTimeout)
       return step.fail_without_effect(node + " has no new ID");
     context.loop.schedule(kNodePollInterval,
                           [*this, old_id, start] { wait_for_new_id(old_id, start); });
   }
 
-  // Changes the address and the files of a node that is down. Returns an error, or "".
-  std::string prepare_restart() const {
-    if (action.fault.kind != sim::FaultKind::crash || !context.is_down(node)) return "";
-    if (action.address == scenario::kNewAddress) {
-      // With a duration, schedule_recovery() has already moved the node.
-      if (!action.duration) move_node(context, node);
+  // Gives a crashed node a reused address, and deletes its files, if requested. Returns any error.
+  std::optional<std::string> prepare_restart() const {
+    if (!is_crashed()) return std::nullopt;
+    if (action.address == scenario::kNewAddress) {  // the caller has already moved the node
       step.count_operation("new-address");
     } else if (!action.address.empty()) {  // it names the node whose address this one takes
       if (!move_node(context, node, action.address)) {
@@ -134,13 +139,16 @@ struct FaultStep {
       delete_files(context, node, action.deleted_files);
       step.count_operation("deleted-files");
     }
-    return "";
+    return std::nullopt;
   }
 };
 
 }  // namespace
 
-void execute(Step& step, const scenario::FaultAction& action) { FaultStep{step, action}.start(); }
+void execute(Step& step, const scenario::FaultAction& action) {
+  if (action.fault.recovery) return FaultStep{step, action}.start_recovery();
+  FaultStep{step, action}.start_fault();
+}
 
 void execute(Step& step, const scenario::EditAction& edit) {
   if (!step.context.is_down(edit.node)) return step.fail_without_effect(edit.node + " is running");

@@ -111,7 +111,7 @@ struct ToolRun {
       context.monitor.record_removal(removed_node);
     // The named nodes must now be in one cluster. A `call` has a second one if it sends a MEET.
     const bool joins = subcommand == "create" || subcommand == "add-node" || subcommand == "call";
-    if (joins && status.exit_status == 0) context.monitor.record_link(named_nodes);
+    if (joins && status.exit_status == 0) context.monitor.record_join(named_nodes);
   }
 
   void begin_slot_moves() {

@@ -87,7 +87,7 @@ class SocketSession final : public Session {
       error = wait();
       if (!error) break;
     }
-    throw_if_failed(error, fmt::format("{}:{}", host, port));
+    if (error) throw ConnectionError(fmt::format("{}:{}", host, port), error.message());
     socket_.set_option(tcp::no_delay(true));
     fcntl(socket_.native_handle(), F_SETFD, FD_CLOEXEC);  // child processes must not inherit it
   }

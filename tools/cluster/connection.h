@@ -16,7 +16,13 @@ namespace slotlab::cluster {
 
 // The server is unreachable, timed out, rejected the connection or sent a malformed reply.
 class ConnectionError : public std::runtime_error {
-  using std::runtime_error::runtime_error;
+ public:
+  explicit ConnectionError(const std::string& message) : runtime_error(message), reason(message) {}
+  ConnectionError(const std::string& target, const std::string& message)
+      : runtime_error(target + ": " + message), address(target), reason(message) {}
+
+  std::string address;  // the "host:port" that could not be connected to; empty for other errors
+  std::string reason;   // what() without the address
 };
 
 struct TlsOptions {

@@ -146,6 +146,16 @@ def test_an_invalid_command_changes_nothing_and_exits_2(slotlab):
     step(slotlab, "help", "quit", "nonsense")
 
 
+def test_exhausted_event_limit_is_an_error(slotlab, tmp_path):
+    path = tmp_path / "scenario.yaml"
+    path.write_text(
+        "title: t\ncluster: {masters: 3, replicas: 1}\n"
+        "servers: {node-timeout-ms: 10}\nnetwork: {heartbeats: ping-pong}\n"
+    )
+    for command in ["advance 100s", "settle"]:
+        slotlab.expect(2, "too many events", "step", path, "--do", f"crash A; {command}")
+
+
 def test_do(slotlab):
     assert slotlab.output("step", WRONG_ORDER, "--do", "step; undo ;state").count("\n> ") == 3
     slotlab.expect(2, "--do: command 2: unknown command 'blub'", "step", "--do", "PING; blub")

@@ -133,8 +133,7 @@ std::string describe_timing(const RunHistory& history, std::size_t position) {
   });
   const RunHistory::OperatorState& now = history.event(position - 1).operators.front();
   if (sent_at == 0) {  // There is no such command.
-    const bool has_migration = !describe_setting(history).empty();
-    return has_migration && !now.next_step.empty() ? " before the first step" : "";
+    return has_migration(history) && !now.next_step.empty() ? " before the first step" : "";
   }
   if (starts_atomic_migration(history, sent_at)) return {};  // describe_setting() names it.
   const std::string command = fmt::format("{} on {}", history.command_name(sent_at),

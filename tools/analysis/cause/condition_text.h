@@ -16,6 +16,7 @@ namespace slotlab {
 // Whether the event sends CLUSTER MIGRATESLOTS (Valkey) or CLUSTER MIGRATION IMPORT (Redis).
 bool starts_atomic_migration(const RunHistory& history, std::size_t position);
 
+bool has_migration(const RunHistory& history);  // whether history.slot() migrates
 // For example "in a migration from A to B, ", or "" if history.slot() does not migrate.
 std::string describe_setting(const RunHistory& history);
 

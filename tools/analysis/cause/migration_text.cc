@@ -100,6 +100,8 @@ bool starts_atomic_migration(const RunHistory& history, std::size_t position) {
   return name == "MIGRATESLOTS" || name == "MIGRATION IMPORT";
 }
 
+bool has_migration(const RunHistory& history) { return find_main_migration(history).has_value(); }
+
 std::string describe_setting(const RunHistory& history) {
   const auto migration = find_main_migration(history);
   if (!migration) return {};

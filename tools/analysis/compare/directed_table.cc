@@ -319,8 +319,8 @@ std::vector<SuiteEntry> list_administration() {
       {"meet-times-out", kPair + kNew, "crash N; A: CLUSTER MEET N; step A: handshake-timeout"},
       {"forget", kTrio + kA1,
        setslot("B", "3300 IMPORTING A") + setslot("B", "8 MIGRATING A") +
-           "B: CLUSTER FORGET A; gossip C B; gossip B A1; gossip B A; gossip B C; "
-           "step B: blacklist-timeout; gossip A1 B"},
+           "B: CLUSTER FORGET A; gossip C B; gossip B A1; gossip B A; step B: heartbeat A1; "
+           "gossip B C; step B: blacklist-timeout; gossip A1 B"},
       {"reset", kLastSlots + kA1,
        setslot("A", "7 MIGRATING B") + "A1: CLUSTER RESET; A: CLUSTER RESET SOFT; "
                                        "B: CLUSTER RESET HARD"},

@@ -159,13 +159,19 @@ std::string classify_event(const sim::EventId& id) {
 
 // Faults, recoveries, timeouts, false suspicions and idle heartbeats get low weights, so that
 // elections and migrations can complete.
-std::size_t find_event_weight(const std::string& kind, sim::Action action,
+bool is_rare_event(const sim::World& world, sim::Action action) {
+  if (action.kind() == sim::ActionKind::deliver) return false;
+  if (action.kind() != sim::ActionKind::step || is_idle_heartbeat(world, action)) return true;
+  const sim::EventId id = world.identify(action);
+  if (id.args.empty()) return false;
+  const std::string& step = id.args.front();  // the stable identifier of a node's or client's step
+  return step.ends_with("timeout") || step == "suspect-reachable";
+}
+
+std::size_t find_event_weight(const std::string& kind, bool is_rare,
                               const sim::Random& walk_random) {
   // The stream depends only on the seed and `kind`, so the weight is constant during a walk.
   sim::Random random = walk_random.stream(kind);
-  const bool is_rare =
-      (action.kind() != sim::ActionKind::step && action.kind() != sim::ActionKind::deliver) ||
-      kind == "idle" || kind.ends_with("timeout") || kind == "step suspect-reachable";
   return is_rare ? pick_one<std::size_t>({1, 1, 4}, random)
                  : pick_one<std::size_t>({4, 16, 32}, random);
 }
@@ -182,7 +188,8 @@ sim::Action choose_walk_action(const sim::World& world, const std::vector<sim::A
   }
   std::vector<const std::vector<sim::Action>*> weighted;  // each kind, as often as its weight
   for (const auto& [kind, actions] : by_kind) {
-    weighted.insert(weighted.end(), find_event_weight(kind, actions.front(), random), &actions);
+    const bool is_rare = is_rare_event(world, actions.front());
+    weighted.insert(weighted.end(), find_event_weight(kind, is_rare, random), &actions);
   }
   return pick_one(*pick_one(weighted, random), random);
 }

@@ -263,17 +263,20 @@ bool Driver::pass_time(sim::Duration limit, Until until) {
   const sim::Instant end = now_ + limit;
   for (std::size_t left = kMaxEventsPerNode * model_->roles->nodes.size(); left > 0; --left) {
     const std::optional<Due> due = find_due_event();
-    if (!due || due->at > end) break;
+    if (!due || due->at > end) return false;
     now_ = std::max(now_, due->at);
     if (take(due->action) && until == Until::visible_change) return true;
   }
-  return false;
+  throw InputError("too many events for one command; use 'advance' with a shorter time");
 }
 
 std::optional<sim::Duration> Driver::find_next_change() const {
   Driver future = *this;
   future.observer_ = nullptr;
-  if (!future.pass_time(kSettleTime, Until::visible_change)) return std::nullopt;
+  try {
+    if (!future.pass_time(kSettleTime, Until::visible_change)) return std::nullopt;
+  } catch (const InputError&) {  // At the event limit, the cluster is not known to have settled.
+  }
   return future.now_ - now_;
 }
 

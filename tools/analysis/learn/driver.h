@@ -107,6 +107,7 @@ class Driver {
   bool take(sim::Action action);    // executes and records it; returns whether it is visible
   bool record(EventRecord record);  // reports it to the observer; returns whether it is visible
   // Executes the events that are due within `limit`. Returns true if it stopped at a visible one.
+  // ERRORS: throws InputError if there are too many for one console line.
   bool pass_time(sim::Duration limit, Until until);
   std::optional<Due> find_due_event();
   std::optional<Due> update_timers();  // starts newly enabled timers; returns the earliest

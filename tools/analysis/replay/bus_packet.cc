@@ -123,9 +123,11 @@ BusPacket read_packet(PacketType type, const std::string& bytes) {
 }
 
 std::string format_slot_set(const protocol::SlotSet& set, const protocol::SlotClasses& classes) {
-  std::string text = protocol::format_slots(classes, set);
-  replace_all(text, ",", " ");  // as in format_slot_ranges()
-  return text;
+  std::vector<protocol::SlotRange> ranges;
+  for (protocol::SlotClass slot = 0; slot < classes.count(); ++slot) {
+    if (set.has(slot)) ranges.push_back(classes.range(slot));
+  }
+  return format_slot_ranges(ranges);
 }
 
 std::string make_packet(std::uint64_t type_code, const std::string& sender, std::size_t body_size) {

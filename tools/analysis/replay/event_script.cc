@@ -1,7 +1,5 @@
 #include "tools/analysis/replay/event_script.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <span>
 
@@ -106,13 +104,23 @@ bool ScriptPlayer::take(const std::string& prefix) {
   });
 }
 
+bool ScriptPlayer::take(sim::ActionKind kind,
+                        const std::function<bool(const sim::EventId&)>& matches) {
+  return take_first([&](sim::Action action) {
+    return action.kind() == kind && matches(world_.identify(action));
+  });
+}
+
 void ScriptPlayer::play(const ScriptEvent& event) {
   if (event[0] == "gossip") {
-    const std::string delivery = fmt::format("deliver {} -> {}:", event[1], event[2]);
-    while (take(delivery)) {  // the packets in flight
+    const auto is_bus_packet = [&](const sim::EventId& id) {
+      return id.actor == event[1] && id.peer == event[2] && id.variant == protocol::kOutbound;
+    };
+    const sim::EventId heartbeat{.actor = event[1], .args = {"heartbeat", event[2]}};
+    while (take(sim::ActionKind::deliver, is_bus_packet)) {  // the packets in flight
     }
-    take(fmt::format("step {}: heartbeat {}", event[1], event[2]));
-    take(delivery);
+    take(sim::ActionKind::step, [&](const sim::EventId& id) { return id == heartbeat; });
+    take(sim::ActionKind::deliver, is_bus_packet);
   } else if (event[0] == "flush" || event[0] == "settle") {
     const auto is_due = [&](sim::Action action) {
       return is_immediate(world_, action, event[0] == "settle");
@@ -122,7 +130,10 @@ void ScriptPlayer::play(const ScriptEvent& event) {
   } else if (find_connection(event).empty()) {
     take(join_with_spaces(event));
   } else {
-    take(fmt::format("step {} ", make_operator_name(event)));  // the connection's next command
+    const auto is_next_command = [&](const sim::EventId& id) {
+      return id.actor == make_operator_name(event) && !id.peer.empty();
+    };
+    take(sim::ActionKind::step, is_next_command);
   }
 }
 

@@ -6,7 +6,6 @@
 //   settle                like flush, but also delivers the bus packets in flight
 //   deliver A -> B:       (any other text) takes the first enabled event with this trace prefix
 //
-// A command and `gossip` abbreviate such prefixes of the stable event IDs of trace files.
 // An event that is not enabled is skipped, so one script serves all dialects.
 #pragma once
 
@@ -47,6 +46,7 @@ class ScriptPlayer {
  private:
   bool take_first(const std::function<bool(sim::Action)>& matches);
   bool take(const std::string& prefix);  // takes the first event that starts with `prefix`
+  bool take(sim::ActionKind kind, const std::function<bool(const sim::EventId&)>& matches);
 
   sim::World world_;
   std::vector<sim::Action> actions_;

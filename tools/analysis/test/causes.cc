@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/server_text.h"
@@ -22,20 +23,27 @@ bool is_accepted(std::span<const ToolCommand> commands, const ToolCommand& comma
   });
 }
 
-// Describes command `number` (1-based; "" for 0). For EXEC, includes its transaction's commands.
-std::string describe_command(const TestRun& run, std::uint64_t number) {
-  if (number == 0) return "";
+// Returns command `number` (1-based). An EXEC is preceded by its transaction's last commands.
+std::vector<ToolCommand> list_transaction(const TestRun& run, std::uint64_t number) {
+  if (number == 0) return {};
   const ToolCommand& command = run.commands.at(number - 1);
-  if (!command.is("EXEC")) return command.describe();
+  std::vector<ToolCommand> commands = {command};
+  if (!command.is("EXEC")) return commands;
   constexpr std::uint64_t kMaxTransactionShown = 6;
-  std::string text = command.text();
   for (std::uint64_t n = number - 1; n > 0 && number - n <= kMaxTransactionShown; --n) {
     const ToolCommand& earlier = run.commands[n - 1];
     if (earlier.node != command.node) continue;
-    text = earlier.text() + ", " + text;
+    commands.insert(commands.begin(), earlier);
     if (earlier.is("MULTI")) break;
   }
-  return command.node + ": " + text;
+  return commands;
+}
+
+std::string describe_transaction(const std::vector<ToolCommand>& commands) {
+  std::string text;
+  for (const ToolCommand& each : commands)
+    text += text.empty() ? each.describe() : ", " + each.text();
+  return text;
 }
 
 // Returns the number of the command that resolves the same violation in the fault-free run, or 0.
@@ -56,18 +64,21 @@ std::string describe_cause(const TestViolation& violation, const TestRun& run,
                            const TestRun& baseline) {
   if (violation.kind == TestViolation::Kind::promoted_without_slot)
     return "the owner failed before its replica had learned that it owns the slot";
-  const std::string trigger = describe_command(run, violation.since);
+  const auto trigger_commands = list_transaction(run, violation.since);
+  const std::string trigger = describe_transaction(trigger_commands);
   if (violation.origin == TestViolation::Origin::after_exit) {
     return "the violation arises after the program exits" +
-           (trigger.empty() ? "" : "; its last change was " + trigger);
+           (violation.since == 0 ? "" : "; its last change was " + trigger);
   }
   const std::uint64_t number = find_resolving_command(violation, run, baseline);
-  const std::string resolver = describe_command(baseline, number);
+  const auto resolver_commands = list_transaction(baseline, number);
+  const std::string resolver = describe_transaction(resolver_commands);
   if (violation.origin == TestViolation::Origin::initial_state) {
     return violation.property + " is violated in the initial state" +
            (number == 0 ? "" : ", and " + resolver + " did not follow");
   }
-  if (number == 0 || resolver == trigger)
+  if (number == 0 ||
+      std::ranges::equal(resolver_commands, trigger_commands, &ToolCommand::is_same_request))
     return violation.property + " is violated after " + trigger;
   const bool is_late = is_accepted(run.commands, baseline.commands[number - 1], violation.since);
   if (is_late) return fmt::format("{} was executed before {}", trigger, resolver);
@@ -86,10 +97,12 @@ std::optional<std::string> find_ignored_failure(const TestRun& run) {
   return std::nullopt;
 }
 
-std::set<std::string> list_errors(const TestRun& run) {
-  std::set<std::string> errors;
+using CommandError = std::tuple<std::string, protocol::Args, std::string>;  // node, command, reply
+
+std::set<CommandError> list_errors(const TestRun& run) {
+  std::set<CommandError> errors;
   for (const ToolCommand& command : run.faultable_commands()) {
-    if (!command.error.empty()) errors.insert(command.describe() + command.error);
+    if (!command.error.empty()) errors.insert({command.node, command.args, command.error});
   }
   return errors;
 }
@@ -102,11 +115,12 @@ bool was_resent_after_redirection(const ToolCommand& command, std::span<const To
 // Returns the last command with an error reply, or null. In a run with faults, skips errors that
 // also occur without them.
 const ToolCommand* find_last_error(const TestRun& run, const TestRun& baseline) {
-  const std::set<std::string> usual =
-      run.request.faults.empty() ? std::set<std::string>() : list_errors(baseline);
+  const std::set<CommandError> usual =
+      run.request.faults.empty() ? std::set<CommandError>() : list_errors(baseline);
   for (std::size_t number = run.commands.size(); number > 0; --number) {
     const ToolCommand& command = run.commands[number - 1];
-    if (command.error.empty() || usual.contains(command.describe() + command.error)) continue;
+    if (command.error.empty() || usual.contains({command.node, command.args, command.error}))
+      continue;
     if (!was_resent_after_redirection(command, std::span(run.commands).subspan(number)))
       return &command;
   }
@@ -117,11 +131,11 @@ const ToolCommand* find_last_error(const TestRun& run, const TestRun& baseline) 
 
 std::optional<std::string> find_failed_change(std::span<const ToolCommand> commands,
                                               const TestRun& baseline) {
-  const std::set<std::string> usual = list_errors(baseline);
+  const std::set<CommandError> usual = list_errors(baseline);
   for (const ToolCommand& command : commands) {
     if (!command.is_mutating) continue;
     if (!command.executed) return command.describe() + " got no reply";
-    if (!command.error.empty() && !usual.contains(command.describe() + command.error))
+    if (!command.error.empty() && !usual.contains({command.node, command.args, command.error}))
       return command.describe() + " failed";
   }
   return std::nullopt;

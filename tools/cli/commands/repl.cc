@@ -18,19 +18,35 @@
 namespace slotlab::cli {
 namespace {
 
-constexpr learn::ControlHelp kReplCommands[] = {
-    {"state", "", "Show the nodes and the messages in flight"},
-    {"view", "[NODE]", "Show all that a node knows"},
-    {"check", "", "Evaluate the scenario's properties in this state"},
-    {"events", "", "List the enabled events, for 'take'"},
-    {"log", "", "List the commands so far"},
-    {"undo", "[N]", "Undo the last N commands"},
-    {"redo", "[N]", "Execute them again"},
-    {"goto", "N", "Go to the state after command N"},
-    {"reset", "", "Go to the initial state"},
-    {"save", "FILE", "Save the run as a trace, or as a scenario if FILE ends in .yaml"},
-    {"help", "", "List the commands"},
-    {"quit", "", "End the session"}};
+struct ReplArgument {
+  std::string_view usage = {};
+  std::size_t min_count = 0, max_count = 1;
+  bool is_number = false;
+};
+constexpr ReplArgument kNoArgument{.max_count = 0};
+constexpr ReplArgument kOptionalNode{.usage = "[NODE]"};
+constexpr ReplArgument kOptionalNumber{.usage = "[N]", .is_number = true};
+constexpr ReplArgument kRequiredNumber{.usage = "N", .min_count = 1, .is_number = true};
+constexpr ReplArgument kRequiredFile{.usage = "FILE", .min_count = 1};
+
+struct ReplCommand {
+  std::string_view name;
+  ReplArgument argument;
+  std::string_view description;
+};
+constexpr ReplCommand kReplCommands[] = {
+    {"state", kNoArgument, "Show the nodes and the messages in flight"},
+    {"view", kOptionalNode, "Show all that a node knows"},
+    {"check", kNoArgument, "Evaluate the scenario's properties in this state"},
+    {"events", kNoArgument, "List the enabled events, for 'take'"},
+    {"log", kNoArgument, "List the commands so far"},
+    {"undo", kOptionalNumber, "Undo the last N commands"},
+    {"redo", kOptionalNumber, "Execute them again"},
+    {"goto", kRequiredNumber, "Go to the state after command N"},
+    {"reset", kNoArgument, "Go to the initial state"},
+    {"save", kRequiredFile, "Save the run as a trace, or as a scenario if FILE ends in .yaml"},
+    {"help", kNoArgument, "List the commands"},
+    {"quit", kNoArgument, "End the session"}};
 
 std::string format_repl_help() {
   std::vector<TableRow> rows = {
@@ -41,7 +57,7 @@ std::string format_repl_help() {
         {fmt::format("{} {}", help.name, help.arguments), std::string(help.description)});
   };
   std::ranges::for_each(learn::list_controls(), add);
-  std::ranges::for_each(kReplCommands, add);
+  for (const auto& each : kReplCommands) add({each.name, each.argument.usage, each.description});
   return format_table(rows, 2);
 }
 
@@ -149,15 +165,12 @@ std::string format_session_event(const learn::Line& line, const learn::Driver& d
 }
 
 // Throws unless the words after the command's name match its usage, such as "FILE" or "[N]".
-void validate_repl_arguments(const learn::ControlHelp& command,
+void validate_repl_arguments(const ReplCommand& command,
                              const std::vector<std::string_view>& words) {
-  const std::string_view usage = command.arguments;
-  const bool takes_number = usage == "N" || usage == "[N]";
-  const bool needs_argument = !usage.empty() && !usage.starts_with('[');
-  if (words.size() == 1 && !needs_argument) return;
-  const bool accepts_last_word =
-      takes_number ? read_number<std::size_t>(words.back()).has_value() : !usage.empty();
-  if (words.size() == 2 && accepts_last_word) return;
+  const auto& [usage, min_count, max_count, is_number] = command.argument;
+  const std::size_t count = words.size() - 1;
+  const bool has_bad_number = is_number && count > 0 && !read_number<std::size_t>(words[1]);
+  if (count >= min_count && count <= max_count && !has_bad_number) return;
   throw InputError(fmt::format("expected '{}{}{}'", command.name, usage.empty() ? "" : " ", usage));
 }
 
@@ -285,7 +298,7 @@ std::string Repl::execute(const std::string& line) {
     node_ = name;
     return "";
   }
-  const auto* command = std::ranges::find(kReplCommands, name, &learn::ControlHelp::name);
+  const auto* command = std::ranges::find(kReplCommands, name, &ReplCommand::name);
   if (command == std::end(kReplCommands)) return run_session_line(line);
   validate_repl_arguments(*command, words);
   const std::string argument(words.size() > 1 ? words[1] : "");

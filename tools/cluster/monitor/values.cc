@@ -69,6 +69,7 @@ std::optional<Violation> Values::check_read(const std::string& key, const protoc
   const std::set<client::RegisterValue> valid = registers.at(key).possible_values();
   if (valid.contains(is_nil ? std::nullopt : client::RegisterValue(reply.text)))
     return std::nullopt;
+  if (!is_nil && valid.contains(kKeyExists)) return std::nullopt;  // any value is valid
   std::string expected;
   for (const client::RegisterValue& value : valid) {
     expected += (expected.empty() ? "" : " or ") + (value ? quote_input(*value) : "nil");

@@ -27,25 +27,26 @@ struct NodeProbe {
   std::vector<MigrationJob> jobs = {};
 };
 
-std::string format_query_error(const cluster::ConnectionError& error) {
-  return printable(std::string_view(error.what()).substr(0, kMaxErrorBytes));
+std::string format_query_error(std::string_view message) {
+  return printable(message.substr(0, kMaxErrorBytes));
 }
 
-// Returns the error that ended `queries`, safe for printing, or an empty string.
-std::string catch_query_error(const std::function<void()>& queries) {
+// Returns the error that ended `queries`, safe for printing, or an empty string. The text does not
+// repeat `shown`, an address that the caller prints.
+std::string catch_query_error(const std::function<void()>& queries,
+                              const std::optional<Address>& shown = {}) {
   try {
     queries();
     return {};
   } catch (const cluster::ConnectionError& error) {
-    return format_query_error(error);
+    const bool is_shown = shown && error.address == shown->text();
+    return format_query_error(is_shown ? error.reason : error.what());
   } catch (const InputError& error) {  // only the parser of the node table throws this
-    return "CLUSTER NODES: " + printable(error.message().substr(0, kMaxErrorBytes));
+    return "CLUSTER NODES: " + format_query_error(error.message());
   }
 }
 
-std::string omit_address(std::string error, const Address& address) {
-  const std::string prefix = address.text() + ": ";
-  if (error.starts_with(prefix)) error.erase(0, prefix.size());
+std::string omit_final_period(std::string error) {
   if (error.ends_with('.')) error.pop_back();
   return error;
 }
@@ -132,8 +133,8 @@ class ClusterProbe {
       const bool is_seed = round[i].id.empty();  // without a seed, there would be nothing to report
       if (!is_seed && budget_.exhausted()) failure = "interrupted";
       if (!failure.empty()) return;
-      const std::string error = catch_query_error([&] { query_node(round[i]); });
-      if (failure.empty()) failure = omit_address(error, round[i].address);
+      const std::string error = catch_query_error([&] { query_node(round[i]); }, round[i].address);
+      if (failure.empty()) failure = omit_final_period(error);
     });
   }
 
@@ -155,7 +156,7 @@ class ClusterProbe {
         queries();
       } catch (const QueryRefused& error) {
         if (facts.failure.empty())
-          facts.failure = omit_address(format_query_error(error), probe.address);
+          facts.failure = omit_final_period(format_query_error(error.reason));
       }
     };
     attempt([&] { query_cluster_state(*session, own, facts); });
@@ -210,18 +211,19 @@ class ClusterProbe {
     const std::optional<Address> address = find_untried_address(view);
     NodeFacts& facts = out_.nodes.at(view.self()->id);
     if (!address || !facts.failure.empty() || budget_.exhausted()) return "";
-    const std::string error = catch_query_error([&] {
+    const auto check_identity = [&] {
       const protocol::Reply reply = transport_.connect(*address)->call({"CLUSTER", "NODES"});
       if (is_table_of(reply, view.self()->id)) return;
       facts.failure =
           "another server replies at this address, which the node announces to clients (check "
           "cluster-announce-ip and cluster-announce-port)";
-    });
+    };
+    const std::string error = catch_query_error(check_identity, address);
     if (error.empty()) return "";
     return fmt::format(
         "the node at {} announces {} to clients, but was not reached there (for a port-forward, "
         "use --map): {}",
-        view.reached_at.text(), address->text(), omit_address(error, *address));
+        view.reached_at.text(), address->text(), omit_final_period(error));
   }
 
   void check_announced_addresses() {

@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "models/properties/names.h"
+#include "models/properties/violation_kinds.h"
 #include "models/properties/violation_text.h"
 
 namespace slotlab::fuzz::server {
@@ -20,6 +22,29 @@ struct Cause {
   auto members() { return std::tie(text, signature, entry); }  // for serialization
 };
 
+// The kind and the values that tell two defects of one property apart. format_defect() shows them.
+using DefectId = std::pair<properties::Violation::Kind, std::vector<std::string>>;
+
+inline DefectId identify_defect(const properties::Violation& violation) {
+  using enum properties::Violation::Kind;
+  switch (violation.kind) {
+    case server_crash:
+      return {violation.kind, {violation.values.at(1)}};
+    case failed_assertion:
+    case topology_mismatch:
+      return {violation.kind, {violation.values.at(0), violation.values.at(1)}};
+    case old_address:
+    case false_failure:
+    case undetected_failure:
+    case redirection_to_itself:
+    case redirection_for_other_slot:
+    case ask_for_some_keys:
+      return {violation.kind, {}};
+    default:
+      return {};  // the other kinds count as one defect
+  }
+}
+
 struct RunViolation : properties::Violation {
   Cause cause = {};
   std::vector<std::string> other_checks = {};  // other checks violated with the same severity
@@ -30,7 +55,7 @@ struct RunViolation : properties::Violation {
   }
   bool is_like(const properties::Violation& other) const {  // ignores which keys and slots it hits
     return property == other.property && severity == other.severity &&
-           format_defect(*this) == format_defect(other);
+           identify_defect(*this) == identify_defect(other);
   }
   auto members() {
     return std::tuple_cat(Violation::members(), std::tie(cause, other_checks, damaged_keys));

@@ -300,7 +300,7 @@ class History::ViewComparer {
     }
     for (const OpenSlot& open : old().importing) {
       const bool has_arrived = is_claimed(node_.view, open.slot);
-      if (!has_arrived && !contains_slot(current().importing, open.slot)) add_import_abort(open);
+      if (!has_arrived && !contains_slot(current().importing, open.slot)) add_failed_import(open);
     }
     for (const OpenSlot& open : old().migrating) {
       const bool has_left = !is_claimed(node_.view, open.slot);
@@ -317,7 +317,7 @@ class History::ViewComparer {
     return false;
   }
 
-  void add_import_abort(const OpenSlot& open) {
+  void add_failed_import(const OpenSlot& open) {
     const SlotRanges slots = to_ranges({open});
     const Reason reason = infer_reason({"SETSLOT"});
     const protocol::NodeLine* const owner = node_.view->find_owner(open.slot);

@@ -49,8 +49,9 @@ void add_reading_client(scenario::Scenario& scenario) {
     if (node.keys.empty() || node.keys.front().names.empty()) continue;
     const std::string& key = node.keys.front().names.front().value;
     const std::string missing = fmt::format("new{{{}}}", protocol::hash_tag(key));
-    add_client(scenario, {{"GET", key}, {"GET", missing}}, /*max_attempts=*/0);
-    scenario.clients.max_redirects = 4;  // More than any chain without a loop has.
+    constexpr int kUnlimitedAttempts = 0;
+    add_client(scenario, {{"GET", key}, {"GET", missing}}, kUnlimitedAttempts);
+    scenario.clients.max_redirects = 4;  // Only a loop exceeds this, and is then a violation.
     return;
   }
 }
@@ -65,8 +66,8 @@ scenario::Scenario make_fault_free(scenario::Scenario scenario) {
 
 // Returns the violations of the default properties, the most severe first.
 std::vector<properties::Violation> list_found_violations(const CheckResult& result) {
-  // `tolerated` has those too mild to fail the check. It lists slot-has-owner before linearizable,
-  // so reverse it: of equally severe violations, the one that a client notices should be first.
+  // `tolerated` has those too mild to fail the check, with the ones that a client notices last.
+  // Those should win among equally severe violations, so the list is read backwards.
   std::vector<properties::Violation> found(result.tolerated.rbegin(), result.tolerated.rend());
   for (const auto& summary : result.violations) {
     if (summary) found.push_back(summary->violation);
@@ -111,7 +112,8 @@ std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
 bool has_same_failure(scenario::Scenario documented, const CheckTarget& target,
                       const CheckResult& result, std::size_t property,
                       const SearchOptions& options) {
-  if (result.origins.empty()) return false;  // The number of delays is unknown.
+  // `origins` has the number of delays of each counterexample. A purely exhaustive search has none.
+  if (result.origins.empty()) return false;
   const sim::PropertyResult& violated = result.search.properties[property];
   documented.clients = find_run_target(target, result, property).scenario->clients;
   if (count_faults(*violated.run) == 0) documented.faults.clear();
@@ -135,9 +137,11 @@ std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult
     const std::uint32_t delays = result.max_delays.value_or(needed);  // The user's bound wins.
     const CheckResult found = check_variant(change.scenario, target, delays, options);
     const std::string advice = make_sentence(change.advice);
+    // For each property, `gaps` says why the search fell short of the delay bound, or is "".
+    const bool is_fully_searched = std::ranges::all_of(found.gaps, &std::string::empty);
     if (std::ranges::any_of(found.search.properties, is_as_severe)) {
       fixes.push_back(advice + " That prevents this run, but not every failure.");
-    } else if (std::ranges::all_of(found.gaps, &std::string::empty)) {  // Nothing is unchecked.
+    } else if (is_fully_searched) {
       // One complete fix makes the partial ones irrelevant.
       return {fmt::format("{} No such failure is then found {}.", advice,
                           sim::format_delay_bound(*found.bounded))};
@@ -163,7 +167,8 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
     if (is_fault_free && !comparison.shares_failure) return comparison;
   }
   if (const auto own = find_own_violation(target, documented, options)) {
-    // The user does not know the client that make_fault_free() has added, or its limit.
+    // The usual headline would name the client that make_fault_free() has added, and its limit on
+    // redirections. The user knows neither, so that case gets a general text.
     const bool is_loop = own->detected_by() == properties::kBoundedRedirects &&
                          target.scenario->clients.sessions.empty();
     const std::string effect = is_loop ? "a client is redirected in a loop" : format_headline(*own);

@@ -108,10 +108,10 @@ std::vector<scenario::Assumption> select_assumptions(const CheckTarget& target,
     if (link_capacity.hit) list.push_back({"link-capacity", "at most " + link_capacity.name});
   }
   if (!result.unreached_step.empty()) list.push_back({"unreached-steps", result.unreached_step});
-  const auto is_bounded_liveness = [](const sim::PropertyResult& property) {
+  const auto is_bounded_non_invariant = [](const sim::PropertyResult& property) {
     return property.verdict == sim::Verdict::bounded && property.modality != sim::Modality::always;
   };
-  if (std::ranges::any_of(result.search.properties, is_bounded_liveness)) {
+  if (std::ranges::any_of(result.search.properties, is_bounded_non_invariant)) {
     list.push_back(
         {"bounded-liveness", "liveness checked on a sample of the fair continuations of each run"});
   }

@@ -206,10 +206,11 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   const bool is_liveness = checked.modality != sim::Modality::always;
   const bool has_cycle = is_liveness && run.cycle_start != SIZE_MAX;
   // A liveness property must come true even without the steps that an operator may put off forever.
-  const bool has_end = has_cycle || continuation_.finish(/*is_fair_only=*/is_liveness, record);
+  const bool is_fully_known =
+      has_cycle || continuation_.finish(/*is_fair_only=*/is_liveness, record);
   result.milestones = monitor->milestones();
   locate_violations(truth, is_liveness, has_cycle, result);
-  if (!has_end) {  // There is no end to inspect, so assume permanent damage.
+  if (!is_fully_known) {  // There is no end to inspect, so `severity` stays permanent.
     result.shown_at = result.first_violation;
     result.outcome = {.property = checked.name,
                       .kind = Violation::Kind::not_quiescent,

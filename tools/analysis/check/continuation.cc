@@ -1,6 +1,7 @@
 #include "tools/analysis/check/continuation.h"
 
 #include <algorithm>
+#include <functional>
 
 namespace slotlab {
 namespace {
@@ -19,7 +20,8 @@ std::shared_ptr<const sim::System> allow_retries(const sim::System& system) {
   return std::make_shared<const sim::System>(std::move(spec));
 }
 
-// The priority of a choice, highest first. An `external` one is never the scheduler's default.
+// The priority of a choice, highest first. By default, the scheduler lets the nodes do their work.
+// An `external` event interrupts them: a restart, for example, or a command of an operator.
 enum class Turn : std::uint8_t { scheduler_default, recovery, fair_step, optional_step };
 
 Turn find_turn(const sim::Choice& choice) {
@@ -36,7 +38,8 @@ Continuation::Continuation(const CheckTarget& target)
       space_(system_, target.properties),
       scheduler_(space_, nodes_, meter_),
       state_(scheduler_.initial()) {
-  scheduler_.set_free_interruptions(true);  // offers external events even while nodes are busy
+  // Offer external events even while the nodes are busy, since they may be busy forever.
+  scheduler_.set_free_interruptions(true);
 }
 
 void Continuation::restart() {
@@ -47,15 +50,16 @@ void Continuation::restart() {
 std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
   scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
   const std::size_t earlier_visits = visits_[state_.fingerprint]++;
+  // The first visit of a state takes the default action, whether or not fairness requires it.
   const bool has_default = !choices_.empty() && find_turn(choices_[0]) == Turn::scheduler_default;
-  if (earlier_visits == 0 && has_default) return choices_[0].action;  // the usual case
-  // Keep the choices that fairness requires. Unless `is_fair_only`, also keep the optional steps of
-  // operators and clients.
-  std::erase_if(choices_, [&](const sim::Choice& choice) {
-    if (choice.is_fair) return false;
+  if (earlier_visits == 0 && has_default) return choices_[0].action;
+  const auto is_allowed = [&](const sim::Choice& choice) {
+    if (choice.is_fair) return true;  // Fairness requires it.
+    // Of the optional steps, only those of operators and clients may be taken.
     const bool is_by_node = std::ranges::count(nodes_, choice.action->actor()) > 0;
-    return is_fair_only || sim::is_fault(choice.action->kind()) || is_by_node;
-  });
+    return !is_fair_only && !sim::is_fault(choice.action->kind()) && !is_by_node;
+  };
+  std::erase_if(choices_, std::not_fn(is_allowed));
   std::ranges::stable_sort(choices_, {}, find_turn);
   // A state that recurs gets its next choice, so that a busy actor cannot starve the others.
   return earlier_visits < choices_.size() ? choices_[earlier_visits].action : std::nullopt;

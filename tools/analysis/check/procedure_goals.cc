@@ -86,7 +86,8 @@ sim::Predicate make_effect_predicate(const StepEffect& effect, const CheckTarget
     const sim::ActorId id = target.roles->operators[effect.operator_index];
     return [id, label = step.label.value](const sim::SystemView& view) {
       const oper::Operator& op = properties::get_operator(view, id);
-      return op.state().succeeded_step == find_step_index(op, label);  // true just after it
+      // The operator remembers only its latest step. That suffices, as a goal needs only one state.
+      return op.state().succeeded_step == find_step_index(op, label);
     };
   }
   if (effect.kind == StepEffect::Kind::joins_nodes) {
@@ -95,6 +96,7 @@ sim::Predicate make_effect_predicate(const StepEffect& effect, const CheckTarget
     const auto knows = std::bind_front(knows_met_node, binding.nodes, meet);
     return make_shard_predicate(target, step.to.value, knows);
   }
+  // The kind is moves_slot. The model represents slots that behave alike by one class.
   const auto slot = target.roles->slots.find_class(step.send->slots.front().first);
   const auto owns = [slot](auto& config) { return slot && properties::claims(config, *slot); };
   return make_shard_predicate(target, find_conditional_destination(step), owns);
@@ -111,7 +113,8 @@ sim::Property make_effect_goal(const StepEffect& effect, const CheckTarget& targ
     const oper::Operator& op = properties::get_operator(view, id);
     const std::optional<std::size_t> index = find_step_index(op, label);
     if (!index) return true;  // A step on a removed node must not make the check inconclusive.
-    return op.phase() > *index && has_effect(view);
+    const std::size_t completed_steps = op.phase();
+    return completed_steps > *index && has_effect(view);
   };
   const std::string command = step.send ? printable(step.send->command_text.value) : "MIGRATE";
   const char* const failure = kFailureByKind[static_cast<std::size_t>(effect.kind)];
@@ -119,7 +122,8 @@ sim::Property make_effect_goal(const StepEffect& effect, const CheckTarget& targ
           is_reached, nullptr};
 }
 
-// Returns the effects that do not occur in a run without faults and delays.
+// Returns the effects that do not occur in a run without faults and delays. Only these need a goal
+// in the search. The steps are the user's, but the trial run omits the uninvolved nodes.
 std::vector<StepEffect> list_doubtful_effects(const CheckTarget& target) {
   const CheckTarget& pruned = target.after_pruning();
   std::vector<std::pair<StepEffect, sim::Property>> unseen;
@@ -129,6 +133,7 @@ std::vector<StepEffect> list_doubtful_effects(const CheckTarget& target) {
   const auto erase_seen = [&](const sim::SystemView& view) {
     std::erase_if(unseen, [&](const auto& each) { return each.second.holds(view); });
   };
+  // Run from the initial state to the end, including optional steps, and inspect each new state.
   Continuation run(pruned);
   run.finish(/*is_fair_only=*/false, [&](sim::Action) { run.visit(erase_seen); });
   const auto effects = std::views::keys(unseen);

@@ -19,8 +19,9 @@
 namespace slotlab {
 namespace {
 
-// Encodes a node's slot table and keys, and its own role, config epoch and election. The guided
-// walks look for new ways in which two nodes disagree on these.
+// Encodes a node's slot table and keys, its own role, config epoch and election, and the slots that
+// their owners have stopped announcing (`not_claiming`). The guided walks look for new ways in
+// which two nodes disagree on these.
 std::string encode_node_feature(const sim::Actor& actor) {
   const node::NodeState& state = static_cast<const node::Node&>(actor).state();
   const node::DurableState& config = state.config;
@@ -81,7 +82,8 @@ void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
   }
 }
 
-// Names a fault or a step that no run has reached, or returns an empty string.
+// Returns why the search has reached too little for a verdict, or "" if it has reached enough.
+// `unreached_step` is a sentence such as "no run completes step 2", or "" if there is no such step.
 std::string find_coverage_gap(const CheckTarget& target, const CheckResult& result,
                               const std::string& unreached_step) {
   const std::vector<sim::FaultRule>& faults = target.system->spec().faults;
@@ -96,21 +98,21 @@ std::string find_coverage_gap(const CheckTarget& target, const CheckResult& resu
   // These two properties report an unfinished procedure themselves.
   if (std::ranges::any_of(result.search.properties, reports_progress)) return {};
   if (!unreached_step.empty()) return unreached_step;
-  // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish. Only
-  // search_in_stages() detects that. It sets `result.stop`, and then calls require_coverage().
-  return result.stop && result.stop->is_in_every_run ? "no run completes the procedure" : "";
+  // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish.
+  const bool is_known_never_to_finish = result.stop && result.stop->is_in_every_run;
+  return is_known_never_to_finish ? "no run completes the procedure" : "";
 }
 
-CheckResult reject_unsound_verdicts(const CheckTarget& target, const auto& request,
+CheckResult reject_unsound_verdicts(const CheckTarget& target, bool requires_coverage,
                                     CheckResult result) {
   result.ignored_input = describe_unhonoured(target);
-  // This is `ignored_input`, or else a server rule that the model lacks. In both cases, finding no
-  // run proves nothing. It applies to all properties, so it is not copied to their `gaps`.
+  // Finding no run proves nothing if something is unmodelled: either that ignored part of the
+  // scenario, or a server rule that some run has needed.
   const std::string& unmodelled = result.describe_unmodelled();
   for (sim::PropertyResult& property : result.search.properties) {
     if (!unmodelled.empty() && !property.run) withdraw_verdict(property, unmodelled);
   }
-  if (request.requires_coverage) require_coverage(target, result);
+  if (requires_coverage) require_coverage(target, result);
   reject_overflowing_runs(target, result);
   return result;
 }
@@ -127,7 +129,7 @@ CheckResult search(const CheckTarget& target, const ExhaustiveSearch& request) {
   }
   const auto* space = dynamic_cast<const sim::SystemSpace*>(target.space.get());
   if (space != nullptr && result.search.complete) result.coverage = compute_coverage(*space);
-  return reject_unsound_verdicts(target, request, std::move(result));
+  return reject_unsound_verdicts(target, request.requires_coverage, std::move(result));
 }
 
 CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
@@ -144,7 +146,7 @@ CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
   result.walks = std::move(bounded.walks);
   result.gaps = std::move(bounded.gaps);
   result.coverage = std::move(bounded.coverage);
-  return reject_unsound_verdicts(target, request, std::move(result));
+  return reject_unsound_verdicts(target, request.requires_coverage, std::move(result));
 }
 
 sim::BoundedModel make_bounded_model(const CheckTarget& target) {

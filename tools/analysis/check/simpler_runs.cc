@@ -11,8 +11,9 @@
 namespace slotlab {
 namespace {
 
-// Whether `level` is an optional one that the main search has stopped short of, and is still out of
-// reach. It is assumed to cost at least twice as much as the level before it.
+// The main search has completed level 2, say, and has stopped before the optional level 3. Returns
+// whether `level` is that next level, and is too expensive even for the single order of a known
+// run. A level is assumed to cost at least twice as much as the one before it.
 bool is_level_out_of_reach(OrderSearch& search, std::uint32_t level, std::uint64_t work_limit) {
   const StageProgress& progress = search.progress();
   const std::uint64_t work_per_order = 2 * progress.last_level_work / search.orders().size();
@@ -23,13 +24,15 @@ bool is_level_out_of_reach(OrderSearch& search, std::uint32_t level, std::uint64
 void simplify_counterexample(OrderSearch& search, std::size_t property, std::uint64_t work_limit) {
   const FoundRun known = *search.properties()[property].kept_run;
   const std::uint32_t known_faults = count_faults(*known.result.run);
-  BoundedSearch request = search.make_request();  // It lists the properties that are undecided.
-  // If only one failure is reported, it may be of any property. Otherwise only this one matters.
+  // The request starts with the undecided properties. If each property gets its own verdict, they
+  // are irrelevant here. If only one failure is reported, a simpler run of any of them will do.
+  BoundedSearch request = search.make_request();
   if (!search.settings().ends_at_first_failure) request.properties.clear();
   request.properties.push_back(property);
   request.options.stop_at = known.result.severity;
-  // Returns true if it is time to stop: an equally severe run is found, or the work is used up.
-  const auto try_level = [&](std::uint32_t level, std::size_t order, std::uint32_t max_faults) {
+  // Searches one level for an equally severe run. It gives up when the work is used up.
+  const auto finds_run_or_gives_up = [&](std::uint32_t level, std::size_t order,
+                                         std::uint32_t max_faults) {
     request.options.max_faults = max_faults;
     request.options.max_delays = level;
     request.options.max_level_work = search.progress().remaining_work(work_limit);
@@ -41,17 +44,17 @@ void simplify_counterexample(OrderSearch& search, std::size_t property, std::uin
   // First try fewer faults, unless OrderSearch would not keep such a run. Use only the cheap levels
   // that every check requires. Those below `min_delays` are known to have no such run.
   const bool wants_fewer_faults = search.properties()[property].prefers_fewer_faults;
-  const auto last = std::min(search.requested_delays().value_or(UINT32_MAX), kRequiredDelays);
+  const auto last_level = std::min(search.requested_delays().value_or(UINT32_MAX), kRequiredDelays);
   for (std::uint32_t faults = 0; wants_fewer_faults && faults < known_faults; ++faults) {
-    for (std::uint32_t level = known.min_delays; level <= last; ++level) {
+    for (std::uint32_t level = known.min_delays; level <= last_level; ++level) {
       for (std::size_t order = 0; order < search.orders().size(); ++order)
-        if (try_level(level, order, faults)) return;
+        if (finds_run_or_gives_up(level, order, faults)) return;
     }
   }
   // Then keep the faults. The lowest level that has such a run gives the exact number of delays.
   if (known.has_exact_delays || is_level_out_of_reach(search, known.min_delays, work_limit)) return;
   for (std::uint32_t level = known.min_delays; level <= kMaxDefaultDelays; ++level)
-    if (try_level(level, known.order, known_faults)) return;
+    if (finds_run_or_gives_up(level, known.order, known_faults)) return;
 }
 
 }  // namespace
@@ -59,7 +62,7 @@ void simplify_counterexample(OrderSearch& search, std::size_t property, std::uin
 void simplify_counterexamples(OrderSearch& search, std::uint64_t budget) {
   std::optional<sim::Severity> worst;
   for (const PropertyEvidence& each : search.properties()) worst = std::max(worst, each.severity());
-  // A search for the first failure shows no run for a milder violation.
+  // A failure is a permanent violation. A search for the first failure reports no other run.
   if (!worst || (search.settings().ends_at_first_failure && !search.has_failure())) return;
   // The verdict is already known, so a simpler run is worth only a small part of the budget.
   const std::uint64_t work_limit = search.progress().work() + std::max(budget / 6, kMinUsefulWork);

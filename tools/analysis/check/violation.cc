@@ -88,16 +88,17 @@ sim::Run shrink_violation(const CheckTarget& target, Classifier& classifier, std
 }
 
 // Returns why `property` is false in `state`, the first violating one of a run with `outcome`.
-std::optional<std::string> explain_state(const sim::Property& property, const sim::World& state,
-                                         const properties::Violation& outcome) {
+// Falls back on `search_text`, the explanation that the search has given.
+std::string explain_state(const sim::Property& property, const sim::World& state,
+                          const properties::Violation& outcome, const std::string& search_text) {
   // explain() says why P is false, which is not what violates "P leads to Q".
-  if (!property.explain || property.modality == sim::Modality::leads_to) return std::nullopt;
-  if (property.holds(state)) return std::nullopt;
+  if (!property.explain || property.modality == sim::Modality::leads_to) return search_text;
+  if (property.holds(state)) return search_text;
   // The headline describes `outcome`, and the explanation should be about the same slot. So if the
   // property first fails for slot 3, but in the end for slot 7, describe slot 7.
   const auto first = properties::find_violation(property, state);
-  if (!first || first->detected_by() != outcome.detected_by()) return property.explain(state);
-  const bool ends_in_other_slot = outcome.slots && first->slots != outcome.slots;
+  const bool is_comparable = first && first->detected_by() == outcome.detected_by();
+  const bool ends_in_other_slot = is_comparable && outcome.slots && first->slots != outcome.slots;
   return ends_in_other_slot ? format_violation(outcome) : property.explain(state);
 }
 
@@ -114,11 +115,11 @@ ViolationSummary summarize_violation(const CheckTarget& target, std::size_t prop
   result.depth = static_cast<std::uint32_t>(depth);
   sim::World world(target.system);
   for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
-  result.explanation = explain_state(target.properties[property], world, classification.outcome)
-                           .value_or(result.explanation);
+  result.explanation =
+      explain_state(target.properties[property], world, classification.outcome, result.explanation);
   result.severity = classification.severity;
-  const std::string outcome_text = format_outcome(classification);
-  return {.outcome = outcome_text, .violation = classification.outcome};
+  // A summary justifies the severity, so unlike a headline it always describes the end of the run.
+  return {.outcome = format_outcome(classification), .violation = classification.outcome};
 }
 
 }  // namespace
@@ -139,7 +140,8 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
   std::optional<properties::Violation> violation;
   continuation.visit(
       [&](const auto& view) { violation = properties::find_violation(property, view); });
-  if (!violation || !has_message(*violation)) return std::nullopt;
+  const bool has_details = violation && has_message(*violation);
+  if (!has_details) return std::nullopt;
   // The result is for a headline. This kind is worded "the key k is lost", not just "k is lost".
   if (violation->property == properties::kNoKeyLoss)
     violation->kind = properties::Violation::Kind::lost_key;
@@ -168,6 +170,11 @@ properties::Violation select_outcome(const CheckTarget& target, std::size_t inde
   return select_outcome(classifier, target.properties[index], classifier.evaluate(index, run));
 }
 
+// The forms are, with the text of format_violation() in brackets:
+//   for a while, [slot 7 has no owner], but nothing is lost
+//   the nodes never agree on [slot 7 ...]
+//   [the key k is lost]: B crashed and does not persist k
+//   [slot 7 has no owner], because ...
 std::string format_headline(const properties::Violation& outcome) {
   const std::string text = format_violation(outcome);
   const bool text_mentions_recovery = outcome.kind == properties::Violation::Kind::recovered;
@@ -177,7 +184,7 @@ std::string format_headline(const properties::Violation& outcome) {
     return (is_record ? "" : "for a while, ") + text + ", but nothing is lost";
   }
   if (outcome.detected_by() == properties::kViewsAgree && outcome.excuse.empty()) {
-    return "the nodes never agree on " + text;  // The text names only what they disagree on.
+    return "the nodes never agree on " + text;
   }
   if (outcome.excuse.empty()) return text;
   const bool is_about_key = !outcome.excuse.key.empty();
@@ -194,7 +201,7 @@ void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
       const CheckTarget& searched = find_run_target(target, result, i).after_pruning();
       result.violations[i] = summarize_violation(searched, i, budget, property);
     } else {
-      property.severity.reset();  // Left over if the counterexample was rejected.
+      property.severity.reset();  // Left over if search() has dropped a run that overflows a link.
     }
   }
 }

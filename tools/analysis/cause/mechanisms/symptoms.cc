@@ -51,7 +51,7 @@ bool is_demoted_master(const Candidate& c) {
 
 // Whether a master deletes the keys for another reason than the loss of their slot, and no master
 // deletes them later.
-bool is_last_deletion(const Candidate& c) {
+bool is_last_deletion_without_release(const Candidate& c) {
   const Change* const release = c.find_prior(c.node, Kind::release);
   const bool has_just_lost_slot = release && release->time == c.time;
   if (!c.self_after().master || has_just_lost_slot) return false;
@@ -73,7 +73,7 @@ OptionalMatch match_deletion(const Candidate& c) {
   constexpr Mechanism kLastCopy{"The last copy of a key is deleted"};
   if (is_demoted_master(c))
     return c.match("A demoted master discards its data", "{}", describe_discard(c));
-  if (!is_last_deletion(c)) return {};
+  if (!is_last_deletion_without_release(c)) return {};
   if (c.sender.empty()) return c.match(kLastCopy, "{node} deletes {key}.");
   return c.match(kLastCopy, "{node} deletes {key} on a message from {}.", mention(c.sender));
 }
@@ -161,7 +161,7 @@ std::string describe_deletion_context(const Candidate& c) {
   const bool follows_successor = promotion && promotion->self_after().id == myself.master_id;
   // A demotion is worth a sentence of its own only as the last step of a failover.
   if (is_demoted_master(c) && follows_successor) return describe_discard(c);
-  if (c.reason == Reason::atomic_migration && is_last_deletion(c))
+  if (c.reason == Reason::atomic_migration && is_last_deletion_without_release(c))
     return c.format("{node} abandons its import and deletes its copy.");
   // In a migrating slot, MIGRATE deletes the key. That is routine, unless its target is demoted.
   const auto target = std::ranges::find(myself.migrating, c.damage.slot, &protocol::OpenSlot::slot);

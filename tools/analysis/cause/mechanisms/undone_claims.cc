@@ -36,21 +36,14 @@ bool is_winning_bump(const Candidate& c, const Change& change, const Change& cla
   return change.sets_epoch_of(c.peer) && change.epoch_after() >= claim.epoch_after();
 }
 
+// An undone failover: `c.node` is the promoted replica, and `c.peer` is its old master.
+
 // Returns the first change by which the old master catches up with the `promotion`, or null.
 const Change* find_bump_of_old_master(const Candidate& c, const Change& promotion) {
   for (const Change& each : std::span(c.history->changes()).first(c.index)) {
     if (is_winning_bump(c, each, promotion)) return &each;
   }
   return nullptr;
-}
-
-// Returns the latest change by which the source catches up with the `gain`, or null. A collision is
-// the second choice, because it may only break the tie that another bump has made.
-const Change* find_bump_of_source(const Candidate& c, const Change& gain) {
-  const auto wins = [&](const Change& each) { return is_winning_bump(c, each, gain); };
-  const Change* const bump = c.find_prior(
-      [&](const Change& each) { return wins(each) && each.reason != Reason::collision; });
-  return bump != nullptr ? bump : c.find_prior(wins);
 }
 
 // The replica's config epoch was already too low when it was promoted.
@@ -86,10 +79,11 @@ std::string describe_undone_failover(const Candidate& c, const Change& promotion
 
 Match match_undone_failover(const Candidate& c, const Change& promotion) {
   const Change* const bump = find_bump_of_old_master(c, promotion);
-  // The promotion itself is at fault if no new election has chosen its epoch: it reuses old votes,
+  if (!bump) return match_low_epoch(c, promotion);  // The old master was never behind.
+  // The promotion is also at fault if no new election has chosen its epoch: it reuses old votes,
   // or TAKEOVER picks the epoch from a view that lacks the master's earlier bump.
   const bool is_stale_takeover = promotion.reason == Reason::takeover && is_after(&promotion, bump);
-  if (!bump || promotion.reason == Reason::old_votes || is_stale_takeover)
+  if (promotion.reason == Reason::old_votes || is_stale_takeover)
     return match_low_epoch(c, promotion);
   const auto match = [&](Mechanism mechanism, const std::string& action) {
     return c.match(mechanism, "{}", describe_undone_failover(c, promotion, *bump, action));
@@ -103,7 +97,8 @@ Match match_undone_failover(const Candidate& c, const Change& promotion) {
     const Change* const restart = c.find_prior(c.peer, Kind::restart);
     const bool restarts_in_between = is_after(restart, &promotion) && is_after(bump, restart);
     const bool by_heartbeat = !c.is_model_run() || c.find_prior(c.peer, Kind::claim_by_heartbeat);
-    if (bump->reason == Reason::setslot_import && restarts_in_between && by_heartbeat)
+    const bool was_opened_by_setslot = bump->reason == Reason::setslot_import;  // not atomic
+    if (was_opened_by_setslot && restarts_in_between && by_heartbeat)
       return match({"A restarted destination undoes a failover", see_finding(8)}, action);
     return match({"The end of an import undoes a failover", see_finding(7)}, action);
   }
@@ -118,6 +113,17 @@ Match match_undone_failover(const Candidate& c, const Change& promotion) {
   return match("A new config epoch undoes a failover", "gets config epoch " + epoch);
 }
 
+// An undone import: `c.node` is the destination, and `c.peer` is the source.
+
+// Returns the latest change by which the source catches up with the `gain`, or null. A collision is
+// the second choice, because it may only break the tie that another bump has made.
+const Change* find_bump_of_source(const Candidate& c, const Change& gain) {
+  const auto wins = [&](const Change& each) { return is_winning_bump(c, each, gain); };
+  const Change* const bump = c.find_prior(
+      [&](const Change& each) { return wins(each) && each.reason != Reason::collision; });
+  return bump != nullptr ? bump : c.find_prior(wins);
+}
+
 std::string name_late_sender(const Candidate& c, const std::string& name) {
   if (name.empty()) return "its old master";  // assumed if the run does not show the sender
   const Change* const promotion = c.find_prior(c.node, Kind::promotion);
@@ -125,9 +131,10 @@ std::string name_late_sender(const Candidate& c, const std::string& name) {
   return was_master ? "its old master " + mention_without_role(name) : mention(name);
 }
 
-// Says how the destination took the slot, or returns "".
+// Returns the opening sentence, such as "B takes the slot from A. " or "B never got IMPORTING, so
+// it takes the slot without a new config epoch. ". Returns "" if it would add nothing.
 std::string describe_import(const Candidate& c, const Change& gain) {
-  // If the source wins with the epoch that it already had, the destination may have failed to bump.
+  // If the source still claims the slot with its old epoch, the destination may not have bumped.
   const bool has_source_bumped = is_after(c.find_prior_bump(c.peer), &gain);
   if (c.peer_claims_slot() && !has_source_bumped) {
     if (std::string text = describe_missing_bump(c, &gain); !text.empty()) return text;
@@ -151,13 +158,13 @@ Mechanism classify_bump_of_source(const Candidate& c, const Change* bump) {
 
 OptionalMatch match_undone_import(const Candidate& c, const Change& gain) {
   const protocol::Epoch epoch = c.self_before().epoch;
-  const Change* const update = c.find_prior(c.node, Kind::new_epoch);
-  const bool lowers_epoch = update && update->epoch_after() < update->self_before().epoch;
-  if (lowers_epoch && is_after(update, &gain))
+  const Change* const new_epoch = c.find_prior(c.node, Kind::new_epoch);
+  const bool lowers_epoch = new_epoch && new_epoch->epoch_after() < new_epoch->self_before().epoch;
+  if (lowers_epoch && is_after(new_epoch, &gain))
     return c.match({"The config epoch of a new master goes back", see_finding(17)},
                    "{node} takes {slot} from {peer}, but a late message from {} lowers its epoch "
                    "to {}. The old claim of {peer} then wins.",
-                   name_late_sender(c, update->sender), epoch);
+                   name_late_sender(c, new_epoch->sender), epoch);
   const bool is_outranked = c.find_owner_in_view()->epoch > epoch;
   // If the peer's epoch is not higher, the node has yielded because it was expecting that claim.
   const bool is_migrating_back = is_after(c.find_prior_request(c.node, {"MIGRATESLOTS"}), &gain);
@@ -165,6 +172,7 @@ OptionalMatch match_undone_import(const Candidate& c, const Change& gain) {
     return c.match({"A stale heartbeat ends a handoff", see_finding(18)},
                    "{node} is migrating {slot} back to {peer}, and takes an old heartbeat for the "
                    "takeover. It gives up the slot and its keys, and {peer} never takes it.");
+  // In the ordinary case, say how the destination takes the slot, and then why it gives it up.
   const Change* const bump = find_bump_of_source(c, gain);
   const std::string text = describe_import(c, gain) + describe_release(c);
   if (bump || is_outranked) return c.match(classify_bump_of_source(c, bump), "{}", text);

@@ -1,8 +1,11 @@
-// Chooses, shrinks and describes the example with which the report shows each change. A ChangeGroup
-// has the reported Change, and all the mismatches (values that differ between the sides) that it
-// causes. A primary mismatch is caused directly, and an effect follows from an earlier mismatch.
-// An Occurrence is a mismatch with its run. If a known rule of some releases explains the change,
-// `change.rule` is set. Measuring the rules of a binary can also find a change that has no example.
+// Chooses, shrinks and describes the example with which the report shows each change.
+//
+// Suppose that the new server no longer bumps its epoch in SETSLOT. This one change causes many
+// mismatches: another epoch at once (a primary mismatch), and another slot owner later (an effect).
+// Its ChangeGroup has them all. One of them, together with its run, becomes the example.
+//
+// If the change is a known difference between releases, `change.rule` names it. Such a change may
+// have shown in no run. Its group is then empty, and its example is default-constructed.
 #include <algorithm>
 #include <ranges>
 
@@ -23,12 +26,13 @@ void select_direct_example(ChangeGroup& group, const SideRunner& runner, Cluster
     const bool is_more_direct = each.mismatch.field.kind < change.example.mismatch.field.kind;
     if (!is_more_direct || !runner.is_repeatable(*each.run, each.mismatch, cache)) continue;
     change.example = each;
-    if (!change.rule) change.kind = each.mismatch.name();  // such as "cluster-setslot/epoch"
+    // A change without a rule is called after its example, such as "cluster-setslot/epoch".
+    if (!change.rule) change.kind = each.mismatch.name();
   }
 }
 
-// Returns the name for --accept. A known version rule needs no checksum, except between two
-// binaries, where its mismatches may include those of another patch.
+// Returns the name for --accept: "KIND@CHECKSUM", with a checksum of all mismatches of the change.
+// A rule needs none, except between two binaries, where another patch may add to its mismatches.
 std::string make_change_name(const ChangeGroup& group, const Comparison& sides) {
   const Change& change = group.change;
   const bool needs_checksum = !change.rule || (sides.has_two_binaries() && change.has_example());
@@ -36,7 +40,8 @@ std::string make_change_name(const ChangeGroup& group, const Comparison& sides) 
 }
 
 // The user has accepted a change as "KIND@CHECKSUM", and a later patch adds mismatches to it. The
-// example should then be one of those. A checksum contains a Bloom filter, which can tell them.
+// example should then be one of the added mismatches. They can be found because CHECKSUM ends with
+// a Bloom filter of the examples that the change had when it was accepted.
 void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& current_checksums,
                                const SideRunner& runner, ClusterCache& cache) {
   Change& change = group.change;
@@ -54,7 +59,8 @@ void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& 
   }
 }
 
-// Each condition moves a change towards the end of the report, as less urgent or harder to read.
+// Returns a sort key. Changes that are not accepted come first, and crashes first among those. The
+// remaining criteria only break ties, in favour of the change that is easier to understand.
 auto make_report_order(const ChangeGroup& group) {
   const Change& change = group.change;
   const Mismatch& mismatch = change.example.mismatch;
@@ -97,6 +103,7 @@ ExampleDetails collect_details(const Occurrence& example, const SideRunner& runn
       runner.execute(*run, runner.options().seed, mismatch.event, cache);
   ExampleDetails details{.old_log = list_own_log_lines(mismatch, old_record, new_record),
                          .new_log = list_own_log_lines(mismatch, new_record, old_record)};
+  // One side may have stopped early, for instance by crashing, so take the longer list.
   const auto& events =
       std::ranges::max(new_record.events, old_record.events, {}, std::ranges::size);
   for (std::size_t i = 0; i < std::min(mismatch.event, events.size()); ++i) {
@@ -156,7 +163,7 @@ void prepare_for_report(std::deque<ChangeGroup>& groups, const SideRunner& runne
   os::run_pinned_workers(1, [&](unsigned) {  // Simulated servers are much faster on one core.
     ClusterCache cache;
     for (ChangeGroup& group : groups) {
-      select_direct_example(group, runner, cache);
+      select_direct_example(group, runner, cache);  // This settles the KIND in the name.
       group.change.name = make_change_name(group, runner.comparison());
       group.change.is_accepted = options.accepted.contains(group.change.name);
       if (!group.change.is_accepted) select_unaccepted_example(group, checksums, runner, cache);

@@ -31,7 +31,7 @@ class EffectTracker {
     if (primary_by_event_.contains(mismatch.event))
       return Cause{primary_by_event_.at(mismatch.event), Origin::immediate_effect};
     // Once the states of the nodes differ, anything can follow.
-    if (last_state_change_ != nullptr) return Cause{last_state_change_, Origin::later_effect};
+    if (last_state_group_ != nullptr) return Cause{last_state_group_, Origin::later_effect};
     // A restart turns a difference in nodes.conf into one of the field that was saved there.
     for (const auto& [field, group] : differing) {
       if (field.saved_name == mismatch.field.name) return Cause{group, Origin::later_effect};
@@ -45,14 +45,15 @@ class EffectTracker {
         differing_fields_[mismatch.node].emplace(mismatch.field, cause.group).second;
     // A difference in the initial state is in every run, and must not explain all others.
     if (starts_to_differ && mismatch.affects_state() && mismatch.event > 0)
-      last_state_change_ = cause.group;
+      last_state_group_ = cause.group;
     if (cause.origin == Origin::primary) primary_by_event_[mismatch.event] = cause.group;
   }
 
  private:
   std::map<std::string, std::map<replay::Field, ChangeGroup*>> differing_fields_;  // by node
   std::map<std::size_t, ChangeGroup*> primary_by_event_;
-  ChangeGroup* last_state_change_ = nullptr;  // of the state that has last started to differ
+  // The group of the latest mismatch with which one more field of a node's state began to differ.
+  ChangeGroup* last_state_group_ = nullptr;
 };
 
 ChangeGroup* find_group_if(std::deque<ChangeGroup>& groups, const auto& test) {
@@ -78,9 +79,10 @@ std::optional<protocol::Rule> find_rule_by_toggling(const TestRun& run,
     const Record other = run.execute_model(dialect.with(rule, !dialect.has(rule)).name, execution);
     for (const Mismatch& each : compare_records(original, other).mismatches) {
       if (each.event == event) return rule;
-      // `event` may come from binaries, which can show a rule later than the model does. They go on
-      // where the rule ends the model's run, and in a timed run their timers have other lengths.
-      const bool may_show_later = each.event > 0 && (each.ends_run() || run.is_timed());
+      if (each.event == 0) continue;  // The initial state must not explain every later mismatch.
+      // Suppose that the rule makes event 3 impossible, which ends the model's run. A binary goes
+      // on, and may differ only at event 5. In a timed run, a binary's timers can also fire later.
+      const bool may_show_later = each.ends_run() || run.is_timed();
       if (!earlier && may_show_later) earlier = rule;
     }
   }
@@ -163,16 +165,16 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
 ChangeGroup* ChangeFinder::find_or_add_group(const TestRun& run, const Mismatch& primary,
                                              std::span<const Mismatch> later,
                                              Repetitions& repetitions, ClusterCache& cache) {
-  const auto recurs = [&] { return runner_.is_repeatable(run, primary, cache, &repetitions); };
-  // The test is cheap if an earlier mismatch has already made us repeat this run with other seeds.
-  const bool is_test_cheap = !repetitions.empty();
-  if (is_test_cheap && !recurs()) return nullptr;
   const std::optional<protocol::Rule> rule = find_rule(run, primary);
   const auto is_alike = [&](const auto& group) { return group.resembles(run, primary, later); };
   ChangeGroup* known = rule ? find_group(*rule) : find_group_if(groups_, is_alike);
-  // Otherwise it is worth its cost only for a change that no run has shown yet.
+
+  // Repeating the run with other seeds is slow, so it is done only for a change that no run has
+  // shown yet. If the run has been repeated already, those results are used for any change.
   const bool is_new_change = known == nullptr || !known->change.has_example();
-  if (!is_test_cheap && is_new_change && !recurs()) return nullptr;
+  const bool checks_other_seeds = is_new_change || !repetitions.empty();
+  if (checks_other_seeds && !runner_.is_repeatable(run, primary, cache, &repetitions))
+    return nullptr;
 
   if (known != nullptr) return known;
   if (rule) return &add_group(*rule);

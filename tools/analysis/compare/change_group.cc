@@ -70,18 +70,18 @@ void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
   const bool is_new_symptom = all_symptoms_.insert(mismatch.symptom()).second;
   if (origin != Origin::later_effect) immediate_symptoms_.insert(mismatch.symptom());
 
-  // Every primary mismatch is an example. An effect is one only if its symptom is new and its event
-  // has no example yet, because the many effects of one event would fill the Bloom filter.
-  const bool is_primary = origin == Origin::primary;
   const std::pair event(run->name, mismatch.event);
-  if (is_primary || (is_new_symptom && !events_with_example_.contains(event))) {
+  if (origin == Origin::primary) {
+    const bool is_repeat = !primary_keys_.insert(mismatch.name() + mismatch.symptom()).second;
+    if (!is_repeat) primaries_.push_back(occurrence);
     checksum.add_example(occurrence);
     events_with_example_.insert(event);
+  } else if (is_new_symptom) {  // An effect is reported only once for each symptom.
+    change.effects.push_back(occurrence);
+    // The many effects of one event would fill the Bloom filter, so one example is enough.
+    const bool is_first_of_event = events_with_example_.insert(event).second;
+    if (is_first_of_event) checksum.add_example(occurrence);
   }
-
-  const std::string key = mismatch.name() + mismatch.symptom();
-  if (is_primary && primary_keys_.insert(key).second) primaries_.push_back(occurrence);
-  if (!is_primary && is_new_symptom) change.effects.push_back(occurrence);
 }
 
 bool ChangeGroup::points_to_same_code(const Mismatch& primary) const {
@@ -91,12 +91,15 @@ bool ChangeGroup::points_to_same_code(const Mismatch& primary) const {
   const bool has_known_symptom = all_symptoms_.contains(primary.symptom());
   for (const Occurrence& known : primaries_) {
     if (!has_vague_name && known.mismatch.name() == primary.name()) return true;
-    // "heartbeat/epoch" can come from that code too, if the epoch differs in the same way.
+    // The symptom may be known only from a later effect, which alone is weak evidence. It is enough
+    // if the subject agrees too, as in "heartbeat/epoch" and "cluster-setslot/epoch".
     if (has_known_symptom && known.mismatch.subject() == primary.subject()) return true;
   }
   return false;
 }
 
+// Any one of three signs is enough: `primary` points to the same server code as this change, or it
+// has a symptom of this change, or one of its effects has such a symptom.
 bool ChangeGroup::resembles(const TestRun& run, const Mismatch& primary,
                             std::span<const Mismatch> later) const {
   // A replayed run shows a change at once. A timed run may show nothing but its later effects.
@@ -104,7 +107,8 @@ bool ChangeGroup::resembles(const TestRun& run, const Mismatch& primary,
   if (points_to_same_code(primary) || symptoms.contains(primary.symptom())) return true;
   return std::ranges::any_of(later, [&](const Mismatch& effect) {
     const bool is_immediate = effect.event == primary.event;
-    // Whichever change alters the state of a node also alters output such as CLUSTER SHARDS.
+    // Output such as CLUSTER SHARDS differs whenever the state differs, for whatever reason. Such
+    // an effect therefore cannot tell one change from another.
     const bool only_displays_primary = primary.affects_state() && !effect.affects_state();
     const bool is_evidence = (is_immediate || run.is_timed()) && !only_displays_primary;
     return is_evidence && symptoms.contains(effect.symptom());

@@ -53,7 +53,8 @@ KindTraits find_traits(const replay::Field& field) {
        {"cluster-shards", "CLUSTER SHARDS", "replies differently to CLUSTER SHARDS"}}};
   if (kTraits.contains(field.kind)) return kTraits.at(field.kind);
   if (field.kind == key_read) return {"keys", field.query, kTraits.at(keys).description};
-  return {to_lower(split(field.name, ' ').front())};  // The subject abbreviates the name.
+  // For the remaining kinds, the subject is the first word of the field's name, such as "reply".
+  return {.subject = to_lower(split(field.name, ' ').front())};
 }
 
 // Returns the words of a text that do not vary between runs. That excludes numbers, nodes (A, B1),
@@ -84,7 +85,7 @@ std::vector<std::int64_t> list_numbers(const std::string& text) {
   return numbers;
 }
 
-// Returns the error code with which a reply redirects the client, or "".
+// Returns the code with which a reply redirects the client, with a trailing space ("ASK "), or "".
 std::string find_redirection(const std::string& reply) {
   for (const char* code : {"MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "CROSSSLOT "}) {
     if (reply.find(code) != std::string::npos) return code;
@@ -108,7 +109,8 @@ class RecordReader {
       const Observation& each = unread_.front();
       const FieldKey key(each.node, each.field);
       changed[key] = &each;
-      if (each.default_output) {
+      const bool is_output = each.default_output.has_value();
+      if (is_output) {
         outputs_[key].push_back(each.value);
       } else {
         states_[key] = each.value;
@@ -154,7 +156,7 @@ std::vector<Mismatch> compare_observations(const Record& old_record, const Recor
 }
 
 // A RunEnd says why a side stops prematurely, as an observation: the field "process" has the value
-// "hangs". Its `default_output` is the value of that field on a side that goes on: "runs".
+// "hangs", for example.
 bool is_same_end(const RunEnd& a, const RunEnd& b) {
   if (a.event != b.event || a.node != b.node || a.field != b.field) return false;
   // If neither side can execute an event, the reasons do not matter. They may name a binary's path.
@@ -174,10 +176,12 @@ std::optional<RunEnd> find_first_end(const Record& old_record, const Record& new
 
 // Returns the mismatch for two records that end differently, in terms of the field of `first`.
 Mismatch describe_ends(const Record& old_record, const Record& new_record, const RunEnd& first) {
+  const std::optional<std::string>& value_if_continuing = first.default_output;  // such as "runs"
   const auto stops = [&](const Record& side) { return side.end && side.end->event == first.event; };
   const auto find_value = [&](const Record& side) {
-    if (!stops(side)) return *first.default_output;
+    if (!stops(side)) return *value_if_continuing;
     if (side.end->node == first.node && side.end->field == first.field) return side.end->value;
+    // This side stops at the same event, but for another reason: "(B process: hangs)".
     return fmt::format("({} {}: {})", side.end->node, side.end->field.name, side.end->value);
   };
   return {.event = first.event,
@@ -241,6 +245,7 @@ std::string Mismatch::symptom() const {
   const bool is_read = field.kind == FieldKind::key_read;  // "ASKING; PTTL k" counts as "PTTL"
   const std::string what = is_read ? field.command : join_with_spaces(list_plain_words(field.name));
   const auto old_numbers = list_numbers(old_value), new_numbers = list_numbers(new_value);
+  // A quantity is the count or TTL of keys, or a field that holds just a number, such as an epoch.
   const bool is_quantity = is_about_keys() || read_number<std::int64_t>(old_value).has_value();
   const bool has_same_words = list_plain_words(old_value) == list_plain_words(new_value);
   // Numbers vary between runs, so keep only the direction of the first one that differs.

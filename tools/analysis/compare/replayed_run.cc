@@ -55,10 +55,11 @@ void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::siz
     }
   }
   log.update(event, model.name(id), "state", std::move(fields));
+  // A model node's nodes.conf is the configuration that it has last synced to disk.
   const std::string file = node::format_nodes_conf(state.synced, settings);
-  const bool labels_as_power_loss = false;  // A report calls these fields simply "nodes.conf".
+  const bool adds_power_loss_label = false;  // This affects only the names of the fields.
   log.update(event, model.name(id), "file",
-             replay::describe_nodes_conf(file, labels_as_power_loss, name_of));
+             replay::describe_nodes_conf(file, adds_power_loss_label, name_of));
 }
 
 void observe_model_outputs(const replay::ModelRun& model, const Activation& activation,
@@ -80,6 +81,7 @@ void observe_model_outputs(const replay::ModelRun& model, const Activation& acti
 
 }  // namespace
 
+// Returns the kind of event for a command, such as "cluster-setslot". Declared in test_run.h.
 std::string classify_command(const std::vector<std::string>& words) {
   const std::string name = to_lower(words.front());
   if (name == "cluster" && words.size() > 1) return name + "-" + to_lower(words[1]);
@@ -158,8 +160,11 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
   }
   const replay::Difference& found = result.difference;
   if (result.status == replay::ReplayStatus::diverged) {
-    // The server differs from the model, so the model's value is that of a side that continues.
-    record.end = {result.event, found.node, found.field, found.server, found.model};
+    // The replay has stopped because the server has another value than the model. If the other side
+    // does not stop here, it agrees with the model, so the report shows the model's value for it.
+    const std::string& this_side_value = found.server;
+    const std::string& other_side_value = found.model;
+    record.end = RunEnd{result.event, found.node, found.field, this_side_value, other_side_value};
   } else if (result.status == replay::ReplayStatus::inconclusive) {
     record.end_as_impossible(result.reason);
   }
@@ -180,7 +185,7 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
     record.events.push_back(record_label(label));
     const std::size_t event = record.events.size();
     // Actions are numbered per dialect, so the event is looked up by its identity. The original
-    // action usually matches, and is tried first.
+    // action usually matches, so trying it first saves identifying all the others.
     std::vector<sim::Action> enabled = model.world().enabled_actions();
     std::ranges::stable_partition(enabled, [&](sim::Action each) { return each == action; });
     const auto same = std::ranges::find_if(

@@ -127,6 +127,7 @@ class ClusterProbe {
     return round;
   }
 
+  // Queries the nodes, except those to which select_round() has already given a failure.
   void query_round(std::vector<NodeProbe>& round) const {
     transport_.run_tasks(round.size(), [&](std::size_t i) {
       std::string& failure = round[i].facts.failure;
@@ -179,8 +180,10 @@ class ClusterProbe {
     for (const protocol::NodeLine& line : probe.view->table.nodes) {
       if (line.fail || line.pfail) flagged_.insert(line.id);
       if (!get_address(line).is_known() || line.handshake || line.no_addr) continue;
+      if (out_.nodes.contains(line.id)) continue;  // It has been queried already.
       // Queue the node. Once a connected peer has listed its address, keep that one.
-      if (!out_.nodes.contains(line.id) && !pending_[line.id].connected) pending_[line.id] = line;
+      protocol::NodeLine& queued = pending_.try_emplace(line.id, line).first->second;
+      if (!queued.connected) queued = line;
     }
     if (!facts.version.empty()) out_.versions.insert(facts.version);
     // Both the source and the target list a job.
@@ -257,20 +260,24 @@ class ClusterProbe {
                                           [](const View& view) { return view.self()->id; });
     if (master == out_.views.end() || master->self()->replica) return;
     NodeFacts& facts = out_.nodes.at(replica.self()->id);
-    const ReplicationState before = facts.replication;
-    const ReplicationState& expected = out_.nodes.at(master->self()->id).replication;
-    const bool behind = before.offset && before.offset < expected.offset;
-    const bool may_lack_keys = before.offset != expected.offset && before.keys < expected.keys;
     if (facts.master_link_down || !facts.failure.empty()) return;
-    if (before.id == expected.id && !behind && !may_lack_keys) return;
+    const ReplicationState replica_before = facts.replication;
+    const ReplicationState& master_before = out_.nodes.at(master->self()->id).replication;
+    const bool was_behind = replica_before.offset && replica_before.offset < master_before.offset;
+    // Key counts are comparable only at equal offsets. Otherwise, a lower count needs a new
+    // reading.
+    const bool may_lack_keys =
+        replica_before.offset != master_before.offset && replica_before.keys < master_before.keys;
+    if (replica_before.id == master_before.id && !was_behind && !may_lack_keys) return;
     facts.failure = catch_query_error([&] {
       const auto to_master = transport_.connect(master->reached_at);
       const auto to_replica = transport_.connect(replica.reached_at);
-      const ReplicationState state = query_replication(*to_master);
-      facts.replication = query_replication(*to_replica);
-      facts.master_replication = state;
-      facts.stalled =
-          behind && facts.replication.id == state.id && facts.replication.offset == before.offset;
+      const ReplicationState master_now = query_replication(*to_master);
+      const ReplicationState replica_now = query_replication(*to_replica);
+      facts.replication = replica_now;  // The diagnosis compares these two readings.
+      facts.master_replication = master_now;
+      const bool has_advanced = replica_now.offset != replica_before.offset;
+      facts.stalled = was_behind && replica_now.id == master_now.id && !has_advanced;
     });
   }
 
@@ -314,7 +321,8 @@ Evidence probe_cluster(Transport& transport, const ProbeOptions& options,
                        const sim::Budget& budget) {
   SIM_ASSERT(!options.seeds.empty());
   Evidence evidence = ClusterProbe(transport, options, budget).run();
-  const std::size_t auth_args = transport.migrate_auth().size();  // plans show only placeholders
+  // MIGRATE takes "AUTH password" or "AUTH2 user password". Plans show these with placeholders.
+  const std::size_t auth_args = transport.migrate_auth().size();
   if (auth_args == 2) evidence.migrate_auth = {"AUTH", "<password>"};
   if (auth_args == 3) evidence.migrate_auth = {"AUTH2", "<user>", "<password>"};
   return evidence;

@@ -148,7 +148,9 @@ class SlotScenarioBuilder {
     return is_selected_master(name) ? name : "";
   }
 
-  // An open slot whose peer is omitted stays open, with another master as the peer.
+  // A has the slot open towards B, but B is not in the scenario, for instance because it is down.
+  // The plan must still close the slot on A, so the slot stays open with a substitute for B. The
+  // first choice is the owner, which is the usual peer of an import, and then any other master.
   std::string map_peer(const std::string& viewer, const std::string& peer) const {
     if (peer.empty() || nodes_.contains(peer)) return peer;
     const auto is_other_master = [&](const std::string& name) {
@@ -168,7 +170,8 @@ class SlotScenarioBuilder {
     entries.push_back({slot_range(), map_peer(member.name, listed->name)});
   }
 
-  // Returns the lines that the viewer's CLUSTER NODES has for the other selected masters, by name.
+  // Returns, by name, how the viewer's CLUSTER NODES lists its peers among the selected masters.
+  // Member::seen_by has only the lines of other nodes, so the viewer's own line is not included.
   std::map<std::string, protocol::NodeLine> list_seen_masters(const Member& viewer) const {
     std::map<std::string, protocol::NodeLine> lines;
     for (const std::string& name : nodes_) {
@@ -180,7 +183,8 @@ class SlotScenarioBuilder {
     return lines;
   }
 
-  // Returns the selected master that `viewer` lists as the slot's owner, or "".
+  // Returns the selected master that `viewer` lists as the slot's owner, or "". Unlike
+  // `status_.views`, this also covers a viewer that is a replica.
   std::string find_seen_owner(const Member& viewer) const {
     if (status_.claimants.contains(viewer.name)) return viewer.name;
     if (!viewer.replied) return owner_;  // an unread view is taken as correct
@@ -211,10 +215,12 @@ class SlotScenarioBuilder {
     if (view != converged) out.views.push_back(std::move(view));
   }
 
-  // Drops the conditions on omitted nodes, and applies map_owner() or map_peer() to the rest.
+  // Adapts the conditions of a step to the selected nodes. A condition on the receiver's view is
+  // either about one node ("B has epoch 3") or about the slot ("B owns it"). If B is not selected,
+  // the first kind is dropped. In the second kind, B is replaced just as it is in the views.
   oper::Step restrict_step(oper::Step step) const {
     std::erase_if(step.expect, [&](const oper::Condition& each) {
-      const bool tests_one_node = each.tests_view() && !each.tests_slot();  // such as its epoch
+      const bool tests_one_node = each.tests_view() && !each.tests_slot();
       return tests_one_node && !nodes_.contains(each.nodes.front());
     });
     for (oper::Condition& condition : step.expect) {

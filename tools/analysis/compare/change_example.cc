@@ -2,8 +2,7 @@
 //
 // Suppose that the new server no longer bumps its epoch in SETSLOT. This one change causes many
 // mismatches: another epoch at once (a primary mismatch), and another slot owner later (an effect).
-// Its ChangeGroup has them all. One of them, together with its run, becomes the example.
-//
+// Its ChangeGroup has them all. One of them, with its run (an Occurrence), becomes the example.
 // If the change is a known difference between releases, `change.rule` names it. Such a change may
 // have shown in no run. Its group is then empty, and its example is default-constructed.
 #include <algorithm>

@@ -52,8 +52,7 @@ class EffectTracker {
  private:
   std::map<std::string, std::map<replay::Field, ChangeGroup*>> differing_fields_;  // by node
   std::map<std::size_t, ChangeGroup*> primary_by_event_;
-  // The group of the latest mismatch with which one more field of a node's state began to differ.
-  ChangeGroup* last_state_group_ = nullptr;
+  ChangeGroup* last_state_group_ = nullptr;  // of the latest new difference in a node's state
 };
 
 ChangeGroup* find_group_if(std::deque<ChangeGroup>& groups, const auto& test) {

@@ -43,7 +43,7 @@ std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
   return rules;
 }
 
-std::string name_second_probe(protocol::Rule rule) {
+std::string name_new_side_probe(protocol::Rule rule) {
   return "probe/" + std::string(rule_name(rule)) + "/new";
 }
 
@@ -182,8 +182,8 @@ class SideComparer {
     }
   }
 
-  // The rules that are `known` from another binary are copied. Only the `suspects`, and the rules
-  // that one run of a probe cannot decide, are measured again.
+  // Without `known`, this measures all rules. Given the rules of a similar binary, it saves time by
+  // copying them where it can, but never those of the `suspects`.
   void measure_rules(Side& side, const replay::MeasuredDialect& known = {},
                      const std::set<protocol::Rule>& suspects = {}) {
     runner_.show_progress("measuring the rules of " + side.binary->description());
@@ -201,7 +201,7 @@ class SideComparer {
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
       const std::string& only = options_.only;
-      const bool is_selected = only.empty() || only == "probe" || only == name_second_probe(rule);
+      const bool is_selected = only.empty() || only == "probe" || only == name_new_side_probe(rule);
       if (!is_selected || finder_.find_group(rule) || find_evidence(old_, rule) != measured)
         continue;
       if (find_evidence(new_, rule) == measured && finder_.list_changed_rules().contains(rule))
@@ -216,9 +216,9 @@ class SideComparer {
   // Suppose that only the new side sends a certain heartbeat. The probe was built for the old side,
   // so it ignores that heartbeat. A second probe, built for the new side, can give an example.
   void add_measured_change(protocol::Rule rule) {
-    const bool is_binary_against_model = old_.is_model() != new_.is_model();
-    if (!is_binary_against_model) {  // Otherwise, all runs must keep the dialect of the model.
-      const SuiteOptions suite{.dialect = new_.dialect, .only = name_second_probe(rule)};
+    const bool must_keep_model_dialect = old_.is_model() != new_.is_model();  // model and binary
+    if (!must_keep_model_dialect) {
+      const SuiteOptions suite{.dialect = new_.dialect, .only = name_new_side_probe(rule)};
       const auto runs = make_probe_runs(suite, /*name_suffix=*/"/new");
       finder_.attribute_runs(runs, runner_.compare_batch(runs));
     }

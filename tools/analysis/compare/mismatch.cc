@@ -109,8 +109,7 @@ class RecordReader {
       const Observation& each = unread_.front();
       const FieldKey key(each.node, each.field);
       changed[key] = &each;
-      const bool is_output = each.default_output.has_value();
-      if (is_output) {
+      if (each.default_output) {  // a reply or packet
         outputs_[key].push_back(each.value);
       } else {
         states_[key] = each.value;
@@ -155,8 +154,7 @@ std::vector<Mismatch> compare_observations(const Record& old_record, const Recor
   return mismatches;
 }
 
-// A RunEnd says why a side stops prematurely, as an observation: the field "process" has the value
-// "hangs", for example.
+// A RunEnd says why a side stops early: its field "process" has the value "hangs", for example.
 bool is_same_end(const RunEnd& a, const RunEnd& b) {
   if (a.event != b.event || a.node != b.node || a.field != b.field) return false;
   // If neither side can execute an event, the reasons do not matter. They may name a binary's path.

@@ -57,7 +57,7 @@ void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::siz
   log.update(event, model.name(id), "state", std::move(fields));
   // A model node's nodes.conf is the configuration that it has last synced to disk.
   const std::string file = node::format_nodes_conf(state.synced, settings);
-  const bool adds_power_loss_label = false;  // This affects only the names of the fields.
+  const bool adds_power_loss_label = false;  // Report it as the ordinary nodes.conf.
   log.update(event, model.name(id), "file",
              replay::describe_nodes_conf(file, adds_power_loss_label, name_of));
 }
@@ -162,9 +162,7 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
   if (result.status == replay::ReplayStatus::diverged) {
     // The replay has stopped because the server has another value than the model. If the other side
     // does not stop here, it agrees with the model, so the report shows the model's value for it.
-    const std::string& this_side_value = found.server;
-    const std::string& other_side_value = found.model;
-    record.end = RunEnd{result.event, found.node, found.field, this_side_value, other_side_value};
+    record.end = RunEnd{result.event, found.node, found.field, found.server, found.model};
   } else if (result.status == replay::ReplayStatus::inconclusive) {
     record.end_as_impossible(result.reason);
   }

@@ -16,7 +16,8 @@
 namespace slotlab::compare {
 namespace {
 
-// The value of a reply or packet for a side that does not have it at that event.
+// A state, such as an epoch, is observed as {event, node, field, value}. A reply, packet or problem
+// has a fifth member: the value to show for the other side if that has no such observation.
 constexpr const char* kNoOutput = "none";
 
 // The parts of a node's view that summarize CLUSTER NODES, by their JSON keys.
@@ -169,32 +170,34 @@ class StepRecorder {
     } else if (const auto* deferred = std::get_if<DeferredReplyStep>(&action)) {
       if (deferred_.contains(deferred->name)) add_reply(*deferred_[deferred->name], value);
     } else if (const auto* packet = std::get_if<PacketStep>(&action)) {
-      log.add({event(), packet->node, {FieldKind::packet, "packet in reply"}, value, kNoOutput});
+      observations.add(
+          {event(), packet->node, {FieldKind::packet, "packet in reply"}, value, kNoOutput});
     } else if (std::holds_alternative<ViewStep>(action)) {
       for (const auto& [node, view] : value.items()) add_view(node, view);
       record.replies_and_views += value.size();
     } else if (const auto* stored = std::get_if<StoredKeysStep>(&action)) {
-      log.add({event(), stored->node, {FieldKind::keys, "keys stored"}, format_exact_json(value)});
+      observations.add(
+          {event(), stored->node, {FieldKind::keys, "keys stored"}, format_exact_json(value)});
     }
   }
 
   // Ends the run at a timeout or an exit. A comparison of two binaries continues, because some of
-  // its runs provoke such a problem. `default_output` stands for a side that does not have it.
-  void add_problem(const RunEnd& problem) {
+  // its runs provoke such a problem. It is then compared like any other observation.
+  void add_problem(const replay::Observation& problem) {
     if (execution_.pairing == Pairing::two_binaries) {
-      log.add(problem);
+      observations.add(problem);
     } else {
       record.end = problem;
     }
   }
 
   Record finish() {
-    record.observations = log.take();
+    record.observations = observations.take();
     return std::move(record);
   }
 
   Record record;
-  replay::ObservationLog log;
+  replay::ObservationLog observations;  // update() adds only the fields that have changed
 
  private:
   // A difference from a recording is shown as it is in the user's file: as JSON, and with its line.
@@ -203,7 +206,7 @@ class StepRecorder {
   void add_reply(const CommandStep& command, const Json& reply) {
     const replay::Field field = replay::reply_field(replay::format_command_name(command.args));
     const auto format = checks_recording() ? format_exact_json : format_json_reply;
-    log.add({event(), command.node, field, format(reply), kNoOutput});
+    observations.add({event(), command.node, field, format(reply), kNoOutput});
   }
 
   void add_view(const std::string& node, const Json& view) {
@@ -214,7 +217,7 @@ class StepRecorder {
       if (execution_.pairing == Pairing::two_binaries && kNodeTableFields.contains(key)) continue;
       fields[find_view_field(key)] = format(value);
     }
-    log.update(event(), node, "view", std::move(fields));
+    observations.update(event(), node, /*group=*/"view", std::move(fields));
   }
 
   const std::vector<Step>& steps_;
@@ -251,7 +254,7 @@ class ServerRun {
   std::vector<replay::DebugTarget> list_debug_targets() {
     std::vector<replay::DebugTarget> targets;
     for (const cluster::Endpoint& node : servers_.endpoints()) {
-      if (servers_.status(node.name) >= sim::Status::down) continue;
+      if (servers_.status(node.name) >= sim::Status::down) continue;  // or permanently_down
       targets.push_back(
           {node.name, servers_.simulation().debugger_command(servers_.host(node.name))});
     }
@@ -286,7 +289,7 @@ class ServerRun {
     fields.merge(replay::describe_nodes_conf(synced.value_or(""), /*is_synced=*/true, name_of));
     if (is_up)
       fields.merge(replay::inspect_server({.query = query, .name_of = name_of, .keys = keys}));
-    recorder_.log.update(recorder_.event(), node, "inspection", std::move(fields));
+    recorder_.observations.update(recorder_.event(), node, "inspection", std::move(fields));
   }
 
   void record_logs() {
@@ -392,6 +395,7 @@ class TimedRun final : public TestRun {
   }
 
  private:
+  // Starting servers is slow, so runs with the same cluster restore one snapshot, `entry.start`.
   cluster::ProcessCluster& prepare_servers(const cluster::ServerBinary& binary,
                                            const RunOptions& execution, ClusterCache& cache) const {
     ClusterCache::Entry& entry = cache.entries[{binary.path, execution.seed}];
@@ -405,7 +409,7 @@ class TimedRun final : public TestRun {
           {.seed = execution.seed, .debuggable = is_debugged, .interrupt = execution.interrupt});
       entry.scenario = transcript_.cluster;
       entry.options = transcript_.options;
-      entry.start = entry.cluster->save();  // a snapshot, from which later runs start too
+      entry.start = entry.cluster->save();
     }
     entry.cluster->restore(*entry.start);
     // A server under a debugger must not be taken for one that hangs.

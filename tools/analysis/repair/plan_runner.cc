@@ -163,7 +163,7 @@ class TransferCheck {
     }
     earlier_drops_ = drops;
     backup_.reset();
-  } catch (RepairStop& stop) {
+  } catch (RepairStop& stop) {  // Its reason is empty after an interrupt.
     if (!backup_) throw;
     environment_.observer.save(*backup_);
     if (!stop.reason.empty()) stop.reason += ". The last key moved is also in the duplicates file";
@@ -226,9 +226,9 @@ class PlanRunner {
   void run_for_slot(protocol::Slot slot, const std::string& title) try {
     title_ = title;
     environment_.context.on_progress(title);
-    save_configs();
+    save_unsaved_configs();
     run_steps(substitute_slot(plan_, slot));
-  } catch (RepairStop& stop) {
+  } catch (RepairStop& stop) {  // An interrupt has no reason, and gets none.
     if (!stop.reason.empty()) stop.reason = fmt::format("slot {}: {}", slot, stop.reason);
     throw;
   }
@@ -269,7 +269,7 @@ class PlanRunner {
   }
 
   void check_for_other_tools(const oper::Operator& op) {
-    // The queries must not follow MULTI or ASKING. No list of steps or batch begins after those.
+    // A query must not follow MULTI or ASKING. That is ruled out at the start of a plan or batch.
     const bool is_first_step = op.state().finished == 0;
     const bool may_query = is_first_step || starts_batch(op);
     if (++commands_since_check_ < kCommandsPerActivityCheck || !may_query) return;
@@ -280,7 +280,7 @@ class PlanRunner {
   // Saves nodes.conf, which SETSLOT does not sync. Otherwise, after a power loss, a node would hide
   // or delete migrated keys, or claim a slot that it had released; on Redis 7.0.15 the new owner
   // then deletes the keys. A failed SAVECONFIG adds no risk, so it only causes a warning.
-  void save_configs() {
+  void save_unsaved_configs() {
     for (const oper::Step& step : plan_) {
       const std::string& node = step.to.value;
       if (!saved_nodes_.insert(node).second) continue;
@@ -293,7 +293,7 @@ class PlanRunner {
 
   // Makes sure that the next keys can move safely.
   void prepare_batch(const oper::Operator& op) {
-    save_configs();
+    save_unsaved_configs();
     const Member& target = sessions_.topology().at(current_step(op).move->to.value);
     if (!sessions_.topology().list_replicas(target).empty()) {
       transfer_.require_replication(target, progress_.has_moved_batch());
@@ -329,7 +329,7 @@ class PlanRunner {
     const oper::Step& step = current_step(op);
     if (is_cluster_command(step, "NODES")) oper::record_reported_epoch(reply.text, own_epochs_);
     if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
-      saved_nodes_.erase(request.node);  // save_configs() must save the newly opened slot
+      saved_nodes_.erase(request.node);  // save_unsaved_configs() must save the newly opened slot
     return reply;
   }
 

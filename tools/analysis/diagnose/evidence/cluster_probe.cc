@@ -264,8 +264,7 @@ class ClusterProbe {
     const ReplicationState replica_before = facts.replication;
     const ReplicationState& master_before = out_.nodes.at(master->self()->id).replication;
     const bool was_behind = replica_before.offset && replica_before.offset < master_before.offset;
-    // Key counts are comparable only at equal offsets. Otherwise, a lower count needs a new
-    // reading.
+    // Key counts are comparable only at equal offsets. Otherwise, a lower count is read again.
     const bool may_lack_keys =
         replica_before.offset != master_before.offset && replica_before.keys < master_before.keys;
     if (replica_before.id == master_before.id && !was_behind && !may_lack_keys) return;

@@ -13,7 +13,7 @@
 namespace slotlab::test {
 namespace {
 
-using properties::Violation;
+using properties::kNoOpenSlots, properties::Violation;
 using sim::Verdict;
 using Origin = TestViolation::Origin;
 
@@ -34,16 +34,17 @@ std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
 // node, and a wrong value a copy on a second master.
 bool can_migration_correct(const Violation& read, const ClusterSnapshot& members) {
   const protocol::Slot slot = protocol::key_slot(read.key);
-  const auto closed =
-      properties::evaluate_property(properties::kNoOpenSlots, members, {{slot, slot}});
-  if (closed.verdict != Verdict::violated) return false;
+  const auto check = properties::evaluate_property(kNoOpenSlots, members, {{slot, slot}});
+  const bool is_slot_open = check.verdict == Verdict::violated;
+  if (!is_slot_open) return false;
   if (read.kind != Violation::Kind::wrong_read)
     return cluster::has_copy(read.key, members).value_or(false);
   return count_copies_on_masters(read.key, members) >= 2;
 }
 
-// Refines the violation of a final read, which has returned a wrong value or missed the key. A
-// missed key is either lost, or orphaned on a node that does not serve it.
+// A final read has returned a wrong value or missed the key. If an open migration explains that, it
+// is rated as unfinished work. A missed key is reported as lost or orphaned, because the samples
+// watch those two properties, and so know the command that is to blame.
 Violation refine_read(Violation read, const ClusterSnapshot& members, bool must_finish) {
   const bool is_explained = !read.excuse.empty();  // as a documented loss, such as in a failover
   if (!is_explained && can_migration_correct(read, members))
@@ -70,6 +71,7 @@ void RunChecks::check_end_state(bool must_finish) {
   TestOutcome& outcome = run_.outcome;
   add_final_violations(judgement);
   if (unmet_goal) outcome.add(*unmet_goal);
+  // While a node is stopped, a write may rightly fail, for example for lack of replicas.
   if (are_all_running(judgement.members)) traffic_.report_unwritable_slots();
 
   for (const auto& [check, reason, is_slot_unserved] : judgement.unchecked) {
@@ -92,7 +94,7 @@ void RunChecks::add_final_violations(const cluster::FinalJudgement& judgement) {
     outcome.add(attribute_to_command(each));
   }
   for (const Violation& bad_reply : judgement.defects) outcome.add(attribute_to_command(bad_reply));
-  // The samples do not look for slots of stopped masters, so no command is known for these.
+  // Only a stopped master claims these slots. The samples ignore that, so no command is blamed.
   for (const Violation& slot : find_unserved_slots(members)) outcome.add({slot});
   // A violation that has ended still counts if its property must hold at all times.
   for (const TestViolation& each : samples_.resolved()) {
@@ -112,8 +114,7 @@ properties::LossFacts RunChecks::describe_task(const std::string& property) cons
   const auto& active = samples_.active();
   const bool is_initial =
       active.contains(property) && active.at(property).origin == Origin::initial_state;
-  const cluster::SlotRanges initial_slots = add_assigned_slots(/*slots=*/{}, initial_);
-  const bool is_new_cluster = initial_slots.empty();
+  const bool is_new_cluster = add_assigned_slots(/*slots=*/{}, initial_).empty();  // none assigned
   const bool is_work_of_program =
       is_initial || is_new_cluster || property == properties::kReplicasHaveMaster;
   return {.is_unfinished = is_work_of_program, .was_interrupted = !must_finish_};
@@ -178,8 +179,8 @@ std::optional<TestViolation> RunChecks::find_unmet_goal() {
 
 std::optional<TestViolation> RunChecks::find_open_slot() {
   observe_views();
-  if (!is_violated(properties::kNoOpenSlots)) return std::nullopt;
-  return attribute_to_command(samples_.active().at(properties::kNoOpenSlots));
+  if (!is_violated(kNoOpenSlots)) return std::nullopt;
+  return attribute_to_command(samples_.active().at(kNoOpenSlots));
 }
 
 }  // namespace slotlab::test

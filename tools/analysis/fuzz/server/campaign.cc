@@ -328,7 +328,7 @@ class Campaign {
       return std::tuple(!violation.is_server_failure(), violation.cause.is_documented(),
                         each.signature.check, each.signature.operations.size());
     });
-    for (ShrunkRun& each : std::exchange(shrunk_runs_, {})) {
+    for (ShrunkRun& each : std::exchange(shrunk_runs_, {})) {  // Compare with those kept so far.
       if (!find_explaining_run(each.signature)) shrunk_runs_.push_back(std::move(each));
     }
   }

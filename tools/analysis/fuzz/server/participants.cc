@@ -1,6 +1,5 @@
 // To rate a violation is to set its severity, and its excuse if Redis documents such a loss. A
-// key's register has its reads and writes, from which its valid values follow. `members` is a
-// snapshot of the nodes that belong to the cluster.
+// key's register has its reads and writes, from which its valid values follow.
 #include "tools/analysis/fuzz/server/participants.h"
 
 #include "models/client/client.h"
@@ -47,8 +46,9 @@ const client::Clients& get_clients(const properties::ActorRoles& roles, const Ac
   return dynamic_cast<const client::Clients&>(actors.actor(roles.clients));
 }
 
-// A register whose operations are not linearizable accepts no value at all. It is replaced by one
-// in which each possible final value is a write without a reply, so that it accepts any of them.
+// Returns the register against which the key's final value is checked. After a violation, the
+// original rejects every value, even a correct one, so a new one is built. A write without a reply
+// may or may not have happened, so one such write for each correct value makes it accept them all.
 client::Register make_final_register(const client::Clients& clients, const std::string& key) {
   if (const auto& original = clients.state().registers.at(key); !original.is_violated())
     return original;
@@ -67,7 +67,8 @@ void check_workload(cluster::Workload& workload, cluster::Monitor& monitor,
   for (Violation& anomaly : values.anomalies) {
     if (anomaly.kind == Violation::Kind::lost_element) {
       const std::string& element = anomaly.values[0];
-      anomaly.set_rating(monitor.history().rate_loss(anomaly.key, element, /*is_final=*/true));
+      const bool down_nodes_stay_down = true;  // The run is over.
+      anomaly.set_rating(monitor.history().rate_loss(anomaly.key, element, down_nodes_stay_down));
     }
     result.violations.push_back(anomaly);
   }
@@ -107,7 +108,7 @@ RunParticipants::RunParticipants(RunContext& context, const ActorGroup& actors)
 // one. But if a run assigns only some slots, cluster-require-full-coverage may keep the cluster
 // down. All slots are then required, so that the missing ones are reported as the cause.
 cluster::SlotRanges RunParticipants::infer_required_slots(const ClusterSnapshot& members) const {
-  protocol::SlotRanges never_owned = protocol::kEverySlot;
+  protocol::SlotRanges never_owned = protocol::kEverySlot;  // in the view of any member
   for (const Timeline::Node& node : context_.timeline.nodes()) {
     if (!cluster::is_member(node.name, members)) continue;
     never_owned = intersect_ranges(never_owned, node.never_owned);
@@ -131,7 +132,8 @@ cluster::SlotRanges RunParticipants::list_slots(const ClusterSnapshot& members) 
   }
   std::vector<protocol::SlotRange> slots;
   for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
-    if (!lost.contains(roles_.anchor_owner[slot])) slots.push_back(roles_.slots.range(slot));
+    const sim::ActorId anchor_owner = roles_.anchor_owner[slot];  // kNoActor if it is no anchor
+    if (!lost.contains(anchor_owner)) slots.push_back(roles_.slots.range(slot));
   }
   return slots;
 }
@@ -141,9 +143,10 @@ std::optional<Violation> RunParticipants::find_actor_violation(std::string_view 
   return properties::find_property(property)->find_violation(roles_, ActorView(context_, actors_));
 }
 
-// The monitor excuses a violation if the operators' task `was_interrupted`, and finishing that task
-// would have repaired the violation (`is_unfinished`). It sets the latter itself for open slots.
+// An operator aborts the migration of slot 7, which stays open. The monitor excuses such unfinished
+// work if the operator was interrupted. A slot that has not moved is unfinished work too.
 properties::LossFacts RunParticipants::describe_task(const std::string& property) const {
+  // Facts such as "an operator has aborted" are stored as properties that hold if they are true.
   const auto is_true = [&](const char* predicate) { return !find_actor_violation(predicate); };
   const bool has_aborted = is_true(properties::kOperatorAborted);
   if (property == properties::kSlotsMoved) {
@@ -189,8 +192,9 @@ void RunParticipants::rate_wrong_reads() {
       // The clients can describe only the first wrong reply of the run. If several keys have wrong
       // reads, they therefore share that description, but each gets its own severity.
       wrong_reads[key] = find_actor_violation(properties::kLinearizable).value_or(Violation{});
+      const bool down_nodes_stay_down = false;  // They may still restart.
       wrong_reads[key].set_rating(
-          monitor_.history().rate_wrong_read(key, valid_values_[key], /*is_final=*/false));
+          monitor_.history().rate_wrong_read(key, valid_values_[key], down_nodes_stay_down));
     }
   }
 }
@@ -208,7 +212,7 @@ bool RunParticipants::has_redirection_loop() const {
 }
 
 // A redirection loop that has ended is transient, and a violation of linearizability is as severe
-// as the worst wrong read. In all other cases, this returns nullopt, and the monitor decides.
+// as the worst wrong read.
 std::optional<properties::Rating> RunParticipants::rate(const std::string& property) {
   if (property == properties::kBoundedRedirects && !has_redirection_loop()) {
     return properties::classify({.has_recovered = true});
@@ -217,13 +221,12 @@ std::optional<properties::Rating> RunParticipants::rate(const std::string& prope
   const std::map<std::string, Violation>& reads = monitor_.values().wrong_reads;
   const auto worst =
       std::ranges::max_element(reads, {}, [](const auto& entry) { return entry.second.severity; });
-  // Only a wrong read can have an excuse. Without one, the violation has the full severity.
+  // If no read was wrong, nothing can excuse the violation.
   if (worst == reads.end()) return properties::Rating{sim::Severity::permanent};
   return properties::Rating{worst->second.severity, worst->second.excuse};
 }
 
-// At the end of the run, the monitor reads each key and compares the value with its register. This
-// gives it the registers of the clients' keys, and returns the client with which it reads.
+// The monitor compares each final value with a register, so it gets those of the clients first.
 cluster::RoutingClient& RunParticipants::prepare_reads() {
   if (reader_) return *reader_;
   for (const std::string& key : scenario::list_client_keys(context_.scenario)) {

@@ -19,19 +19,25 @@ class RunParticipants final : public cluster::Participants {
   // crash or failover is not mistaken for the cause of the wrong read.
   void rate_wrong_reads();
 
-  // The monitor calls these while it checks the cluster; see cluster::Participants.
+  // The monitor calls the rest. `members` is a snapshot of the nodes that belong to the cluster.
+  // Returns the slots that must have an owner.
   cluster::SlotRanges list_slots(const properties::ClusterSnapshot& members) const override;
+  // Tells whether the operators were interrupted, which may excuse a violation of `property`.
   properties::LossFacts describe_task(const std::string& property) const override;
+  // Returns the client with which the monitor reads the final value of each key.
   cluster::RoutingClient& prepare_reads() override;
+  // Tells whether a property of the operators and clients, or a reachability goal, holds now.
   properties::SnapshotResult evaluate(const properties::PropertyInfo& property,
                                       const properties::ClusterSnapshot& members) const override;
+  // Returns the severity of a violation of `property`, or nullopt to let the monitor decide.
   std::optional<properties::Rating> rate(const std::string& property) override;
+  // Adds to `result` the wrong values of workloads, and any slot that a tool has left open.
   void add_own_checks(const properties::ClusterSnapshot& members,
                       cluster::Judgement& result) override;
-  cluster::SlotRanges list_interrupted_slots() const override {
+  cluster::SlotRanges list_interrupted_slots() const override {  // These may stay open.
     return context_.open_slots.excused;
   }
-  bool delays_messages() const override;
+  bool delays_messages() const override;  // whether an active fault can hold up gossip
 
  private:
   cluster::SlotRanges infer_required_slots(const properties::ClusterSnapshot& members) const;

@@ -12,7 +12,7 @@ namespace {
 using properties::Violation;
 using sim::Verdict;
 
-// Records the checks that have reached a verdict. A pass requires that of each check in some run.
+// A campaign of many runs passes only if each check was evaluated in at least one of them.
 void record_evaluated_checks(RunContext& context, const cluster::FinalJudgement& result) {
   std::vector<std::string> evaluated = properties::list_default_checks(properties::kServerFuzz);
   evaluated.emplace_back(properties::kWorkloadValues);
@@ -32,7 +32,7 @@ void record_evaluated_checks(RunContext& context, const cluster::FinalJudgement&
     context.outcome.achieved.insert({Goal::check_evaluated, name});
 }
 
-void record_unchecked(RunContext& context, const cluster::FinalJudgement& result) {
+void tell_user_what_is_unchecked(RunContext& context, const cluster::FinalJudgement& result) {
   RunOutcome& outcome = context.outcome;
   if (context.monitor.is_checked(properties::kNoLostWrites)) {
     for (const auto& [key, command] : context.direct_writes.unknown_values()) {
@@ -157,10 +157,11 @@ void check_end_state(RunContext& context, const cluster::Participants& participa
     context.advance(time);
     return !context.must_stop();
   };
+  const bool waits_briefly = context.request.is_provisional;  // to shrink a failing run faster
   const cluster::Quiescence state =
       context.monitor.await_quiescence({.advance = advance,
                                         .is_healthy = [&] { return context.monitor.is_healthy(); },
-                                        .is_provisional = context.request.is_provisional});
+                                        .is_provisional = waits_briefly});
   if (context.must_stop()) return;
   // A cluster that keeps changing can fail a check, but cannot pass one.
   const bool would_pass_too_early =
@@ -171,21 +172,23 @@ void check_end_state(RunContext& context, const cluster::Participants& participa
   }
   sample_sometimes_properties(context);
   cluster::FinalJudgement result = judge_end_state(context);
+  // A run without a violation has a verdict only if it shows whether each "P leads to Q" holds.
   context.outcome.is_complete = !has_undecided_leads_to(context, result);
   report_worst(context, result, sampled);
   // Defects are wrong CLUSTER SLOTS replies and failure flags. They are always reported.
   for (const Violation& defect : result.defects) context.add_violation({defect});
 
-  if (context.outcome.violations.empty()) {  // The run would pass, but has it checked all keys?
+  // Untracked keys may have been lost unnoticed, so no-lost-writes must not count as evaluated.
+  if (context.outcome.violations.empty()) {
     for (const std::string& node : context.list_members_with_untracked_keys()) {
       result.unchecked.emplace(properties::kNoLostWrites,
                                "the keys that " + node + " stored before it joined the cluster");
     }
   }
-  if (participants.list_slots(result.members).empty())
+  if (participants.list_slots(result.members).empty())  // This is only a note for the user.
     context.outcome.unchecked.insert("the owners of slots: none was assigned");
   record_evaluated_checks(context, result);
-  record_unchecked(context, result);
+  tell_user_what_is_unchecked(context, result);
 }
 
 }  // namespace slotlab::fuzz::server

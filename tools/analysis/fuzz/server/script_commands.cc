@@ -1,7 +1,7 @@
 // Executes the steps of a script that send a command or search a log, and tests their assertions.
 // For example, a step sends CLUSTER INFO to A every 50 ms, until the reply contains "state:ok". If
-// the step's time limit (`within`) passes first, it reports a violation. Step::fail() alone only
-// says that the step could not be executed, and fail_without_effect() also notes that in the trace.
+// the step's time limit (`within`) passes first, it reports a violation. A step has one part for
+// each of its nodes. Step::succeed() and fail() end one part; a failure alone is no violation.
 #include <fmt/format.h>
 
 #include "models/properties/violation_kinds.h"
@@ -104,7 +104,7 @@ struct CommandPart {
     for (std::string& arg : args) {
       const bool has_old_id_placeholder = contains_any(arg, {".old.id>"});  // such as <A.old.id>
       if (has_old_id_placeholder && lacks_old_id(context, arg))
-        return step.fail_without_effect(kNoOldId);
+        return step.trace_and_fail(kNoOldId);
       arg = step.expand_placeholders(arg);
     }
     context.call(step.name, node, args, step.connection, [*this, args](const auto& reply) {
@@ -123,15 +123,17 @@ struct CommandPart {
     oper::StepResult result;  // by default, that of a missing reply
     if (reply)
       result = {reply->is_error() ? error : ok, context.binding.replace_ids_with_names(raw)};
-    oper::record_reported_epoch(result.text, step.script.epochs);  // ignores all but CLUSTER NODES
+    // A later assertion may refer to the epoch in this reply, if it is one to CLUSTER NODES.
+    oper::record_reported_epoch(result.text, step.script.epochs);
     const std::string outcome = node + (reply ? " replied " + result.text : " did not reply");
     if (!action.assertion) return result.status == ok ? step.succeed() : step.fail(outcome, raw);
 
+    // `contains` and `lacks` search the raw text. All other tests use node names on both sides.
     const oper::Condition condition = use_node_names(step, *action.assertion);
     const Test test = condition.test;
     const bool is_search = reply && (test == Test::contains || test == Test::lacks);
     if (is_search && lacks_old_id(context, action.assertion->text))
-      return step.fail_without_effect(kNoOldId);
+      return step.trace_and_fail(kNoOldId);
     const bool holds =
         is_search ? test_search(raw) : oper::matches(result, condition, step.script.epochs);
     // An error reply satisfies any negative condition. That is neither a success nor a violation.
@@ -156,8 +158,8 @@ struct CommandPart {
   }
 };
 
-// The part of a `log` step for one node. Callbacks hold a copy of it. With `since: 3`, it searches
-// from log_positions[3]: where the log stood at step 3 (index 2), or after the line that it found.
+// The part of a `log` step for one node. Callbacks hold a copy of it. With `since: 3`, the search
+// covers what was logged since step 3 began or, if step 3 found a log line, since that line.
 struct LogPart {
   Step& step;
   const scenario::LogAction& action;
@@ -180,7 +182,7 @@ struct LogPart {
   void search() {
     const std::string& log = context.cluster.log(node);
     if (log.size() >= kMaxLogBytes)
-      return step.fail_without_effect("the log of " + node + " exceeds 4 MiB");
+      return step.trace_and_fail("the log of " + node + " exceeds 4 MiB");
     const std::optional<std::string> match = read_until_match(log);
     const std::string assertion = "log: " + oper::format_condition(action.assertion);
     if (action.assertion.test == Test::lacks) {  // it cannot have `within`
@@ -188,7 +190,7 @@ struct LogPart {
       return fail_assertion(step, assertion, node + " logged " + context.summarize(*match));
     }
     if (match) {
-      step.script.log_positions[step.index + 1][node] = next_unread_byte;  // for a later `since`
+      step.script.log_positions[step.number()][node] = next_unread_byte;  // for a later `since`
       step.trace(fmt::format("finds in the log of {}: {}", node, context.summarize(*match)));
       return step.succeed();
     }
@@ -211,10 +213,10 @@ void execute(Step& step, const scenario::SendAction& send) {
 }
 
 void execute(Step& step, const scenario::LogAction& log) {
-  if (lacks_old_id(step.context, log.assertion.text)) return step.fail_without_effect(kNoOldId);
+  if (lacks_old_id(step.context, log.assertion.text)) return step.trace_and_fail(kNoOldId);
   for (const std::string& node : log.nodes) {
     if (log.assertion.test == Test::lacks && step.context.monitor.has_incomplete_log(node))
-      return step.fail_without_effect(fmt::format("the log level of {} may hide the line", node));
+      return step.trace_and_fail(fmt::format("the log level of {} may hide the line", node));
   }
   step.unfinished_parts = log.nodes.size();
   for (const std::string& node : log.nodes) LogPart{step, log, node}.search();

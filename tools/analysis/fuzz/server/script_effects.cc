@@ -33,7 +33,8 @@ using MigrationJobs = std::vector<std::pair<std::string, protocol::Reply>>;  // 
 // Returns each node's entry for the newest atomic migration of the slot, if that is in `state`.
 MigrationJobs list_jobs(RunContext& context, protocol::Slot slot, const char* state) {
   const oper::Condition condition{oper::Condition::Test::migration, state, slot};
-  const auto has_state = [&](const protocol::Reply& jobs) {  // tests the slot's first job in `jobs`
+  // Whether the slot's first job in `jobs`, which is a list or a single job, is in `state`.
+  const auto has_state = [&](const protocol::Reply& jobs) {
     return oper::matches({oper::StepResult::Status::ok, oper::flatten_reply(jobs)}, condition);
   };
   MigrationJobs found;
@@ -41,7 +42,7 @@ MigrationJobs list_jobs(RunContext& context, protocol::Slot slot, const char* st
     protocol::Args query = {"CLUSTER", "MIGRATION", "STATUS", "ALL"};
     if (context.cluster.binary(node).product == "valkey") query = {"CLUSTER", "GETSLOTMIGRATIONS"};
     const auto jobs = context.cluster.query(node, query);  // the newest comes first
-    if (!jobs || !has_state(*jobs)) continue;
+    if (!jobs || !has_state(*jobs)) continue;  // An older job in that state does not count.
     const auto job = std::ranges::find_if(jobs->items, has_state);
     if (job != jobs->items.end()) found.emplace_back(node, *job);
   }
@@ -75,9 +76,10 @@ void check_migration(const Step& step, protocol::Slot slot) {
   step.report_failure(error + describe_logged_error(step));
 }
 
-// Fails the step if a shard other than `shard` owns the slot, unless it has moved there since.
+// The step has assigned the slot to `shard`. It fails if the old owner has kept the slot.
 void check_assignment(const Step& step, protocol::Slot slot, unsigned shard) {
-  if (has_moved_since(step, slot, /*except_to_shard=*/shard)) return;
+  const bool has_moved_to_other_shard = has_moved_since(step, slot, /*except_to_shard=*/shard);
+  if (has_moved_to_other_shard) return;  // That later move has overruled the assignment.
   std::string owner;
   for (const Timeline::Node* node : step.context.timeline.list_running()) {
     if (!cause::is_claimed(node->view, slot)) continue;
@@ -114,6 +116,7 @@ void ScriptEffects::expect_effect_of(const Step& step, const std::optional<std::
 }
 
 bool ScriptEffects::has_pending_effect() const {
+  // The script neither waits for such a step nor needs it to succeed, so its effect is not awaited.
   const auto is_optional = [](const auto& spec) { return spec.background && spec.ignores_errors; };
   for (const auto& [step, node] : failovers_) {
     if (is_optional(step->spec) || was_promoted_since(*step, node)) continue;

@@ -18,6 +18,7 @@ class ScriptEffects {
   explicit ScriptEffects(RunContext& context) : context_(context) {}
 
   // `node` has accepted the command. It is unset if `--cluster call` sends it to all nodes.
+  // After a SETSLOT, an earlier interrupted migration no longer excuses that slot if it stays open.
   void expect_effect_of(const Step& step, const std::optional<std::string>& node,
                         const protocol::Args& args);
   void expect_migration(const Step& step, protocol::Slot slot) {

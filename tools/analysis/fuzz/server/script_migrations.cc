@@ -124,9 +124,9 @@ void execute(Step& step, const scenario::MigrateAction& migrate) {
   // Two tools that move the same slot key by key would lose it through no fault of the servers.
   std::map<protocol::Slot, std::string>& running = step.script.manual_migrations;
   if (!migrate.atomic && running.contains(slot))
-    return step.fail_without_effect(running.at(slot) + " is migrating the slot");
+    return step.trace_and_fail(running.at(slot) + " is migrating the slot");
   oper::ToolPlan plan = plan_migration(step.context, migrate);
-  if (!plan.error.empty()) return step.fail_without_effect(plan.error);
+  if (!plan.error.empty()) return step.trace_and_fail(plan.error);
   if (!migrate.atomic) running[slot] = step.name;
   step.count_operation(migrate.atomic ? kAtomicMigration : kManualMigration);
   oper::OperatorConfig config;

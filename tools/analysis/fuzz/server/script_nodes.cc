@@ -61,26 +61,26 @@ struct FaultStep {
   const std::string& node = fault.actor;
 
   void start_fault() const {
-    const bool is_done = action.is_graceful ? context.terminate(node) : context.inject(fault);
-    if (!is_done) return fail_as_impossible();
+    const bool has_started = action.is_graceful ? context.terminate(node) : context.inject(fault);
+    if (!has_started) return fail_as_impossible();
     step.count_operation(action.key());  // its keyword in the script, such as "crash"
     if (action.is_graceful) return wait_for_exit();
     finish_or_schedule_recovery();
   }
 
-  void start_recovery() const {
+  void execute_recovery_step() const {
     if (is_crashed() && action.address == scenario::kNewAddress) move_node(context, node);
-    if (const auto error = prepare_restart()) return step.fail_without_effect(*error);
-    if (!context.inject(fault)) return fail_as_impossible();
+    if (const auto error = prepare_restart()) return step.trace_and_fail(*error);
+    if (!context.inject(fault)) return fail_as_impossible();  // Here, `fault` is the recovery.
     wait_for_new_id(last_known_id(), context.cluster.now());
   }
 
   void fail_as_impossible() const {
-    step.fail_without_effect(fmt::format("cannot {} {} in its current state", action.key(), node));
+    step.trace_and_fail(fmt::format("cannot {} {} in its current state", action.key(), node));
   }
 
   bool is_crashed() const { return fault.kind == sim::FaultKind::crash && context.is_down(node); }
-  bool try_kill() const { return context.inject(fault); }  // A graceful fault is a crash.
+  bool try_kill() const { return context.inject(fault); }  // SIGKILL, as `fault.kind` is `crash`
 
   // Right after a restart, this is still the old ID. The context learns the new one as time passes.
   std::string last_known_id() const { return context.binding.find_node(node).id; }
@@ -106,7 +106,7 @@ struct FaultStep {
     if (action.address == scenario::kNewAddress) move_node(context, node);
     context.loop.schedule(*action.duration, [*this, old_id = last_known_id()] {
       const std::optional<std::string> error = prepare_restart();
-      context.recover(fault);
+      context.recover(fault);  // even after an error, since the fault must not outlast its duration
       if (error) return step.fail(*error);
       wait_for_new_id(old_id, context.cluster.now());
     });
@@ -119,7 +119,7 @@ struct FaultStep {
     if (keeps_id || context.is_down(node)) return step.succeed();
     if (last_known_id() != old_id) return step.succeed();
     if (context.cluster.now() >= start + kNewIdTimeout)
-      return step.fail_without_effect(node + " has no new ID");
+      return step.trace_and_fail(node + " has no new ID");
     context.loop.schedule(kNodePollInterval,
                           [*this, old_id, start] { wait_for_new_id(old_id, start); });
   }
@@ -127,7 +127,7 @@ struct FaultStep {
   // Gives a crashed node a reused address, and deletes its files, if requested. Returns any error.
   std::optional<std::string> prepare_restart() const {
     if (!is_crashed()) return std::nullopt;
-    if (action.address == scenario::kNewAddress) {  // the caller has already moved the node
+    if (action.address == scenario::kNewAddress) {  // It has that already; only count it.
       step.count_operation("new-address");
     } else if (!action.address.empty()) {  // it names the node whose address this one takes
       if (!move_node(context, node, action.address)) {
@@ -146,18 +146,18 @@ struct FaultStep {
 }  // namespace
 
 void execute(Step& step, const scenario::FaultAction& action) {
-  if (action.fault.recovery) return FaultStep{step, action}.start_recovery();
+  if (action.fault.recovery) return FaultStep{step, action}.execute_recovery_step();
   FaultStep{step, action}.start_fault();
 }
 
 void execute(Step& step, const scenario::EditAction& edit) {
-  if (!step.context.is_down(edit.node)) return step.fail_without_effect(edit.node + " is running");
+  if (!step.context.is_down(edit.node)) return step.trace_and_fail(edit.node + " is running");
   sim::process::Simulation& simulation = step.context.cluster.simulation();
   const sim::process::HostId host = step.context.cluster.host(edit.node);
   std::string text = simulation.read_file(host, "nodes.conf").value_or("");
   const std::string old_text = step.expand_placeholders(edit.old_text);
   if (old_text.empty() || text.find(old_text) == std::string::npos) {
-    return step.fail_without_effect(
+    return step.trace_and_fail(
         fmt::format("the nodes.conf of {} lacks '{}'", edit.node, edit.old_text));
   }
   replace_all(text, old_text, step.expand_placeholders(edit.new_text));

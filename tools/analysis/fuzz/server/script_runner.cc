@@ -81,7 +81,7 @@ void Step::fail(const std::string& reason, const std::string& output) {
   if (--unfinished_parts == 0) on_end(*this);
 }
 
-void Step::fail_without_effect(const std::string& reason) {
+void Step::trace_and_fail(const std::string& reason) {
   trace("has no effect: " + reason);
   fail(reason);
 }

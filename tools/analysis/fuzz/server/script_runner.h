@@ -42,11 +42,12 @@ struct Step {
   // Each of these three ends one part. `output` is the error text of the server or tool, if any.
   void succeed();
   void fail(const std::string& reason, const std::string& output = {});
-  void fail_without_effect(const std::string& reason);  // also says so in the trace
+  void trace_and_fail(const std::string& reason);  // traces "step 3 has no effect: REASON"
 
   // Lists the step as failed in the run's outcome, even if it has ended successfully before.
   void report_failure(const std::string& reason) const;
   void trace(const std::string& text) const;  // adds the event "step 3 TEXT"
+  std::size_t number() const { return index + 1; }
   void count_operation(std::string kind) const { context.outcome.operations.push_back(kind); }
   std::string expand_placeholders(std::string text) const;  // such as "<A.id>"
 };

@@ -38,7 +38,7 @@ struct ToolRun {
   RunContext& context = step.context;
   bool is_fix = subcommand == "fix";
   bool moves_slots = is_fix || subcommand == "reshard" || subcommand == "rebalance";
-  std::vector<std::string> named_nodes = {};  // those whose address is among its arguments
+  std::vector<std::string> named_nodes = {};  // by address, or as the peer in a `call` of MEET
   std::string removed_node = {};              // by del-node
   std::set<protocol::Slot> open_at_start = {};
 
@@ -51,7 +51,10 @@ struct ToolRun {
     // Any tool but del-node may move keys unseen, so the monitor first reads where they are.
     if (subcommand != "del-node") context.monitor.history().observe_all();
     if (moves_slots) begin_slot_moves();
-    read_arguments(args);
+    find_named_and_removed_nodes(args);
+    if (subcommand == "call" && args.size() > 3)  // --cluster call ADDRESS COMMAND...
+      expect_effect_on_all_nodes(protocol::Args(args.begin() + 3, args.end()));
+    // The timeline reports nodes that meet by accident, so it must know which the tool may join.
     context.timeline.record_tool_start(step.name, subcommand, named_nodes);
     args.emplace_back("--cluster-yes");
     step.count_operation(subcommand.ends_with("-node") ? "membership" : subcommand);
@@ -62,21 +65,22 @@ struct ToolRun {
     await_exit();
   }
 
-  void read_arguments(const std::vector<std::string>& args) {
+  void find_named_and_removed_nodes(const std::vector<std::string>& args) {
     for (const cluster::Endpoint& node : context.cluster.endpoints()) {
       if (std::ranges::count(args, node.address()) > 0) named_nodes.push_back(node.name);
     }
     if (subcommand == "del-node") {  // --cluster del-node ADDRESS ID
       const protocol::NodeId removed = context.binding.nodes.by_id(args.back());
       if (removed != protocol::kNoNode) removed_node = context.binding.nodes[removed].name;
-    } else if (subcommand == "call" && args.size() > 3) {  // --cluster call ADDRESS COMMAND...
-      // The replies are not visible, so the command is assumed to be accepted.
-      const protocol::Args command(args.begin() + 3, args.end());
-      step.script.effects.expect_effect_of(step, /*node=*/std::nullopt, command);
-      if (!is_call_of(command, "CLUSTER MEET", /*min_operands=*/2)) return;
-      const std::string peer = context.cluster.find_name(command[2] + ":" + command[3]);
-      if (!peer.empty()) named_nodes.push_back(peer);
     }
+  }
+
+  // The replies to a `call` are not visible, so its command is assumed to be accepted.
+  void expect_effect_on_all_nodes(const protocol::Args& command) {
+    step.script.effects.expect_effect_of(step, /*node=*/std::nullopt, command);
+    if (!is_call_of(command, "CLUSTER MEET", /*min_operands=*/2)) return;
+    const std::string peer = context.cluster.find_name(command[2] + ":" + command[3]);
+    if (!peer.empty()) named_nodes.push_back(peer);
   }
 
   void await_exit() const {
@@ -93,10 +97,11 @@ struct ToolRun {
     const std::string outcome = is_running ? "the tool timed out" : exit_text;
     step.trace("ends, " + outcome);
     if (context.request.records)  // this run keeps its events and logs
-      context.outcome.logs[fmt::format("step.{}", step.index + 1)] = status.output;
+      context.outcome.logs[fmt::format("step.{}", step.number())] = status.output;
     record_membership(status);
     if (moves_slots) end_slot_moves(/*reports_success=*/code == 0, last_line);
-    // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message. The step fails all the same.
+    // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message. That status still makes it
+    // responsible for open slots, but the step has not done its work.
     if (code == 0 && !contains_any(status.output, {"slot migration failed"})) return step.succeed();
     step.fail(outcome, last_line);
   }
@@ -109,7 +114,7 @@ struct ToolRun {
     context.timeline.record_tool_end(step.name, subcommand, may_have_sent_meet);
     if (subcommand == "del-node" && may_have_sent_forget)
       context.monitor.record_removal(removed_node);
-    // The named nodes must now be in one cluster. A `call` has a second one if it sends a MEET.
+    // The named nodes must now be in one cluster. For a `call`, that matters only after a MEET.
     const bool joins = subcommand == "create" || subcommand == "add-node" || subcommand == "call";
     if (joins && status.exit_status == 0) context.monitor.record_join(named_nodes);
   }
@@ -130,19 +135,21 @@ struct ToolRun {
         context.open_slots.left_by_tools.push_back({node, slot, tool, last_line});
       // A migration that reports its failure may leave the slots open that it has opened itself.
       if (!reports_success && !is_fix && !open_at_start.contains(slot))
-        context.open_slots.excused.push_back({slot, slot});
+        context.open_slots.excused.push_back({.first = slot, .last = slot});
     }
   }
 
   bool should_have_closed(protocol::Slot slot) const {
     // Another tool or a SETSLOT may have opened the slot while this tool ran.
     if (step.script.overlapping_tools.contains(step.name)) return false;
-    const bool got_setslot = context.open_slots.last_setslot.contains(slot);
-    if (got_setslot && context.open_slots.last_setslot.at(slot) >= step.start) return false;
+    const bool ever_got_setslot = context.open_slots.last_setslot.contains(slot);
+    if (ever_got_setslot && context.open_slots.last_setslot.at(slot) >= step.start) return false;
     const bool had_fault = !context.active_faults().empty() || context.last_fault() >= step.start;
     if (is_fix) return !had_fault;  // it must close every slot, if it can reach the nodes
-    // Other tools must close only their own slots. A fault may have hidden an earlier SETSLOT.
-    return !open_at_start.contains(slot) && !(got_setslot && had_fault);
+    // Other tools must close only the slots that they have opened. `open_at_start` can miss a slot
+    // that an earlier SETSLOT has opened, if a fault kept its node from replying at the start.
+    const bool may_have_been_open = open_at_start.contains(slot) || (ever_got_setslot && had_fault);
+    return !may_have_been_open;
   }
 };
 

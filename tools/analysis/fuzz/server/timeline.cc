@@ -194,7 +194,7 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
   } else if (has("failover") && has(" request accepted")) {
     server.attempt.kind = has("Forced") ? forced : manual;
   } else if (has("Manual failover timed out")) {
-    server.attempt.kind = election;
+    server.attempt.kind = election;  // Any later failover is an automatic one.
     add_line(Change::Kind::logged_error);
   } else if (has("Currently unable to failover: Disconnected")) {
     add(node, {.kind = Change::Kind::stale_data});
@@ -235,7 +235,8 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
 void Timeline::record_restart(Node& node) {
   Server& server = get_server(node);
   server.attempt = {};
-  // A new address can cause a merge. An old MEET that had no effect must not make that deliberate.
+  // At a new address, the node may be mistaken for a member of another cluster and join it. That is
+  // an accident even if an old MEET once asked for it in vain, so such requests expire now.
   const std::string address = cluster_.endpoint(node.name).address();
   if (std::exchange(server.address, address) != address) merges_.expire_requests(now());
   record_start(node);
@@ -268,8 +269,8 @@ void Timeline::record_view_changes(Node& node, bool is_edit) {
     return record_new_id(node, before, cluster::name_old_identity(node.name));
   }
   record_merges(node, before, is_edit);
-  end_failover_attempt(node, before->myself());
-  record_differences(node, before, take_evidence(node, before->myself()));
+  clear_attempt_if_role_changed(node, before->myself());  // needs the evidence, so it comes first
+  record_differences(node, before, consume_evidence(node, before->myself()));
 }
 
 // Tests each peer that is new in the node's view for a merge of two clusters.
@@ -285,7 +286,7 @@ void Timeline::record_merges(const Node& node, const cause::SharedView& before, 
 
 // A promotion ends any manual failover. An election ends when the node wins it, or becomes a
 // replica again. A takeover needs no votes, so it does not decide an election that is open.
-void Timeline::end_failover_attempt(const Node& node, const protocol::NodeLine& old_self) {
+void Timeline::clear_attempt_if_role_changed(const Node& node, const protocol::NodeLine& old_self) {
   Server& server = get_server(node);
   const bool is_promoted = old_self.replica && node.view->myself().master;
   const bool is_elected = is_promoted && server.evidence.failover != Change::Reason::takeover;
@@ -296,11 +297,13 @@ void Timeline::end_failover_attempt(const Node& node, const protocol::NodeLine& 
 
 // Returns the evidence for the node's new view, and clears it. Only the evidence of a failover is
 // kept until a view shows its result, which is a master with a new role or a new config epoch.
-cause::Evidence Timeline::take_evidence(const Node& node, const protocol::NodeLine& old_self) {
+cause::Evidence Timeline::consume_evidence(const Node& node, const protocol::NodeLine& old_self) {
   const protocol::NodeLine& self = node.view->myself();
   const bool shows_failover = self.master && (old_self.replica || old_self.epoch != self.epoch);
   cause::Evidence& evidence = get_server(node).evidence;
-  return std::exchange(evidence, {.failover = shows_failover ? std::nullopt : evidence.failover});
+  const cause::Evidence consumed = std::exchange(evidence, {});
+  if (!shows_failover) evidence.failover = consumed.failover;
+  return consumed;
 }
 
 std::optional<std::set<std::string>> Timeline::read_keys(const Node& node,

@@ -20,6 +20,8 @@ namespace slotlab::fuzz::server {
 using cause::Change;
 using cluster::is_call_of;
 
+// The base class stores the list of changes, and a Node with the last known view and keys of each
+// server. It finds changes by comparing successive views. This class supplies it with those views.
 class Timeline : public cause::History {
  public:
   // `keys` lists the keys to track, and may grow. `keys` and `cluster` must outlive the timeline.
@@ -34,10 +36,11 @@ class Timeline : public cause::History {
   void record_edit(const std::string& node);
   // Records the masters that store `key` in another database than 0. Call when the run has ended.
   void record_other_databases(const std::string& key);
-  // Like the functions of the same name in History, but these also record MEET and MIGRATE.
+  // Call before a command is sent and after its reply, so that changes can be attributed to it.
   void record_request(const std::string& node, const protocol::Args& args);
   void record_reply(const std::string& node, const protocol::Args& args, bool is_error);
   // `tool` names a process of `redis-cli --cluster`, and `nodes` are those in its arguments.
+  // If these nodes meet each other, that is deliberate, unless the tool has sent no MEET.
   void record_tool_start(const std::string& tool, const std::string& subcommand,
                          const std::vector<std::string>& nodes);
   void record_tool_end(const std::string& tool, const std::string& subcommand, bool has_sent_meet);
@@ -49,6 +52,7 @@ class Timeline : public cause::History {
   bool is_complete() const override { return false; }
   const std::vector<std::string>& keys() const override { return keys_; }
   bool is_running(const Node& node) const override;
+  // Whether `line`, from the view of any server, shows the current address of `node`.
   bool has_address(const Node& node, const protocol::NodeLine& line) const override;
 
  private:
@@ -63,7 +67,8 @@ class Timeline : public cause::History {
     sim::Instant update_time = {};
     std::size_t log_offset = 0;
     std::string config = {}, address = {};  // its nodes.conf and address when last read
-    cause::Evidence evidence = {};          // from its log, for the next change of its view
+    // What its log says about the reason for the next change of its view, such as a won election.
+    cause::Evidence evidence = {};
     FailoverAttempt attempt = {};
   };
 
@@ -80,8 +85,8 @@ class Timeline : public cause::History {
   cause::SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
   void record_view_changes(Node& node, bool is_edit = false);  // from its nodes.conf
   void record_merges(const Node& node, const cause::SharedView& before, bool is_edit);
-  void end_failover_attempt(const Node& node, const protocol::NodeLine& old_self);
-  cause::Evidence take_evidence(const Node& node, const protocol::NodeLine& old_self);
+  void clear_attempt_if_role_changed(const Node& node, const protocol::NodeLine& old_self);
+  cause::Evidence consume_evidence(const Node& node, const protocol::NodeLine& old_self);
   void record_restart(Node& node);
   void record_moved_keys(Node& source, const protocol::Args& migrate);
 

@@ -14,8 +14,8 @@ bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
   return sent.type == PacketType::pong || (sent.type == PacketType::ping && sent.fields.paused);
 }
 
-// The model sends some heartbeats at once that a server sends only at some later cron tick. The
-// replay must prompt the server for those. It has to send all other packets by itself.
+// Returns true if the model now sends a heartbeat that a server would send only at a later cron
+// tick. The replay then requests one from the server. Any other packet must come without a request.
 bool must_request_heartbeat(const Activation& activation, ActorId peer, const ModelRun& model) {
   using node::StepKind;
   // The first heartbeat on a link follows the tick in which the server connects.
@@ -24,8 +24,8 @@ bool must_request_heartbeat(const Activation& activation, ActorId peer, const Mo
     const bool is_connecting = record.handshake || !activation.before.config.nodes.contains(id);
     if (is_connecting && model.actor_of(id) == peer) return true;
   }
-  // A replica broadcasts PONGs when it schedules an election. The replay may hold the server's
-  // election back until the model requests the votes, and until then those PONGs are missing.
+  // A replica broadcasts PONGs when it schedules an election. Until the model requests the votes,
+  // the replay may disable failover on the server, which then neither schedules nor broadcasts.
   if (activation.is_step(StepKind::election_scheduled))
     return !has_requested_votes(activation.after);
   // After these timeouts the model sends a heartbeat at once, which stands for a later one.
@@ -53,7 +53,7 @@ std::size_t BusProxy::collect(const Activation& activation) {
     });
     ++count;
   }
-  gossip_.discard_saved_gossip();  // deliver() saves it only for the reply to one PING
+  gossip_.discard_saved_gossip();  // If the input was a PING, its reply has now been handled.
   report_unpaired(activation);
   drop_unpaired(activation.node);
   return count;
@@ -106,12 +106,13 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   // collect() has reported it if the server did not send the packet.
   if (!in_flight_.contains({activation.message, activation.node})) return;
   const protocol::NodeId sender = packet.header.sender;
-  // A PING may say "forget C". The model's reply can still gossip about C, but no heartbeat that
-  // we request from the server afterwards will. So some of its gossip is saved for that reply.
+  // A PING may tell the receiver to forget C, while its reply in the model still gossips about C.
+  // Sample the receiver's gossip while it knows C, so that the next collect() can build that reply.
   if (packet.header.type == PacketType::ping) gossip_.save_gossip_for_reply(activation);
 
-  // The model repeats MEET during a handshake, but a server sends it once. A receiver that does not
-  // know the sender yet gets that old MEET again, with the current gossip from the paired packet.
+  // The model repeats MEET during a handshake. A server sends it once, so a repetition was paired
+  // with an ordinary heartbeat, which would not introduce the sender. A receiver that does not know
+  // the sender therefore gets the original MEET again, with the gossip of that heartbeat.
   const std::optional<BusPacket>& meet = links_.at(activation.from, activation.node).last_meet;
   const bool knows_sender = activation.before.config.nodes.contains(sender);
   const BusPacket& paired = in_flight_.at({activation.message, activation.node});
@@ -121,10 +122,12 @@ void BusProxy::deliver(const Activation& activation, const protocol::Packet& pac
   // This adjusts what collect() does not compare. For example, the model's `heartbeat` from a known
   // sender acts as a PONG, so a PING that was paired with it is turned into a PONG.
   const BusPacket adapted = adapt_to_model(paired, packet.header, knows_sender);
-  // Only a PONG on the receiver's own link completes a handshake or clears a failure flag.
-  const bool has_one_link = model_.settings().streams == 1;  // the model merges a pair's two links
-  const bool is_on_own_link = has_one_link || activation.stream == protocol::kReplies;
-  const bool is_reply = adapted.type == PacketType::pong && is_on_own_link;
+
+  // Only a PONG on the link that the receiver has opened completes a handshake or clears a failure
+  // flag. The model calls that link kReplies, unless it has just one link between two nodes.
+  const bool model_has_one_link = model_.settings().streams == 1;
+  const bool model_uses_outbound = model_has_one_link || activation.stream == protocol::kReplies;
+  const bool is_reply = adapted.type == PacketType::pong && model_uses_outbound;
   const Socket& outbound = links_.at(activation.node, activation.from).outbound;
   if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, adapted.bytes);
   links_.send_inbound(activation.node, sender, adapted.bytes);

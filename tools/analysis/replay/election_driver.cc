@@ -11,20 +11,21 @@ constexpr Milliseconds kNodeTimeoutForRetry = 1000;
 
 // The model retries when it gets a message or takes a step. The server's retry is pending until
 // allow_retry_on_message() or make_server_schedule(), respectively, sets the timeout above.
-void ElectionDriver::prepare(const Activation& activation, const Timing& timing) {
+void ElectionDriver::before_activation(const Activation& activation, const Timing& timing) {
   if (timing.retries_election) is_retry_pending_ = true;
-  if (!has_requested_votes(activation.after)) {
+  if (!has_requested_votes(activation.after)) {  // The server must not request them either.
     if (has_failed_master(activation.after)) hold();
-    return;  // An earlier hold stays, since the server sees a FAIL master until it gets the input.
+    return;
   }
   if (activation.kind == Activation::Kind::receive) allow_retry_on_message(activation);
   const bool requests_votes_now = !has_requested_votes(activation.before);
   if (requests_votes_now) return release(activation.after);
-  hold_or_release(activation.after);
+  hold_only_if_tick_would_advance(activation.after);
 }
 
-// To retry a manual failover, the replay has just sent CLUSTER FAILOVER FORCE. That may have
-// requested the votes already, in which case the server has caught up and must not retry again.
+// Shortens the node timeout for the message on which the model retries; the timeout is restored
+// after the activation. In a manual failover, ManualFailoverDriver has just sent CLUSTER FAILOVER
+// FORCE. If that has requested the votes, the server has caught up and must not retry again.
 void ElectionDriver::allow_retry_on_message(const Activation& activation) {
   const bool is_retry = std::exchange(is_retry_pending_, false);
   if (is_retry && !has_caught_up(activation))
@@ -45,8 +46,8 @@ void ElectionDriver::run_cron_step(const Activation& activation) {
 void ElectionDriver::end_delay(const Activation& activation, const Timing& timing) {
   const bool may_skip_delay = activation.has_rule(protocol::Rule::best_replica_skips_delay);
   if (may_skip_delay && has_requested_votes(activation.after)) {
-    // run_cron_step() has scheduled nothing. In case this is not the best replica, the clock goes
-    // back to the start of the delay for the scheduling, and then forward to its end.
+    // A server that may skip the delay could not be allowed to schedule its election until now.
+    // It may also turn out to wait, so it schedules with the clock at the start of the delay.
     servers_.set_wall_clock(node_, timing.previous_time);
     make_server_schedule(activation);
     servers_.set_wall_clock(node_, timing.event_time);
@@ -60,7 +61,8 @@ void ElectionDriver::make_server_schedule(const Activation& activation) {
   // In a manual failover, CLUSTER FAILOVER FORCE may already have requested the votes.
   if (has_requested_votes(activation.after) && has_caught_up(activation)) return;
   if (!is_retry) return servers_.tick(node_);
-  bus_.send_keepalives(node_, activation.before);  // so that no peer times out
+  // A retry needs one tick with a shorter node timeout, in which no peer may time out.
+  bus_.send_keepalives(node_, activation.before);
   servers_.set_node_timeout(node_, kNodeTimeoutForRetry);
   servers_.tick(node_);
   servers_.set_node_timeout(node_, kUsualNodeTimeout);
@@ -71,7 +73,7 @@ bool ElectionDriver::has_caught_up(const Activation& activation) {
   return comparator_.compare_view(node_, activation.after) == std::nullopt;  // no difference
 }
 
-void ElectionDriver::hold_or_release(const node::NodeState& state) {
+void ElectionDriver::hold_only_if_tick_would_advance(const node::NodeState& state) {
   const bool would_request = !has_requested_votes(state);
   const bool would_win = state.memory.election.votes >= node::quorum(state);
   if (has_failed_master(state) && (would_request || would_win)) return hold();

@@ -1,11 +1,7 @@
 // Keeps a replica's election in step with the model. A server advances its election at every cron
 // tick, but the model may take other events first. Until the model continues, the election is
-// therefore held with cluster-replica-no-failover. An activation is one event at the model node:
-//
-//   the model's replica       function           its server
-//   flags its master FAIL     prepare()          is held
-//   schedules an election     run_cron_step()    is released for the tick that schedules it
-//   requests the votes        end_delay()        is released, and runs until it has requested them
+// therefore held: the server gets cluster-replica-no-failover yes. To release it is to undo that.
+// An Activation is one event at the model node, and its Timing has the server's clock times for it.
 #pragma once
 
 #include "tools/analysis/replay/bus_links.h"
@@ -19,16 +15,20 @@ class ElectionDriver {
   ElectionDriver(ActorId node, ServerGroup& servers, BusLinks& bus, Comparator& comparator)
       : node_(node), servers_(servers), bus_(bus), comparator_(comparator) {}
 
-  // Call this before every activation. It lets the server request votes if and only if the model
-  // does. It may shorten the node timeout, which the caller restores after the activation.
-  void prepare(const Activation& activation, const Timing& timing);
+  // Lets the server request votes in this activation if and only if the model does. It may shorten
+  // the node timeout, which the caller restores after the activation.
+  void before_activation(const Activation& activation, const Timing& timing);
+  // The model's cron schedules or advances an election. Runs the server's cron to match.
   void run_cron_step(const Activation& activation);
+  // The model's random delay before it requests votes has ended. Makes the server request them too.
   void end_delay(const Activation& activation, const Timing& timing);
-  // Call this after every activation. It holds the election only if a tick would advance it.
-  void hold_or_release(const node::NodeState& state);
+  // Call this between activations, so that the server waits for the model, which is in `state`.
+  void hold_only_if_tick_would_advance(const node::NodeState& state);
 
+  // Call this before a tick with a short node timeout, which would restart a running election.
   void hold();
-  void release(const node::NodeState& state);  // gives the option the value that it has in `state`
+  // Call this before the server runs freely. It restores the no-failover setting of `state`.
+  void release(const node::NodeState& state);
 
  private:
   bool has_caught_up(const Activation& activation);

@@ -33,7 +33,8 @@ BusPacket GossipSelector::select(const Activation& activation, std::size_t outpu
   const Mentions required = list_required_mentions(from, to, wanted, new_nodes_.at(packet));
   const auto count_errors = [&](const BusPacket& heartbeat) {
     return std::ranges::count_if(required, [&](const auto& mention) {
-      return heartbeat.gossip.contains(mention.first) != mention.second;
+      const auto& [id, must_be_named] = mention;
+      return heartbeat.gossip.contains(id) != must_be_named;
     });
   };
   const auto use_if_better = [&](const BusPacket& sample) {
@@ -50,7 +51,8 @@ BusPacket GossipSelector::select(const Activation& activation, std::size_t outpu
 GossipSelector::Mentions GossipSelector::list_required_mentions(
     ActorId from, ActorId to, const BusPacket& wanted, const protocol::NodeSet& new_nodes) {
   const protocol::Directory& directory = model_.settings().directory;
-  // With this setting, a heartbeat of the model updates even the reports about nodes that it omits.
+  // With this setting, each heartbeat of the model updates all of its sender's failure reports. A
+  // server updates only those about the nodes in the gossip, so that must name every reported node.
   const bool updates_all_reports = model_.settings().heartbeats == node::Heartbeats::merged;
   Mentions required;
   for (const protocol::Identity& identity : directory.identities) {
@@ -64,12 +66,14 @@ GossipSelector::Mentions GossipSelector::list_required_mentions(
   return required;
 }
 
-// request_heartbeat() usually pings as an unknown node. The PONGs may never mention some node, due
-// to the order of the server's hash table, so the later attempts use PINGs on the link to `to`.
+// Makes the server `from` produce one more heartbeat. The first half of the attempts prefer to ping
+// it and take its PONG, which disturbs nothing. If none of those had the required gossip, the
+// second half reset its link to `to`, and take the PING that it sends when it has reconnected.
 BusPacket GossipSelector::take_sample(ActorId from, ActorId to, const BusPacket& wanted,
                                       int attempt) {
   if (attempt >= kMaxSamples / 2 && servers_.is_open(links_.at(from, to).outbound))
     return links_.request_ping(from, to, wanted);
+  // Only the gossip of a sample is used, so it need not have the extensions of `wanted`.
   return links_.request_heartbeat(from, to, {.type = wanted.type, .has_extensions = false});
 }
 

@@ -9,6 +9,8 @@ namespace slotlab::replay {
 namespace {
 
 constexpr Milliseconds kFailoverTimeout = 5000;  // CLUSTER_MF_TIMEOUT
+// The model's clusterHandleSlaveFailover(), which schedules an election or continues one.
+constexpr node::StepKind kElectionCronStep = node::StepKind::election_scheduled;
 
 bool starts_manual_failover(const Activation& activation) {
   return std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0;
@@ -16,16 +18,15 @@ bool starts_manual_failover(const Activation& activation) {
 
 bool advances_election(const Activation& activation) {
   const bool has_won = !find_own_record(activation.after).replica;
-  return has_won || activation.is_step(node::StepKind::election_scheduled) ||
-         activation.before.memory.election != activation.after.memory.election;
+  const bool has_changed = activation.before.memory.election != activation.after.memory.election;
+  return has_won || has_changed || activation.is_step(kElectionCronStep);
 }
 
 bool could_advance_election(const Activation& activation) {
   node::EnabledSteps steps;
   node::append_enabled_steps(activation.before, *activation.settings, steps);
-  return std::ranges::any_of(steps, [](auto& step) {
-    return node::step_kind(step.code) == node::StepKind::election_scheduled;
-  });
+  return std::ranges::any_of(
+      steps, [](auto& step) { return node::step_kind(step.code) == kElectionCronStep; });
 }
 
 }  // namespace
@@ -60,7 +61,8 @@ void ManualFailoverDriver::prepare_and_set_clock(const Activation& activation,
   // 2. Set the clock for the input. In a retry, step 1 has already started the planned timer.
   const bool has_started_timer = timing.retries_manual_failover;
   servers_.set_wall_clock(node_, has_started_timer ? timing.event_time : timing.timer_start);
-  // 3. If the input starts a failover, a replica may need another clock setting for its deadline.
+  // 3. If the input starts a failover, note its deadline. The clock stays as step 2 has set it,
+  // except on a replica whose version requests votes immediately, which needs the true time.
   if (!starts_manual_failover(activation)) return;
   deadline_ = timing.timer_start + kFailoverTimeout;
   const bool is_replica = find_own_record(activation.after).replica;
@@ -71,11 +73,12 @@ void ManualFailoverDriver::prepare_and_set_clock(const Activation& activation,
 // versions where FORCE requests votes immediately, the clock jumps beyond the deadline instead.
 void ManualFailoverDriver::suspend(const Activation& activation, const Timing& timing) {
   if (!activation.has_rule(protocol::Rule::forced_failover_immediate)) {
-    const WallTime past_deadline = timing.previous_time - kFailoverTimeout;
-    force_failover(activation, timing.event_time, past_deadline);
-    servers_.set_wall_clock(node_, timing.previous_time);  // No other timer is due at this time.
+    const WallTime now = timing.previous_time;  // No other timer is due at this time.
+    force_failover(activation, now, /*deadline=*/now - kFailoverTimeout);
+    servers_.set_wall_clock(node_, now);
   } else {
-    // A PING sent during the jump would never time out. The replay needs no random PINGs later.
+    // The clock goes back after the jump, so a PING sent now would be dated in the future, and
+    // would not time out. Random PINGs can stay disabled, because the replay does not need them.
     servers_.query(node_, {"DEBUG", "DISABLE-CLUSTER-RANDOM-PING", "1"});
     servers_.set_wall_clock(node_, deadline_ + kMargin);
   }

@@ -34,8 +34,10 @@ class DialectProber {
       const RuleMeasurement& known = other.rules[i];
       if (known.evidence != RuleEvidence::measured) continue;
       rules_[i] = known.enabled;
-      // If both runs of a probe agreed, behaving like `other` in one does not decide the rule.
-      if (known.is_decided_by_count || suspects.contains(known.rule)) continue;
+      // A binary can agree with the model both with and without a rule. That this binary behaves
+      // like the other one then proves nothing about the rule, so it is probed again.
+      const bool both_values_agreed = known.is_decided_by_count;
+      if (both_values_agreed || suspects.contains(known.rule)) continue;
       result_.rules[i].evidence = RuleEvidence::measured;
     }
   }
@@ -90,7 +92,8 @@ class DialectProber {
     RuleSet on = rules_, off = rules_;
     on[position] = true;
     off[position] = false;
-    // If the run with the rule wins, it also corrects an earlier result for its prerequisite.
+    // Suppose that rule X has an effect only together with rule Y. The run with X then enables Y
+    // too. If that run wins, the binary must have both, whatever the probe of Y has found.
     if (probe.implies) on[static_cast<std::size_t>(*probe.implies)] = true;
     const scenario::Scenario scenario =
         add_script_commands(load_script_cluster(probe.scenario), split_script(probe.events));
@@ -100,12 +103,13 @@ class DialectProber {
     const std::size_t score_on = score_replay(with), score_off = score_replay(without);
     measurement.problem.clear();
     // An inconclusive replay scores 0 but refutes nothing, so it leaves the rule undecided.
-    if (with.status == inconclusive || without.status == inconclusive ||
-        score_on + score_off == 0) {
+    if (with.status == inconclusive || without.status == inconclusive) {
       measurement.evidence = RuleEvidence::undecided;
       measurement.problem = with.status == inconclusive ? with.reason : without.reason;
-      if (!measurement.problem.empty()) return;  // otherwise both runs have diverged
-      const Difference& found = (rules_[position] ? with : without).difference;  // the assumed one
+    } else if (score_on == 0 && score_off == 0) {
+      // Both runs have diverged. Report the one with the value that the rule keeps.
+      const Difference& found = rules_[position] ? with.difference : without.difference;
+      measurement.evidence = RuleEvidence::undecided;
       measurement.problem = fmt::format("node {}, {}: {} in the model, {} on the server",
                                         found.node, found.field.name, found.model, found.server);
     } else if (score_on == score_off) {

@@ -32,8 +32,8 @@ std::optional<Milliseconds> find_movable_duration(const sim::EnabledStep& step) 
     case StepKind::unpause:
     case StepKind::job_pause_timeout:
       return model_duration;
-    case StepKind::report_timeout:  // The replay can expire a failure report at any time,
-      return 0;                     // by shortening the node timeout, so it is due at once.
+    case StepKind::report_timeout:
+      return 0;  // A failure report lasts two node timeouts, which the replay can make negligible.
     default:
       return std::nullopt;
   }
@@ -46,8 +46,9 @@ bool is_blacklist_expiry(sim::StepCode timer) {
 }
 
 bool is_repeated_meet(sim::StepCode timer) {
+  constexpr auto kRepeatMeet = node::kUnknownNode;  // This node is still unknown to the peer.
   return node::step_kind(timer) == StepKind::membership_timeout &&
-         node::step_b(timer) == node::kUnknownNode;
+         node::step_b(timer) == kRepeatMeet;
 }
 
 std::map<sim::StepCode, Milliseconds> list_movable_timers(const Activation& activation) {
@@ -97,7 +98,9 @@ Milliseconds find_fixed_delay(const Activation& activation) {
     }
     case StepKind::election_timeout:  // It must be late enough for the server to try again.
       return kElectionRetryTime + kMargin;
-    case StepKind::job_pause_timeout:  // An atomic migration may have extended its movable pause.
+    case StepKind::job_pause_timeout:
+      // The write pause of an atomic migration is movable, but it has a fixed part too: when the
+      // source grants the failover, it extends the pause so that at least this much remains.
       return kMinMigrationPause;
     case StepKind::key_expiry: {  // the TTL elapses (kKeyExpires), or the key is deleted
       if (node::step_b(activation.step) != node::kKeyExpires) return 0;
@@ -135,13 +138,15 @@ bool ends_manual_failover(const Activation& activation) {
   const node::NodeId replica = activation.before.memory.manual.replica;
   const bool has_ended = replica != protocol::kNoNode && !activation.after.memory.manual.running;
   if (!has_ended) return false;
-  if (!find_own_record(activation.after).replica) return true;  // Still master: it was the signal.
-  // The master was demoted, which ends a server's failover without any timer. Only a PING with the
-  // signal needs it: a server replies before it is demoted, and its PONG would still say PAUSED.
+  const bool is_still_master = !find_own_record(activation.after).replica;
+  if (is_still_master) return true;  // Only the signal or a demotion can have ended the failover.
+  // A demotion ends a server's failover too, so the timer need not fire. The exception is a PING
+  // that both signals and demotes. The model's PONG then lacks the PAUSED flag. A server replies
+  // before it is demoted, so its PONG lacks that flag only if its timer has fired first.
   const auto* packet = activation.received_packet();
-  return packet != nullptr && packet->header.type == protocol::PacketType::ping &&
-         packet->header.sender == replica && !packet->header.force_ack &&
-         activation.settings->replica_signals_failover_end();
+  if (packet == nullptr || packet->header.type != protocol::PacketType::ping) return false;
+  const bool is_signal = packet->header.sender == replica && !packet->header.force_ack;
+  return is_signal && activation.settings->replica_signals_failover_end();
 }
 
 bool schedules_election(const Activation& activation) {

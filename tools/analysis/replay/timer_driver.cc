@@ -28,7 +28,7 @@ bool flags_node_as_failed(const Activation& activation) {
 
 void TimerDriver::pass_startup_delay(const node::NodeState& state, WallTime ready_at) {
   configure_full_coverage(state);
-  election_.hold_or_release(state);
+  election_.hold_only_if_tick_would_advance(state);
   allow_replica_migration(false);
   tick();  // begins the start-up delay
   set_clock(ready_at);
@@ -56,7 +56,7 @@ void TimerDriver::prepare(const Activation& activation) {
   close_link_to_suspected_master(activation);
   prepare_cooldown(activation);
   keep_clock_after_fail_flags(activation);
-  election_.prepare(activation, timing);
+  election_.before_activation(activation, timing);
   configure_full_coverage(activation.after);
 }
 
@@ -105,7 +105,7 @@ void TimerDriver::finish(const Activation& activation) {
   servers_.set_node_timeout(node_, kUsualNodeTimeout);
   manual_failover_.restore_timeout();
   set_clock(timing.event_time);
-  election_.hold_or_release(activation.after);
+  election_.hold_only_if_tick_would_advance(activation.after);
   run_deferred_ticks(activation);
 
   // A master that regains the majority stays in cluster state FAIL for a delay, which the model

@@ -1,8 +1,9 @@
 // Decides which nodes are members of the checked cluster; the others are not judged.
 //
-// A node is detached if it is not expected to be a member: it started outside the cluster, or was
-// removed from it. Suppose that D and E are detached. While they know only each other, they form
-// another cluster. Once D knows a node that is not detached, D counts as a member all the same.
+// A node is expected outside if it has not joined the cluster yet, or was removed from it. Suppose
+// that this holds for D and E. A node is a member unless one of two rules excludes it:
+//   1. D and E are excluded while they know only each other, since they form another cluster.
+//   2. Any node without slots is excluded, unless it and some owner of slots know each other.
 #pragma once
 
 #include <set>
@@ -20,29 +21,31 @@ bool is_member(const std::string& name, const ClusterSnapshot& members);
 
 class Membership {
  public:
-  Membership() = default;  // no node is detached
+  Membership() = default;  // no node is expected outside
   explicit Membership(const scenario::Scenario& scenario);
 
   void record_removal(const std::string& node) { removed_.insert(node); }
   // Records that a command, such as CLUSTER MEET, has promised to join these nodes to each other.
   void record_join(const std::vector<std::string>& nodes) { joins_.push_back(nodes); }
-  // Call before the checks. The new nodes that were promised to join the cluster cease to be
-  // detached, so that the checks notice if they have failed to join.
-  void require_promised_joins();
-  // Call before the checks. If no initial member is left, they apply to the largest new cluster.
-  void adopt_new_cluster(Cluster& cluster, const scenario::Scenario& scenario);
 
-  // Removes the nodes of other clusters from the snapshot. A node without slots stays only if it
-  // and some owner of slots know each other.
+  // Call these two in this order before the checks. If no initial member is left, the first makes
+  // the largest cluster that the run has formed the checked one.
+  void adopt_new_cluster(Cluster& cluster, const scenario::Scenario& scenario);
+  // Treats the nodes that were promised to join as joined, so the checks notice if they have not.
+  void mark_promised_nodes_joined();
+
+  // Returns the snapshot without the nodes that the two rules above exclude.
   ClusterSnapshot select_members(ClusterSnapshot snapshot) const;
   // Returns the nodes that have never joined `members`, but own slots in another cluster.
   std::set<std::string> find_foreign_nodes(Cluster& cluster, const ClusterSnapshot& members) const;
 
  private:
-  bool is_detached(const NodeSnapshot& node) const;
+  void adopt_cluster_of_removed_nodes(std::vector<NodeSnapshot> nodes);
+  void exclude_all_but_largest_cluster(const std::vector<NodeSnapshot>& nodes);
+  bool is_expected_outside(const NodeSnapshot& node) const;
   bool is_in_other_cluster(const NodeSnapshot& node, const ClusterSnapshot& snapshot) const;
 
-  std::set<std::string> unjoined_, removed_;  // the two kinds of detached nodes
+  std::set<std::string> unjoined_, removed_;  // the nodes that are expected outside
   std::vector<std::vector<std::string>> joins_;
 };
 

@@ -85,7 +85,7 @@ void Monitor::record_new_identity(const std::string& node) {
 Quiescence Monitor::await_quiescence(const QuiescenceOptions& options) {
   // A scenario's script can dissolve the initial cluster and create another one.
   if (scenario_.script) membership_.adopt_new_cluster(cluster_, scenario_);
-  membership_.require_promised_joins();  // so that the checks notice if a node has failed to join
+  membership_.mark_promised_nodes_joined();  // so that the checks notice a failed join
   const PrecedingRun run{.node_timeout = sim::milliseconds(scenario_.servers.node_timeout_ms),
                          .was_disrupted = history_.was_disrupted(),
                          .has_forgotten_node = has_forgotten_node_,

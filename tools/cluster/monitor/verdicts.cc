@@ -13,12 +13,13 @@ using properties::kNoOrphanedKeys, properties::Violation;
 bool is_satisfied(const SnapshotResult& result) { return result.verdict == sim::Verdict::holds; }
 bool is_violated(const SnapshotResult& result) { return result.verdict == sim::Verdict::violated; }
 SnapshotResult make_inconclusive(const char* reason) { return {.unknown = reason}; }
+bool is_down_or_gone(std::optional<sim::Status> status) { return status >= sim::Status::down; }
 
 // Returns the slots that are migrating or importing on a live node.
 SlotRanges list_open_ranges(const ClusterSnapshot& members) {
   SlotRanges slots;
   for (const NodeSnapshot& node : members.nodes) {
-    if (!node.view || node.status >= sim::Status::down) continue;
+    if (!node.view || is_down_or_gone(node.status)) continue;
     for (const auto* list : {&node.view->myself().migrating, &node.view->myself().importing}) {
       for (const protocol::OpenSlot& open : *list) slots.push_back({open.slot, open.slot});
     }
@@ -30,7 +31,7 @@ SlotRanges list_open_ranges(const ClusterSnapshot& members) {
 SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRanges& ignored = {}) {
   SnapshotResult result{sim::Verdict::holds};
   for (const NodeSnapshot& node : members.nodes) {
-    if (node.status >= sim::Status::down) continue;
+    if (is_down_or_gone(node.status)) continue;
     if (!node.view || !node.error.empty()) result = make_inconclusive(kUnknownKeys);
     if (!node.view || !node.view->myself().master) continue;
     for (const auto& [slot, keys] : node.keys) {
@@ -38,7 +39,7 @@ SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRange
       if (contains_slot(ignored, slot)) continue;
       return {sim::Verdict::violated,
               {.property = kNoOrphanedKeys,
-               .kind = Violation::Kind::listed_orphan,
+               .kind = Violation::Kind::listed_orphan,  // "A stores k but does not own slot 7"
                .slots = protocol::SlotRange{slot, slot},
                .key = keys.front(),
                .nodes = {node.name}}};
@@ -63,7 +64,7 @@ bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& me
 SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const ClusterSnapshot& members) {
   SlotRanges own, others;
   for (const NodeSnapshot& node : members.nodes) {
-    if (!node.view || node.status >= sim::Status::down) continue;
+    if (!node.view || is_down_or_gone(node.status)) continue;
     for (const protocol::NodeLine& line : node.view->nodes) {
       SlotRanges& ranges = line.id == former_owner.view->myself().id ? own : others;
       ranges.insert(ranges.end(), line.slots.begin(), line.slots.end());
@@ -76,7 +77,7 @@ SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const Cluster
 
 void Verdicts::record_addslots() {
   for (const Endpoint& node : cluster_.endpoints()) {
-    if (cluster_.status(node.name) >= sim::Status::down) down_at_addslots_.insert(node.name);
+    if (is_down_or_gone(cluster_.status(node.name))) down_at_addslots_.insert(node.name);
   }
 }
 
@@ -106,8 +107,8 @@ SnapshotResult Verdicts::evaluate_check(const scenario::CheckSpec& check,
 SnapshotResult Verdicts::evaluate_property(const std::string& property,
                                            const ClusterSnapshot& members) const {
   const properties::PropertyInfo& info = *properties::find_property(property);
-  // A goal, such as "the slot has moved", compares with the start of the run, which only the
-  // participants know. A goal that only the model checker supports ends as inconclusive below.
+  // A goal, such as "the slot has moved", can also be the P or Q of "P leads to Q". It compares
+  // with the start of the run, which only the participants know.
   const bool is_goal = info.modality == sim::Modality::sometimes;
   const bool is_supported = (info.backends & subcommand_) != 0;
   if (info.input == properties::Input::actors || (is_goal && is_supported))
@@ -162,7 +163,7 @@ SnapshotResult Verdicts::find_lost_key(const ClusterSnapshot& members) const {
         if (!exists.has_value()) is_known = false;
         if (exists.value_or(true)) continue;
         Violation lost{.property = properties::kNoKeyLoss,
-                       .kind = Violation::Kind::unlisted_key,
+                       .kind = Violation::Kind::unlisted_key,  // "no node lists the key k"
                        .key = key.value};
         lost.set_rating(
             history_.rate_loss(key.value, /*content=*/kKeyExists, do_down_nodes_stay_down()));
@@ -193,14 +194,15 @@ std::optional<Rating> Verdicts::excuse_by_lost_master(const std::string& propert
       if (is_violated(evaluate_node_property(kSlotHasOwner, members, slots))) return rating;
     }
   } else if (property == kSlotHasOwner || property == kViewsAgree) {
-    // Leave out the slots of one lost master after another, until the property holds for the rest.
+    // Suppose that A and B are lost, and the property holds once the slots of both are left out.
+    // That excuses it. The excuse can name only one master, and names the one with the lowest slot.
     SlotRanges rest = participants_->list_slots(members);
     std::map<protocol::Slot, Rating> by_first_slot;
     for (const auto& [slots, rating] : list_lost_masters(members)) {
       by_first_slot.emplace(slots.front().first, rating);
       rest = subtract_ranges(std::move(rest), slots);
       if (is_satisfied(evaluate_node_property(property, members, rest)))
-        return by_first_slot.begin()->second;  // an excuse names one master; take the lowest slot's
+        return by_first_slot.begin()->second;
     }
   }
   return std::nullopt;
@@ -231,12 +233,14 @@ SlotRanges Verdicts::list_lost_slots(const NodeSnapshot& owner,
   const protocol::NodeLine& line = owner.view->myself();
   const SlotRanges reassigned = intersect_ranges(line.slots, list_reassigned_slots(owner, members));
   const bool is_forgotten = std::ranges::any_of(members.nodes, [&](const NodeSnapshot& node) {
-    return node.view && node.status < sim::Status::down && node.view->find_node(line.id) == nullptr;
+    return node.view && !is_down_or_gone(node.status) && node.view->find_node(line.id) == nullptr;
   });
   if (!reassigned.empty() && (is_forgotten || down_at_addslots_.contains(owner.name))) return {};
   return subtract_ranges(line.slots, reassigned);
 }
 
+// Two things excuse a violation here: a partition that still lasts, or an operator's task, such as
+// a migration, that is unfinished because a fault has interrupted it.
 Rating Verdicts::rate_by_interruption_or_partition(const std::string& property,
                                                    const ClusterSnapshot& members) const {
   LossFacts task = participants_->describe_task(property);
@@ -246,7 +250,7 @@ Rating Verdicts::rate_by_interruption_or_partition(const std::string& property,
   // A partition explains differing views, but not a slot that no node claims.
   task.is_partitioned = property != kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
   if (is_due_to_open_slots(property, members)) task.is_unfinished = true;
-  return properties::classify(task);  // excuses a partition, or an unfinished task after a fault
+  return properties::classify(task);
 }
 
 // While a slot is open, its target stores keys without owning them. The target also ignores gossip

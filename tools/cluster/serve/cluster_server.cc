@@ -108,7 +108,7 @@ void ClusterServer::record_event(sim::EventId event) {
 
 std::optional<sim::Instant> ClusterServer::next_due() const {
   std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : cluster_->next_due();
-  if (due) due = session_origin_ + (*due - cluster_origin_) + stopped_time_;
+  if (due) due = session_origin_ + (*due - cluster_origin_) + stopped_time_;  // as session time
   if (delayed_.empty()) return due;
   const sim::Instant next_reply = delayed_.begin()->first;
   return due ? std::min(*due, next_reply) : next_reply;
@@ -129,8 +129,9 @@ void ClusterServer::advance_until(sim::Instant end, bool runs_nodes) {
     const sim::Instant before = now();
     if (runs_nodes) cluster_->advance(stop - before, [this] { return nodes_->has_output(); });
     // The nodes' clock is stopped if they are not run, or if they are models without a pending
-    // timer. Unless there is output to deliver first, the session then jumps to `stop`.
-    if (!nodes_->has_output() && now() == before) stopped_time_ = stopped_time_ + (stop - before);
+    // timer. Since now() includes stopped_time_, adding the gap to it moves now() to `stop`.
+    const bool is_idle = !nodes_->has_output() && now() == before;
+    if (is_idle) stopped_time_ = stopped_time_ + (stop - before);
     deliver_output();
     send_due_replies();
   }
@@ -231,7 +232,8 @@ void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args a
     const CommandFault fault = *std::exchange(client.fault, std::nullopt);
     blocked_.push_back({.client = id, .args = std::move(args)});
     // The `block` control command gets its reply once the last command to block has arrived.
-    if (fault.applied == fault.times)
+    const bool is_last_to_block = fault.applied == fault.times;  // `applied` includes this command
+    if (is_last_to_block)
       transport_.send_control_reply(fault.request_id, {{"ok", true}, {"blocked", blocked_.size()}});
     return;
   }
@@ -264,8 +266,9 @@ std::size_t ClusterServer::key_count() const {
   return count;
 }
 
-// Runs the nodes until the command completes. Its `midway` triggers, which need the manual clock,
-// fire once MIGRATE has copied a key, that is, once the nodes have more keys than before.
+// Runs the nodes until the command completes. A `midway` trigger injects its fault in the middle
+// of a MIGRATE, when the target has a copy of a key and the source has not yet deleted it. The
+// total number of keys rises at that moment, so the nodes stop there, and go on after the fault.
 void ClusterServer::execute_with_manual_clock(ConnectionId id, const Client& client, Args args) {
   std::vector<ScheduledTrigger*> midway;
   for (ScheduledTrigger& entry : triggers_) {
@@ -280,7 +283,8 @@ void ClusterServer::execute_with_manual_clock(ConnectionId id, const Client& cli
   while (clients_.contains(id) && clients_.at(id).awaiting_reply && now() < deadline) {
     cluster_->advance(deadline - now(), [&] { return nodes_->has_output() || is_midway(); });
     if (is_midway()) {
-      for (ScheduledTrigger* entry : std::exchange(midway, {})) fire(*entry, id);
+      for (ScheduledTrigger* entry : midway) fire(*entry, id);
+      midway.clear();  // They fire once. From here on, the loop only waits for the reply.
     } else if (!nodes_->has_output()) {
       return;  // no reply by the deadline
     }

@@ -1,5 +1,6 @@
 // A loaded machine must not cause a timeout. So the timeout does not follow the wall clock: each
-// step of run() counts its own duration, but at most what it would take on an idle machine.
+// step of run() counts its own duration, but at most what it would take on an idle machine. That is
+// real time for an idle program, CPU time for a busy one, and at most 4 ms for a skipped sleep.
 #include "tools/cluster/serve/program_runner.h"
 
 #include <algorithm>
@@ -12,7 +13,8 @@ namespace {
 
 constexpr auto kReadable = boost::asio::posix::stream_descriptor::wait_read;
 constexpr sim::Duration kSampleInterval = sim::milliseconds(4);  // between reads of thread states
-constexpr sim::Duration kMaxSampleInterval = sim::milliseconds(25);  // used during a wait
+constexpr sim::Duration kSampleIntervalInWait = sim::milliseconds(25);
+constexpr sim::Duration kMaxCpuPerSample = kSampleIntervalInWait;    // the longer interval
 constexpr sim::Duration kMaxCpuDuringSleep = sim::milliseconds(50);  // more counts as computing
 constexpr sim::Duration kMaxSkipTime = sim::milliseconds(4);  // to skip a sleep on an idle machine
 constexpr unsigned kIdleSamples = 2;  // one sample can miss threads that wake each other
@@ -69,11 +71,12 @@ void ProgramRunner::stop_skipping_sleeps() {
 // A sleeping thread sends nothing, so new input during a sleep shows that another thread is active.
 void ProgramRunner::on_input() {
   if (sleep_ && sleep_->is_input_drained) stop_skipping_sleeps();
-  end_wait();
+  restart_wait_detection();
 }
 
 // Completes the pending sleep at once, but only when no other thread or process of the program is
-// runnable. A shell, for example, may not yet have begun to wait for its `sleep` child.
+// runnable. A shell, for example, may not yet have begun to wait for its `sleep` child. Each use of
+// `io_` runs handlers, which release the sleep if they see another thread send input or sleep.
 void ProgramRunner::try_skip_sleep() {
   const std::uint64_t start = os::monotonic_us();
   io_.poll();                  // Handles the input that was sent before the sleep.
@@ -95,7 +98,7 @@ void ProgramRunner::try_skip_sleep() {
 
 void ProgramRunner::complete_sleep() {
   const os::SleepInterceptor::Sleep sleep = std::exchange(sleep_, std::nullopt)->call;
-  end_wait();  // reports a wait that preceded the sleep
+  restart_wait_detection();  // reports a wait that preceded the sleep
   options_.on_sleep(sleep.time);
   flush_();
   interceptor_.complete(sleep);  // the program's call returns now
@@ -108,7 +111,7 @@ void ProgramRunner::report_wait() {
 }
 
 // Reports the rest of the current wait, if there is one, and starts to look for the next.
-void ProgramRunner::end_wait() {
+void ProgramRunner::restart_wait_detection() {
   if (std::exchange(is_in_wait_, false) && !killed_) report_wait();
   idle_samples_ = 0;
   busy_time_ = {};
@@ -118,7 +121,7 @@ void ProgramRunner::end_wait() {
 // Handles the next event, or samples the program's threads if the sample timer expires first.
 void ProgramRunner::handle_event_or_sample() {
   const std::uint64_t start = os::monotonic_us();
-  const sim::Duration interval = is_in_wait_ ? kMaxSampleInterval : kSampleInterval;
+  const sim::Duration interval = is_in_wait_ ? kSampleIntervalInWait : kSampleInterval;
   const std::uint64_t due = sample_timer_start_us_ + interval.us;
   const sim::Duration remaining = sim::microseconds(due > start ? due - start : 0);
   const bool had_event = io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0;
@@ -142,7 +145,7 @@ void ProgramRunner::sample_threads(sim::Duration time_without_events) {
     // Input restarts the sample timer, so the previous sample may be old. The time before the last
     // interval has already been counted, event by event.
     const sim::Duration growth{cpu_time_ > previous ? cpu_time_.us - previous.us : 0};
-    const sim::Duration used = std::min(growth, kMaxSampleInterval);
+    const sim::Duration used = std::min(growth, kMaxCpuPerSample);
     busy_time_ = busy_time_ + used;
     count_towards_timeout(used);
   } else {

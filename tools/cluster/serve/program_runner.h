@@ -49,7 +49,7 @@ class ProgramRunner {
   void handle_event_or_sample();
   void sample_threads(sim::Duration time_without_events);
   void report_wait();
-  void end_wait();
+  void restart_wait_detection();
 
   void count_towards_timeout(sim::Duration time) { timeout_used_ = timeout_used_ + time; }
   ProgramResult finish();

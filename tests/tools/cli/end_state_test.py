@@ -49,6 +49,16 @@ def test_recovery_ends_the_excuse_of_a_crash(answer, release):
     assert answer(recover(5460), 0).startswith("DOCUMENTED LOSS no node lists the key b")
 
 
+def test_slot_that_only_the_script_names_is_checked(answer):
+    cluster = "title: t\ncluster:\n  A: {slots: [7, anchor]}\n  B: {slots: [anchor]}\n"
+    add = "to: A, send: CLUSTER ADDSLOTS 99"
+    answer(script(add, cluster=cluster), 0)
+    release = "after: 5s, to: A, send: CLUSTER SETSLOT 99 NODE B"
+    assert "slot 99" in answer(script(add, release, cluster=cluster), 1)
+    start = "to: B, send: CLUSTER SETSLOT 99 IMPORTING A"
+    assert "slot 99" in answer(script(start, cluster=cluster), 1)
+
+
 def test_recovery_ends_the_excuse_in_the_model(slotlab, write_file):
     steps = ["to: C, send: CLUSTER NODES, until: failing A, retries: unlimited"]
     steps += [f"to: {node}, send: CLUSTER FORGET A" for node in "BC"]

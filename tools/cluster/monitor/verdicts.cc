@@ -119,7 +119,7 @@ SnapshotResult Verdicts::evaluate_property(const std::string& property,
 
 // Prefers an open slot without an excuse. An interrupted migration excuses its own slot.
 SnapshotResult Verdicts::find_open_slot(const ClusterSnapshot& members) const {
-  const SlotRanges slots = participants_->list_slots(members);
+  const SlotRanges slots = protocol::kEverySlot;  // Even a slot without an owner can be importing.
   SnapshotResult any = evaluate_node_property(kNoOpenSlots, members, slots);
   if (!is_violated(any)) return any;
   const SlotRanges finished = subtract_ranges(slots, participants_->list_interrupted_slots());

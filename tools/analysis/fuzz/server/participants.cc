@@ -104,38 +104,40 @@ RunParticipants::RunParticipants(RunContext& context, const ActorGroup& actors)
   rate_wrong_reads();  // there are none yet, but this initializes valid_values_
 }
 
-// Returns the slots that should have an owner: normally, those that a member has ever seen with
-// one. But if a run assigns only some slots, cluster-require-full-coverage may keep the cluster
-// down. All slots are then required, so that the missing ones are reported as the cause.
-cluster::SlotRanges RunParticipants::infer_required_slots(const ClusterSnapshot& members) const {
-  protocol::SlotRanges never_owned = protocol::kEverySlot;  // in the view of any member
+// Returns the slots that some member has ever seen with an owner.
+cluster::SlotRanges RunParticipants::list_assigned_slots(const ClusterSnapshot& members) const {
+  protocol::SlotRanges never_owned = protocol::kEverySlot;
   for (const Timeline::Node& node : context_.timeline.nodes()) {
-    if (!cluster::is_member(node.name, members)) continue;
+    if (never_owned.empty() || !cluster::is_member(node.name, members)) continue;
     never_owned = intersect_ranges(never_owned, node.never_owned);
   }
-  const protocol::SlotRanges owned = subtract_ranges(protocol::kEverySlot, never_owned);
-  if (owned.empty()) return {};  // The run has not begun to create a cluster.
+  return subtract_ranges(protocol::kEverySlot, never_owned);
+}
+
+// Returns the slots that must have an owner: those that the scenario names or the run has assigned.
+cluster::SlotRanges RunParticipants::list_slots(const ClusterSnapshot& members) const {
+  const protocol::SlotRanges assigned = list_assigned_slots(members);
+  // If a run creates the cluster but assigns only some slots, cluster-require-full-coverage keeps
+  // it down. All slots are then required, so that the missing ones are reported as the cause.
+  const bool has_created_cluster = roles_.slots.count() == 0 && !assigned.empty();
   const auto is_ok = [](const NodeSnapshot& node) { return node.view && node.view->state_ok; };
   const bool is_cluster_down =
       context_.scenario.servers.require_full_coverage && std::ranges::none_of(members.nodes, is_ok);
-  return is_cluster_down ? protocol::kEverySlot : owned;
-}
+  if (has_created_cluster && is_cluster_down) return protocol::kEverySlot;
 
-// Returns the slots that must have an owner. A master's anchor is a slot that only serves to give
-// it a vote, so it is exempt once that master is permanently down.
-cluster::SlotRanges RunParticipants::list_slots(const ClusterSnapshot& members) const {
-  if (roles_.slots.count() == 0) return infer_required_slots(members);  // the scenario names none
+  // A master's anchor is a slot that only gives it a vote. It is exempt once the master is lost.
   std::set<sim::ActorId> lost;
   for (const NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::permanently_down || !context_.is_node(node.name)) continue;
     lost.insert(roles_.directory[roles_.directory.by_name(node.name)].actor);
   }
-  std::vector<protocol::SlotRange> slots;
+  protocol::SlotRanges named, required;
   for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
-    const sim::ActorId anchor_owner = roles_.anchor_owner[slot];  // kNoActor if it is no anchor
-    if (!lost.contains(anchor_owner)) slots.push_back(roles_.slots.range(slot));
+    named.push_back(roles_.slots.range(slot));
+    if (!lost.contains(roles_.anchor_owner[slot])) required.push_back(named.back());
   }
-  return slots;
+  std::ranges::copy(subtract_ranges(assigned, named), std::back_inserter(required));
+  return required;
 }
 
 // Evaluates a property of the operators and clients, and returns nullopt if it is true.

@@ -40,7 +40,7 @@ class RunParticipants final : public cluster::Participants {
   bool delays_messages() const override;  // whether an active fault can hold up gossip
 
  private:
-  cluster::SlotRanges infer_required_slots(const properties::ClusterSnapshot& members) const;
+  cluster::SlotRanges list_assigned_slots(const properties::ClusterSnapshot& members) const;
   std::optional<properties::Violation> find_actor_violation(std::string_view property) const;
   bool has_redirection_loop() const;
 

@@ -150,6 +150,7 @@ SPLIT_BRAIN = (FIELD / "split-brain.txt").read_text()
         (format_views().replace("10.0.0.2", "10.0.0.1"), "failed", "addressable"),
         (with_node(":0@0 master,fail,noaddr - 0 0 0 disconnected"), "failed", "not-flagged"),
         (with_node(f"10.0.0.5:6379@16379 slave {R} 0 0 1 connected"), "failed", "in-sync"),
+        (with_node(f"10.0.0.5:1@2 slave {A} 0 0 1 disconnected"), "inconclusive", "replies"),
         (with_node("10.0.0.5:6379@16379 slave - 0 0 1 connected"), "failed", "in-sync"),
         (format_views(lines=edit_line(A, "0-5460", "9-5460")), "failed", "slot-state"),
         (format_views() + "\n" + ALONE, "failed", "known-to-all"),

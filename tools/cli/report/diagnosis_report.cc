@@ -157,6 +157,7 @@ std::string suggest_next_step(const Assessment& assessment) {
 std::vector<std::string> list_unchecked(const Evidence& evidence, const Diagnosis& diagnosis) {
   std::vector<std::string> items = {"keys deleted earlier", "values on replicas"};
   if (!evidence.live) items = {"keys", "replication", "reachability", "atomic slot migrations"};
+  items.emplace_back("nodes that no view lists");
   for (const auto& [name, member] : diagnosis.topology.members) {
     // INFO shows that min-replicas-to-write is set, but CONFIG GET of its value was denied.
     if (member.is_owner() && member.facts.good_replicas > 0u && !member.facts.required_replicas)

@@ -133,11 +133,14 @@ class NodeCheck {
   // A diagnosis from saved files needs only the output of the masters; a live one needs all.
   void check_reply(const Member& member) {
     const NodeFacts& facts = member.facts;
+    const auto is_connected = [](const auto& view) { return view.second.connected; };
     if (!facts.failure.empty()) {
       add(Condition::replies, member, "could not be queried: " + facts.failure).temporary =
           facts.loading;
     } else if (!member.replied && (evidence_.live || !member.line.replica)) {
       add(Condition::replies, member, "is listed, but its CLUSTER NODES output is missing");
+    } else if (!member.replied && std::ranges::none_of(member.seen_by, is_connected)) {
+      add(Condition::replies, member, "is disconnected in every view, so it may have just failed");
     }
   }
 

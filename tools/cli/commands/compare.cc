@@ -9,7 +9,6 @@
 #include <optional>
 
 #include "sim/base/input_error.h"
-#include "sim/base/printable.h"
 #include "tools/analysis/check/target.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"

@@ -2,7 +2,6 @@
 // --permute-steps, for each order of its steps.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <filesystem>
 
 #include "models/protocol/dialect.h"

@@ -1,6 +1,5 @@
 #include "tools/cluster/workload/workload.h"
 
-#include <set>
 #include <utility>
 
 #include "models/properties/violation_kinds.h"

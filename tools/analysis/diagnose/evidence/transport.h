@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "models/protocol/resp.h"
 #include "sim/time/instant.h"

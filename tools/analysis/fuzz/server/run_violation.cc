@@ -5,7 +5,6 @@
 
 #include <set>
 
-#include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/cause/cause.h"

@@ -621,3 +621,15 @@ def test_refused_command_closes_no_slot(slotlab):
 def test_two_faults_of_one_command(slotlab):
     faults = ["--inject", "1 drop-reply", "--inject", "1 close"]
     expect_script(slotlab, 3, "never fired: at 1 close", f"{CLI} ping; {RESHARD}", *faults)
+
+
+def test_key_that_the_program_wrote_must_remain(slotlab):
+    def run(status, *commands):
+        script = "; ".join(f"redis-cli -u redis://{each}" for each in commands)
+        args = (THREE_NODES, "--faults", 0, "--seeds", 1, "--goal", "owner(3300) = A")
+        return slotlab.output("test", *args, "--", "sh", "-c", script, status=status)
+
+    run(0, "{A} SET f 1")  # in slot 3168
+    run(0, "{A} SET f 1", "{A} DEL f")
+    move = ("{B} CLUSTER SETSLOT 3168 IMPORTING {A.id}", "{A} MIGRATE 127.0.0.1 {B.port} f 0 1000")
+    assert "but it is gone" in run(3, "{A} SET f 1", *move, "{B} CLUSTER SETSLOT 3168 STABLE")

@@ -58,6 +58,20 @@ Violation refine_read(Violation read, const ClusterSnapshot& members, bool must_
           .excuse = read.excuse};
 }
 
+// Returns the keys that the program's last change has stored without a TTL, as SET or RPUSH does.
+std::set<std::string> list_stored_keys(const std::vector<ToolCommand>& commands) {
+  static const std::set<std::string> kWrites = {"APPEND", "HSET", "INCR",  "LPUSH", "MSET", "RPUSH",
+                                                "SADD",   "SET",  "SETNX", "XADD",  "ZADD"};
+  std::set<std::string> keys;
+  for (const ToolCommand& each : commands) {
+    if (!each.is_mutating || each.is_migrate() || !each.executed || !each.error.empty()) continue;
+    for (const std::string& arg : each.args) keys.erase(arg);  // It may have deleted that key.
+    const bool may_expire = each.is("SET") && each.args.size() > 3;
+    if (kWrites.contains(to_upper(each.args[0])) && !may_expire) keys.insert(each.args.at(1));
+  }
+  return keys;
+}
+
 }  // namespace
 
 void RunChecks::check_end_state(bool must_finish) {
@@ -79,7 +93,15 @@ void RunChecks::check_end_state(bool must_finish) {
     if (is_slot_unserved && outcome.severity() > sim::Severity::transient) continue;
     outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
   }
-  if (baseline_ == nullptr) require_keys_in_moved_slots(all_nodes);  // only in the fault-free run
+  if (baseline_ == nullptr) {  // the run without faults
+    require_keys_in_moved_slots(all_nodes);
+    // The monitor does not know the program's own keys, so it cannot rate their loss.
+    for (const std::string& key : list_stored_keys(log_.commands())) {
+      const auto count = prepare_reads().read_even_if_down({"EXISTS", key});
+      if (count && count->number == 1) continue;
+      outcome.add_inconclusive("the program wrote " + quote_input(key) + ", but it is gone");
+    }
+  }
 
   run_.resolved = samples_.resolved();
   run_.final_masters = list_masters(all_nodes);
@@ -130,7 +152,6 @@ TestViolation RunChecks::attribute_to_command(Violation violation) const {
   return {violation, known->second.origin, known->second.since};
 }
 
-// Marks the run as inconclusive if only slots without keys moved, as no key can then be lost.
 void RunChecks::require_keys_in_moved_slots(const ClusterSnapshot& snapshot) {
   const auto find_claimant = [](const ClusterSnapshot& state, protocol::Slot slot) {
     for (const NodeSnapshot& node : state.nodes) {

@@ -151,6 +151,8 @@ SPLIT_BRAIN = (FIELD / "split-brain.txt").read_text()
         (with_node(":0@0 master,fail,noaddr - 0 0 0 disconnected"), "failed", "not-flagged"),
         (with_node(f"10.0.0.5:6379@16379 slave {R} 0 0 1 connected"), "failed", "in-sync"),
         (with_node(f"10.0.0.5:1@2 slave {A} 0 0 1 disconnected"), "inconclusive", "replies"),
+        (format_views((A, B)) + format_view(C, edit_line(R, " conn", " disconn")), "inconclusive",
+         "replies"),
         (with_node("10.0.0.5:6379@16379 slave - 0 0 1 connected"), "failed", "in-sync"),
         (format_views(lines=edit_line(A, "0-5460", "9-5460")), "failed", "slot-state"),
         (format_views() + "\n" + ALONE, "failed", "known-to-all"),

@@ -139,8 +139,8 @@ class NodeCheck {
           facts.loading;
     } else if (!member.replied && (evidence_.live || !member.line.replica)) {
       add(Condition::replies, member, "is listed, but its CLUSTER NODES output is missing");
-    } else if (!member.replied && std::ranges::none_of(member.seen_by, is_connected)) {
-      add(Condition::replies, member, "is disconnected in every view, so it may have just failed");
+    } else if (!member.replied && !std::ranges::all_of(member.seen_by, is_connected)) {
+      add(Condition::replies, member, "is listed as disconnected, so it may have just failed");
     }
   }
 

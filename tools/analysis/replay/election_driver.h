@@ -15,17 +15,17 @@ class ElectionDriver {
   ElectionDriver(ActorId node, ServerGroup& servers, BusLinks& bus, Comparator& comparator)
       : node_(node), servers_(servers), bus_(bus), comparator_(comparator) {}
 
-  // Lets the server request votes in this activation if and only if the model does. It may shorten
-  // the node timeout, which the caller restores after the activation.
+  // Call this first in each activation. It holds the election unless the model requests votes. A
+  // retry takes four node timeouts, so it may shorten that timeout, which the caller restores.
   void before_activation(const Activation& activation, const Timing& timing);
-  // The model's cron schedules or advances an election. Runs the server's cron to match.
+  // Then call this if the activation is the model's cron, which schedules or advances an election.
   void run_cron_step(const Activation& activation);
-  // The model's random delay before it requests votes has ended. Makes the server request them too.
+  // Or this, if it is the end of the model's random delay. It makes the server request votes.
   void end_delay(const Activation& activation, const Timing& timing);
-  // Call this between activations, so that the server waits for the model, which is in `state`.
+  // Call this last. It holds the election if a tick would advance it, and otherwise releases it.
   void hold_only_if_tick_would_advance(const node::NodeState& state);
 
-  // Call this before a tick with a short node timeout, which would restart a running election.
+  // Call this before provoking a node timeout of a peer, which would also restart the election.
   void hold();
   // Call this before the server runs freely. It restores the no-failover setting of `state`.
   void release(const node::NodeState& state);

@@ -30,6 +30,8 @@ double Stopwatch::seconds() const { return wall_now() - wall_start_; }
 
 double Stopwatch::cpu_seconds() const { return cpu_now() - cpu_start_; }
 
+#ifdef RUSAGE_CHILDREN  // WebAssembly has no child processes.
 double cpu_seconds_with_children() { return cpu_now() + cpu_now(RUSAGE_CHILDREN); }
+#endif
 
 }  // namespace slotlab::os

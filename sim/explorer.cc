@@ -14,7 +14,6 @@
 #include "sim/os/memory.h"
 #include "sim/parallel/thread_group.h"
 #include "sim/parallel/wire.h"
-#include "sim/search/run_path.h"
 #include "sim/search/search.h"
 
 namespace slotlab::sim {

@@ -1,6 +1,5 @@
 #include "sim/bounded/delay_scheduler.h"
 
-#include <algorithm>
 #include <array>
 #include <cstring>
 #include <numeric>

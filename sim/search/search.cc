@@ -10,8 +10,6 @@
 // The last three lines are implemented in search_chunk.cc.
 #include "sim/search/search.h"
 
-#include <algorithm>
-
 #include "sim/base/assert.h"
 
 namespace slotlab::sim {

@@ -11,7 +11,6 @@
 #include <stdexcept>
 
 #include "sim/base/atomic_file.h"
-#include "sim/base/input_error.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/escape.h"

@@ -94,6 +94,7 @@ struct Violation {
   Excuse excuse = {};
   std::string anchor_owner = {};  // the node whose anchor slot `slots` is, if any
   std::string found_by = {};      // see report_as(); empty unless that has been called
+  std::optional<std::string> expected_value = {};  // of a wrong read, if only one value is valid
 
   // Returns the name of the built-in property that has found the violation.
   const std::string& detected_by() const { return found_by.empty() ? property : found_by; }
@@ -108,7 +109,7 @@ struct Violation {
   auto operator<=>(const Violation&) const = default;
   auto members() {
     return std::tie(property, kind, slots, key, nodes, epoch, values, severity, excuse,
-                    anchor_owner, found_by);
+                    anchor_owner, found_by, expected_value);
   }
 };
 

@@ -1,7 +1,5 @@
 #include "tools/analysis/cause/candidate.h"
 
-#include <algorithm>
-
 #include "models/properties/violation_text.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/assert.h"
@@ -77,21 +75,12 @@ const protocol::NodeLine* Candidate::find_owner_in_view() const {
 }
 
 const protocol::NodeLine* Candidate::find_peer_in_view() const {
-  for (const protocol::NodeLine& line : view_after->nodes) {
-    if (!peer.empty() && history->find_name(line.id) == peer) return &line;
-  }
-  return nullptr;
+  const auto is_peer = [&](const auto& line) { return history->find_name(line.id) == peer; };
+  return peer.empty() ? nullptr : find_first_if(view_after->nodes, is_peer);
 }
 
 Candidate Candidate::at_end_of_run() const {
   return {*this, history->changes().size(), history, violation, damage};
-}
-
-const Change* Candidate::find_prior(const Test& test) const {
-  for (std::size_t i = index; i-- > 0;) {
-    if (test(history->changes()[i])) return &history->changes()[i];
-  }
-  return nullptr;
 }
 
 const Change* Candidate::find_prior(const std::string& name, Kind wanted) const {
@@ -104,20 +93,18 @@ const Change* Candidate::find_prior_for_slot(const std::string& name, Kind wante
 }
 
 const Change* Candidate::find_later(const Test& test) const {
-  for (std::size_t i = index + 1; i < history->changes().size(); ++i) {
-    if (test(history->changes()[i])) return &history->changes()[i];
-  }
-  return nullptr;
+  return find_first_if(history->changes() | std::views::drop(index + 1), test);
 }
 
 const Change* Candidate::find_prior_request(const std::string& name,
                                             const std::vector<std::string_view>& commands) const {
   return find_prior([&](const Change& each) {
-    return each.is(Kind::request, name) && std::ranges::count(commands, each.name_command()) > 0;
+    if (!each.is(Kind::request, name)) return false;
+    return std::ranges::any_of(commands, [&](auto wanted) { return each.calls(wanted); });
   });
 }
 
-const Change* Candidate::find_prior_claim(const std::string& name) const {
+const Change* Candidate::find_acquisition_by(const std::string& name) const {
   return find_prior(
       [&](const Change& each) { return each.node == name && each.takes_slot(damage.slot); });
 }
@@ -137,19 +124,29 @@ const Change* Candidate::find_prior_bump(const std::string& name,
   });
 }
 
-bool Candidate::claims_later(const std::string& name) const {
+bool Candidate::takes_slot_later(const std::string& name) const {
   return find_later(
       [&](const Change& each) { return each.node == name && each.takes_slot(damage.slot); });
 }
 
-bool Candidate::has_claimed_before(const std::string& name) const {
+bool Candidate::has_owned_slot(const std::string& name) const {
   const History::Node* const other = history->find_node(name);
-  return find_prior_claim(name) != nullptr || (other && is_claimed(other->first_view, damage.slot));
+  return find_acquisition_by(name) != nullptr ||
+         (other && is_claimed(other->first_view, damage.slot));
 }
 
 bool Candidate::stores_key_at_end(const std::string& name) const {
   const History::Node* const other = history->find_node(name);
   return other != nullptr && other->keys.contains(damage.key);
+}
+
+bool Candidate::node_may_keep_key() const {
+  return is_binary_run() || !violation_names_key() || stores_key_at_end(node);
+}
+
+bool Candidate::leaves_slot_unowned() const {
+  if (violation_names_key()) return false;
+  return !find_final_claimant(*history, damage.slot) && !takes_slot_later(node);
 }
 
 bool Candidate::ever_stores_key(const std::string& name) const {

@@ -2,11 +2,7 @@
 // query a Candidate, and return a Match if it is that cause. Internal to tools/analysis/cause.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
+#include <span>
 
 #include "models/properties/violation.h"
 #include "tools/analysis/cause/history.h"
@@ -72,7 +68,8 @@ struct Candidate : Change {
   std::string mention_id(const std::string& id) const { return mention(history->find_name(id)); }
 
   // The run and its violation.
-  bool is_model_run() const { return history->is_complete(); }  // not a run of binaries
+  bool is_model_run() const { return history->is_complete(); }
+  bool is_binary_run() const { return !is_model_run(); }  // Its history can lack changes.
   bool violates(const char* property) const { return violation->detected_by() == property; }
   bool violation_names_key() const { return !damage.key.empty(); }
 
@@ -90,16 +87,17 @@ struct Candidate : Change {
   const protocol::NodeLine* find_owner_in_view() const;  // in the view of `node`; null if none
   const protocol::NodeLine* find_peer_in_view() const;   // likewise
 
+  std::span<const Change> prior_changes() const { return {history->changes().data(), index}; }
   Candidate at_end_of_run() const;  // a copy for which all changes of the run are prior
   // Each returns the nearest such change after or before this one, or null.
   const Change* find_later(const Test& test) const;
-  const Change* find_prior(const Test& test) const;
+  const Change* find_prior(const Test& test) const { return find_last_if(prior_changes(), test); }
   const Change* find_prior(Kind wanted) const {
     return find_prior([&](const Change& each) { return each.kind == wanted; });
   }
   const Change* find_prior(const std::string& name, Kind wanted) const;
   const Change* find_prior_for_slot(const std::string& name, Kind wanted) const;
-  const Change* find_prior_claim(const std::string& name) const;  // The node takes the slot.
+  const Change* find_acquisition_by(const std::string& name) const;  // The node takes the slot.
   const Change* find_prior_gain_by_any_master() const;  // of the slot; a failover is no gain
   const Change* find_prior_failover_of(const std::string& master) const;
   // The node gets one of these commands, such as "SETSLOT NODE".
@@ -110,10 +108,13 @@ struct Candidate : Change {
                                 std::optional<protocol::Epoch> wanted = {}) const;
 
   // What a node does with the slot and the key at other times.
-  bool has_claimed_before(const std::string& name) const;
-  bool claims_later(const std::string& name) const;
+  bool has_owned_slot(const std::string& name) const;  // at any time so far, or at the start
+  bool takes_slot_later(const std::string& name) const;
   bool ever_stores_key(const std::string& name) const;
   bool stores_key_at_end(const std::string& name) const;
+  bool node_may_keep_key() const;  // until the end; only the model can rule that out
+  // Whether the damage is a slot that ends without an owner, and `node` never takes it again.
+  bool leaves_slot_unowned() const;
   // Returns the lost write if the node has acknowledged it, or else null. Also null if the node
   // gets the slot again between this change and the write, as the two are then unrelated.
   const AcknowledgedWrite* find_lost_write_on(const std::string& name) const;
@@ -123,5 +124,6 @@ struct Candidate : Change {
   static std::string to_text(std::uint64_t value) { return std::to_string(value); }
   std::string expand(std::string_view pattern, const std::vector<std::string>& values) const;
 };
+using Matcher = OptionalMatch (*)(const Candidate&);
 
 }  // namespace slotlab::cause

@@ -1,8 +1,7 @@
 #include "tools/analysis/cause/change.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include <algorithm>
 #include <map>
 
 #include "models/protocol/server_text.h"
@@ -16,13 +15,12 @@ namespace {
 
 // Returns "slot 7", "slots 0-5460, 5470" or "no slots".
 std::string describe_ranges(const protocol::SlotRanges& slots) {
-  constexpr std::size_t kMaxRanges = 4;
+  constexpr std::size_t kMax = 4;
   if (slots.empty()) return "no slots";
-  std::string text = slots.size() == 1 && slots[0].first == slots[0].last ? "slot " : "slots ";
-  for (std::size_t i = 0; i < std::min(slots.size(), kMaxRanges); ++i) {
-    text += (i == 0 ? "" : ", ") + protocol::format_slot_range(slots[i]);
-  }
-  return slots.size() > kMaxRanges ? text + " and more" : text;
+  const char* const noun = slots.size() == 1 && slots[0].first == slots[0].last ? "slot" : "slots";
+  const auto shown = map_to_vector(slots | std::views::take(kMax), protocol::format_slot_range);
+  return fmt::format("{} {}{}", noun, fmt::join(shown, ", "),
+                     slots.size() > kMax ? " and more" : "");
 }
 
 const char* describe_reason(Reason reason) {
@@ -37,7 +35,7 @@ const char* describe_reason(Reason reason) {
                                                        {collision, " (epoch collision)"},
                                                        {fix_tool, " (during fix)"},
                                                        {power_loss, " (not synced to disk)"}};
-  return kTexts.contains(reason) ? kTexts.at(reason) : "";
+  return find_or_default(kTexts, reason, "");
 }
 
 const char* find_action_pattern(Kind kind) {
@@ -59,20 +57,24 @@ const char* find_action_pattern(Kind kind) {
       {full_sync, "completes a full sync"},
       {partial_sync, "continues to replicate"},
       {atomic_import, "starts an atomic import"}};
-  return kTexts.contains(kind) ? kTexts.at(kind) : nullptr;
+  return find_or_default(kTexts, kind, nullptr);
 }
 
 }  // namespace
 
-std::string Change::name_command() const { return printable(abbreviate_command(command)); }
-
-bool Change::takes_slot(protocol::Slot slot) const {
-  return (kind == Kind::gain || kind == Kind::promotion) && affects(slot);
+bool is_cluster_call(const protocol::Args& args, std::string_view subcommand) {
+  const auto has = [&](std::size_t i, std::string_view word) {
+    return i < args.size() && equals_ignore_case(args[i], word);
+  };
+  const std::vector<std::string_view> words = split(subcommand, ' ');
+  const std::size_t action = words[0] == "SETSLOT" ? 3 : 2;  // CLUSTER SETSLOT <slot> <action>
+  return has(0, "CLUSTER") && has(1, words[0]) && (words.size() == 1 || has(action, words[1]));
 }
 
+std::string Change::name_command() const { return printable(abbreviate_command(command)); }
+
 bool Change::is_setslot(protocol::Slot slot) const {
-  if (command.size() < 4) return false;  // CLUSTER SETSLOT <slot> <action>
-  return equals_ignore_case(command[1], "SETSLOT") && protocol::parse_slot(command[2]) == slot;
+  return calls("SETSLOT") && command.size() >= 4 && protocol::parse_slot(command[2]) == slot;
 }
 
 std::string describe_change(const Change& change) {

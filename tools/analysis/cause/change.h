@@ -2,14 +2,12 @@
 // binaries is recorded as a list of changes (history.h), which is searched for a violation's cause.
 #pragma once
 
-#include <cstdint>
 #include <memory>
-#include <string>
-#include <vector>
 
 #include "models/properties/snapshot.h"
 #include "models/protocol/resp.h"
 #include "models/protocol/slot_ranges.h"
+#include "sim/base/ranges.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::cause {
@@ -20,6 +18,9 @@ using SharedView = std::shared_ptr<const properties::LocalView>;  // a CLUSTER N
 inline bool is_claimed(const SharedView& view, protocol::Slot slot) {
   return view && contains_slot(view->myself().slots, slot);
 }
+
+// Whether `args` is CLUSTER with this subcommand, such as "RESET" or "SETSLOT NODE", in any case.
+bool is_cluster_call(const protocol::Args& args, std::string_view subcommand);
 
 // What happens to a node, called "it" below. Change has the peer and the slots.
 enum class Kind : std::uint8_t {
@@ -80,7 +81,7 @@ enum class Reason : std::uint8_t {
   takeover,
   old_votes,  // The node is promoted without a new election.
   // For any other change of a view, and for a deletion:
-  setslot_import,  // the end of a migration with SETSLOT
+  setslot_import,  // the end of an import that SETSLOT IMPORTING has opened
   atomic_migration,
   collision,  // of config epochs
   fix_tool,   // redis-cli --cluster fix is running.
@@ -148,7 +149,8 @@ struct Change {
   }
   bool is_unprompted() const { return reason == Reason::other; }  // by any command or fault
   bool affects(protocol::Slot slot) const { return contains_slot(slots, slot); }
-  bool takes_slot(protocol::Slot slot) const;  // by a gain or a promotion
+  bool takes_slot(protocol::Slot s) const { return is(Kind::gain, s) || is(Kind::promotion, s); }
+  bool calls(std::string_view subcommand) const { return is_cluster_call(command, subcommand); }
   bool is_setslot(protocol::Slot slot) const;  // `command` is CLUSTER SETSLOT for this slot.
   std::string name_command() const;            // `command` without operands: "SETSLOT NODE"
   // The node's own line in its views, and its config epoch.
@@ -163,6 +165,7 @@ inline bool has_reason(const Change* change, Reason why) { return change && chan
 inline bool ends_import(const Change* change) {
   return has_reason(change, Reason::setslot_import) || has_reason(change, Reason::atomic_migration);
 }
+inline bool precedes(const Change* a, const Change* b) { return a && b && a < b; }  // in the run
 // Whether `change` has happened, and `other` has happened earlier or never (is null).
 inline bool is_after(const Change* change, const Change* other) {
   return change && (!other || change > other);  // Both point into the history, which is in order.

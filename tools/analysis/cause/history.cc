@@ -1,8 +1,5 @@
 #include "tools/analysis/cause/history.h"
 
-#include <algorithm>
-#include <iterator>
-#include <ranges>
 #include <utility>
 
 #include "models/protocol/key_slot.h"
@@ -14,9 +11,7 @@ namespace {
 using protocol::OpenSlot, protocol::SlotRanges;
 
 SlotRanges to_ranges(const std::vector<OpenSlot>& slots) {
-  SlotRanges ranges;
-  for (const OpenSlot& open : slots) ranges.push_back({open.slot, open.slot});
-  return ranges;
+  return map_to_vector(slots, [](const auto& s) { return protocol::SlotRange{s.slot, s.slot}; });
 }
 
 // Splits slots by the ID of their owner in a view. Unassigned slots have the empty ID.
@@ -34,6 +29,14 @@ std::map<std::string, SlotRanges> group_by_owner(SlotRanges slots,
   return groups;
 }
 
+// Returns those of `keys` that are in `slots`, and that `server` lacks. A null server lacks all.
+std::vector<std::string> list_missing_keys(const std::set<std::string>& keys,
+                                           const SlotRanges& slots, const History::Node* server) {
+  return filter_to_vector(keys, [&](const std::string& key) {
+    return contains_slot(slots, protocol::key_slot(key)) && !(server && server->keys.contains(key));
+  });
+}
+
 bool deletes_keys(const protocol::Args& args) {
   const std::string command = to_upper(args[0]);
   return command.starts_with("FLUSH") || command == "DEL" || command == "UNLINK";
@@ -45,25 +48,12 @@ bool is_cluster_command(const protocol::Args& args) {
 
 }  // namespace
 
-const History::Node* History::find_node(const std::string& name) const {
-  const auto node = std::ranges::find(nodes_, name, &Node::name);
-  return node == nodes_.end() ? nullptr : &*node;
-}
-
 std::vector<const History::Node*> History::list_running() const {
   std::vector<const Node*> running;
   for (const Node& node : nodes_) {
     if (node.view && is_running(node)) running.push_back(&node);
   }
   return running;
-}
-
-History::Node* History::find_mutable_node(const std::string& name) {
-  return const_cast<Node*>(find_node(name));
-}
-
-std::string History::find_name(const std::string& id) const {
-  return names_by_id_.contains(id) ? names_by_id_.at(id) : "";
 }
 
 std::optional<AcknowledgedWrite> History::find_write(const std::string& key,
@@ -95,8 +85,8 @@ void History::record_request(const std::string& name, const protocol::Args& args
   if (deletes_keys(args)) {
     const bool is_flush = to_upper(args[0]).starts_with("FLUSH");
     observe_keys(node, protocol::kEverySlot);
-    std::ranges::copy_if(node.keys, std::back_inserter(deleted), [&](const std::string& key) {
-      return is_flush || std::find(args.begin() + 1, args.end(), key) != args.end();
+    deleted = filter_to_vector(node.keys, [&](const std::string& key) {
+      return is_flush || contains(args | std::views::drop(1), key);
     });
   }
   add(node,
@@ -168,9 +158,7 @@ class History::ViewComparer {
       add_promotion();
       node_.sync = Sync::done;  // A master has nothing to sync.
     } else {
-      const Reason reason_of_gain = add_gains();
-      if (old().master && current().master && old().epoch != current().epoch)
-        add(Kind::new_epoch, /*peer=*/"", /*slots=*/{}, explain_new_epoch(reason_of_gain));
+      add_gains_and_new_epoch();
     }
     add_releases();
     if (current().master) add_open_slots();
@@ -185,11 +173,21 @@ class History::ViewComparer {
     return history_.find_mutable_node(history_.find_name(id));
   }
 
-  // Appends a change of the node, and returns its index. `peer` is an ID.
-  std::size_t add(Kind kind, const std::string& peer, const SlotRanges& slots,
-                  Reason reason = Reason::other) {
-    return history_.add(node_, {kind, node_.name, history_.find_name(peer), slots, reason},
-                        before_);
+  Change make(Kind kind, const std::string& peer_id, const SlotRanges& slots,
+              Reason reason = Reason::other) const {
+    return {.kind = kind, .peer = history_.find_name(peer_id), .slots = slots, .reason = reason};
+  }
+  std::size_t add(const Change& change) { return history_.add(node_, change, before_); }
+
+  // Adds a change after which the clients of its slots use `to` (may be null) instead of `from`. It
+  // loses the keys that `from` has just before or after it, and that `to` lacks.
+  void add_with_lost_keys(const Change& change, Node& from, Node* to) {
+    const std::size_t index = add(change);  // must precede the deletions that observe_keys() adds
+    std::set<std::string> keys = from.keys;
+    history_.observe_keys(from, change.slots);
+    keys.insert(from.keys.begin(), from.keys.end());
+    if (to != nullptr) history_.observe_keys(*to, change.slots);
+    history_.changes_[index].lost_keys = list_missing_keys(keys, change.slots, to);
   }
 
   // Infers the reason for a change that any of these CLUSTER subcommands can cause.
@@ -201,61 +199,42 @@ class History::ViewComparer {
     return history_.is_fix_running() ? Reason::fix_tool : Reason::other;
   }
 
-  // After the change at `index`, clients look for `keys` on `server`, which may be null. Marks
-  // those in `slots` that it lacks as lost. This is a separate step after add(), because
-  // observe_keys() can record deletions, and those must follow the change that causes them.
-  void mark_lost_keys(std::size_t index, const std::set<std::string>& keys, const SlotRanges& slots,
-                      Node* server) {
-    if (server != nullptr) history_.observe_keys(*server, slots);
-    for (const std::string& key : keys) {
-      if (server != nullptr && server->keys.contains(key)) continue;
-      if (contains_slot(slots, protocol::key_slot(key)))
-        history_.changes_[index].lost_keys.push_back(key);
-    }
-  }
-
-  // The change at `index` sends the clients of its slots from one node to another. The first node
-  // may have deleted its keys in that very change, so its earlier keys count too.
-  void mark_keys_left_behind(std::size_t index, Node& from, Node* to) {
-    const SlotRanges slots = history_.changes_[index].slots;
-    std::set<std::string> keys = from.keys;
-    history_.observe_keys(from, slots);
-    keys.insert(from.keys.begin(), from.keys.end());
-    mark_lost_keys(index, keys, slots, to);
-  }
-
   void add_promotion() {
     if (!evidence_.failover && current().slots.empty()) {  // no failover, as after CLUSTER RESET
-      add(Kind::detachment, old().master_id, /*slots=*/{});
+      add(make(Kind::detachment, old().master_id, /*slots=*/{}));
       node_.shard = history_.make_group_id();
       return;
     }
     const Reason reason = evidence_.failover.value_or(infer_reason());
-    const std::size_t index = add(Kind::promotion, old().master_id, current().slots, reason);
+    const std::size_t index = add(make(Kind::promotion, old().master_id, current().slots, reason));
     Node* const master = find_by_id(old().master_id);
     if (master == nullptr || !master->view) return;
     // It loses the keys that only the old master has now, in the slots that either node serves.
     SlotRanges slots = to_ranges(master->view->myself().importing);
-    std::ranges::copy(master->view->myself().slots, std::back_inserter(slots));
-    std::ranges::copy(current().slots, std::back_inserter(slots));
+    append_range(slots, master->view->myself().slots);
+    append_range(slots, current().slots);
     history_.observe_keys(*master, slots);
-    mark_lost_keys(index, master->keys, slots, /*server=*/&node_);
+    history_.observe_keys(node_, slots);
+    history_.changes_[index].lost_keys = list_missing_keys(master->keys, slots, &node_);
   }
 
-  // Records the slots that the node newly claims, and returns the reason of the last such change.
-  // That is Reason::other, which stands for "unknown", if there is none.
-  Reason add_gains() {
-    Reason reason = Reason::other;
+  void add_gains_and_new_epoch() {
+    Reason reason = Reason::other;  // of the last gain, if there is one and its reason is known
     const SlotRanges gained = subtract_ranges(current().slots, old().slots);
     for (const auto& [owner, slots] : group_by_owner(gained, *before_)) {
       // Slots that come from one owner at once have one cause, so the first stands for all.
-      const auto open = std::ranges::find(old().importing, slots[0].first, &OpenSlot::slot);
-      const bool was_importing = open != old().importing.end();
-      reason = explain_gain(was_importing);
-      add(Kind::gain, was_importing ? open->id : owner, slots, reason);
+      const OpenSlot* const open = find_by(old().importing, &OpenSlot::slot, slots[0].first);
+      reason = explain_gain(/*was_importing=*/open != nullptr);
+      add(make(Kind::gain, open ? open->id : owner, slots, reason));
       history_.observe_keys(node_, slots);  // so that a later release can tell which keys it loses
     }
-    return reason;
+    const bool has_new_epoch = old().master && current().master && old().epoch != current().epoch;
+    if (!has_new_epoch) return;
+    // What gives the node a slot also explains its epoch, unless it has won a failover. That is
+    // possible because a master can be demoted and promoted again between two observed views.
+    const bool comes_with_gain = reason != Reason::other;
+    add({.kind = Kind::new_epoch,
+         .reason = comes_with_gain ? evidence_.failover.value_or(reason) : explain_epoch_alone()});
   }
 
   Reason explain_gain(bool was_importing) const {
@@ -264,13 +243,9 @@ class History::ViewComparer {
     return was_importing && reason != Reason::fix_tool ? Reason::setslot_import : reason;
   }
 
-  Reason explain_new_epoch(Reason reason_of_gain) const {
-    // An import or a command that gives the node a slot explains its epoch better than a collision.
-    const bool has_explained_gain = reason_of_gain != Reason::other;
-    if (evidence_.has_collision && !has_explained_gain) return Reason::collision;
-    // A master can be demoted and promoted again between two observed views (saves of nodes.conf).
+  Reason explain_epoch_alone() const {
+    if (evidence_.has_collision) return Reason::collision;
     if (evidence_.failover) return *evidence_.failover;
-    if (has_explained_gain) return reason_of_gain;
     if (const Reason reason = infer_reason({"BUMPEPOCH"}); reason != Reason::other) return reason;
     // Redis 8 logs a collision only at verbose level, so infer it if a master has the old epoch.
     const auto is_tied = [&](const auto& line) { return line.master && line.epoch == old().epoch; };
@@ -284,23 +259,21 @@ class History::ViewComparer {
       if (owner != nullptr) history_.catch_up(*owner);  // records its gain before this release
       const Reason reason =
           infer_reason({"SETSLOT", "DELSLOTS", "DELSLOTSRANGE", "FLUSHSLOTS", "RESET"});
-      const std::size_t index = add(Kind::release, id, slots, reason);
-      mark_keys_left_behind(index, /*from=*/node_, /*to=*/owner);
+      add_with_lost_keys(make(Kind::release, id, slots, reason), /*from=*/node_, /*to=*/owner);
     }
   }
 
   // Records the slots that the node opens, and those that it closes without a change of owner.
   void add_open_slots() {
     for (const OpenSlot& open : current().importing) {
-      if (!std::ranges::count(old().importing, open)) add(Kind::import, open.id, to_ranges({open}));
+      if (!contains(old().importing, open)) add(make(Kind::import, open.id, to_ranges({open})));
     }
     for (const OpenSlot& open : current().migrating) {
-      if (!std::ranges::count(old().migrating, open))
-        add(Kind::migration, open.id, to_ranges({open}));
+      if (!contains(old().migrating, open)) add(make(Kind::migration, open.id, to_ranges({open})));
     }
     for (const OpenSlot& open : old().importing) {
       const bool has_arrived = is_claimed(node_.view, open.slot);
-      if (!has_arrived && !contains_slot(current().importing, open.slot)) add_failed_import(open);
+      if (!has_arrived && !contains_slot(current().importing, open.slot)) add_closed_import(open);
     }
     for (const OpenSlot& open : old().migrating) {
       const bool has_left = !is_claimed(node_.view, open.slot);
@@ -308,36 +281,38 @@ class History::ViewComparer {
     }
   }
 
-  // Whether the node's latest SETSLOT for the slot names the node itself.
-  bool was_assigned(protocol::Slot slot) const {
-    for (const Change& each : std::views::reverse(history_.changes_)) {
-      if (each.node == node_.name && each.is_setslot(slot))
-        return each.command.back() == current().id;
-    }
-    return false;
+  // After SETSLOT NODE for itself, a Valkey node can take the slot and lose it to the source again
+  // between two observed views. The views then look as if it had aborted the import.
+  bool has_briefly_owned(const OpenSlot& open) const {
+    const Change* const last = find_last_if(history_.changes_, [&](const Change& each) {
+      return each.node == node_.name && each.is_setslot(open.slot);
+    });
+    const bool is_assigned = last && last->command.back() == current().id;
+    const protocol::NodeLine* const owner = node_.view->find_owner(open.slot);
+    return is_assigned && owner && owner->id == open.id;
   }
 
-  void add_failed_import(const OpenSlot& open) {
+  void add_closed_import(const OpenSlot& open) {
     const SlotRanges slots = to_ranges({open});
     const Reason reason = infer_reason({"SETSLOT"});
-    const protocol::NodeLine* const owner = node_.view->find_owner(open.slot);
-    // After SETSLOT NODE for itself, a Valkey node can take the slot and lose it to the source
-    // again between two observed views. That is recorded as a gain and a release.
-    const bool is_at_source = owner && owner->id == open.id;
-    const bool was_taken = reason == Reason::command && was_assigned(open.slot) && is_at_source;
-    if (was_taken) add(Kind::gain, open.id, slots, Reason::setslot_import);
-    const std::size_t index = was_taken ? add(Kind::release, open.id, slots)
-                                        : add(Kind::import_abort, open.id, slots, reason);
-    mark_keys_left_behind(index, /*from=*/node_, /*to=*/find_by_id(open.id));
+    Node* const source = find_by_id(open.id);
+    if (reason == Reason::command && has_briefly_owned(open)) {
+      add(make(Kind::gain, open.id, slots, Reason::setslot_import));
+      add_with_lost_keys(make(Kind::release, open.id, slots), /*from=*/node_, /*to=*/source);
+    } else {
+      add_with_lost_keys(make(Kind::import_abort, open.id, slots, reason), node_, source);
+    }
   }
 
   void add_migration_abort(const OpenSlot& open) {
     const Reason reason = infer_reason({"SETSLOT"});
     // On binaries, redis-cli --cluster fix reopens and closes slots faster than they are observed.
     if (reason == Reason::fix_tool && !history_.is_complete()) return;
-    const std::size_t index = add(Kind::migration_abort, open.id, to_ranges({open}), reason);
+    const Change abort = make(Kind::migration_abort, open.id, to_ranges({open}), reason);
     Node* const destination = find_by_id(open.id);  // Clients are no longer redirected to it.
-    if (destination != nullptr) mark_keys_left_behind(index, /*from=*/*destination, /*to=*/&node_);
+    if (destination != nullptr)
+      return add_with_lost_keys(abort, /*from=*/*destination, /*to=*/&node_);
+    add(abort);
   }
 
   // Records that the node replicates a new master. If that is in another shard, the full sync will
@@ -347,12 +322,16 @@ class History::ViewComparer {
     Node* const master = find_by_id(id);
     const Reason reason = infer_reason({"REPLICATE"});
     if (master != nullptr && master->shard != node_.shard) {
-      const std::size_t index = add(Kind::follow, id, to_ranges(old().importing), reason);
-      if (old().master) mark_keys_left_behind(index, /*from=*/node_, /*to=*/master);
+      const Change follow = make(Kind::follow, id, to_ranges(old().importing), reason);
+      if (old().master) {
+        add_with_lost_keys(follow, /*from=*/node_, /*to=*/master);
+      } else {
+        add(follow);
+      }
       node_.shard = master->shard;
       node_.sync = Sync::new_shard;
     } else {
-      add(Kind::follow, id, /*slots=*/{}, reason);
+      add(make(Kind::follow, id, /*slots=*/{}, reason));
       if (old().master) node_.sync = Sync::demoted;
     }
   }

@@ -4,10 +4,7 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <set>
-#include <string>
-#include <vector>
 
 #include "tools/analysis/cause/change.h"
 
@@ -49,9 +46,10 @@ class History {
 
   const std::vector<Change>& changes() const { return changes_; }  // oldest first
   const std::vector<Node>& nodes() const { return nodes_; }
-  std::vector<const Node*> list_running() const;         // the running nodes whose view is known
-  const Node* find_node(const std::string& name) const;  // null if there is none
-  std::string find_name(const std::string& id) const;    // "" if no node has had this ID
+  std::vector<const Node*> list_running() const;  // the running nodes whose view is known
+  // These return null, "" and nullopt if nothing is found. `id` may be a former ID of a node.
+  const Node* find_node(std::string_view name) const { return find_by(nodes_, &Node::name, name); }
+  std::string find_name(const std::string& id) const { return find_or_default(names_by_id_, id); }
   std::optional<AcknowledgedWrite> find_write(const std::string& key,
                                               const std::string& element) const;
 
@@ -74,7 +72,7 @@ class History {
   // Records the changes of a node that the backend has not yet read.
   virtual void catch_up(Node& /*node*/) {}
 
-  Node* find_mutable_node(const std::string& name);
+  Node* find_mutable_node(std::string_view name) { return find_by(nodes_, &Node::name, name); }
   unsigned make_group_id() { return ++last_group_id_; }  // for a new shard or cluster; never 0
   // Fills in the node, time, sender and views of `change`, appends it, and returns its index.
   std::size_t add(const Node& node, Change change, const SharedView& before = {});

@@ -3,11 +3,11 @@
 // and history.slot() is the slot that the violation concerns.
 #include <fmt/format.h>
 
-#include <optional>
 #include <set>
 
 #include "models/properties/view.h"
 #include "sim/base/text.h"
+#include "tools/analysis/cause/change.h"
 #include "tools/analysis/cause/condition_text.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/cause/procedure_difference.h"
@@ -57,17 +57,17 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   const auto from_to = [&](const std::string& source, const std::string& destination) {
     return StartedMigration{source, destination, starts_atomic_migration(history, position), op};
   };
-  const std::string command = history.command_name(position);
-  if (command == "MIGRATION IMPORT") return from_to(owner, receiver);
+  const auto is = [&](std::string_view name) { return cause::is_cluster_call(words, name); };
+  if (is("MIGRATION IMPORT")) return from_to(owner, receiver);
   const std::string operand(words.back());  // The other commands end with the name of a node.
   if (!history.find_node(operand)) return std::nullopt;
   const bool names_itself = operand == receiver;  // a mistake, as in "B: SETSLOT 7 IMPORTING B"
-  if (command == "MIGRATESLOTS") return from_to(receiver, operand);
-  if (command == "SETSLOT MIGRATING" && !names_itself) return from_to(receiver, operand);
-  if (command == "SETSLOT IMPORTING") return from_to(names_itself ? owner : operand, receiver);
+  if (is("MIGRATESLOTS")) return from_to(receiver, operand);
+  if (is("SETSLOT MIGRATING") && !names_itself) return from_to(receiver, operand);
+  if (is("SETSLOT IMPORTING")) return from_to(names_itself ? owner : operand, receiver);
   // SETSLOT NODE is a migration only if it takes the slot from an owner as a part of the procedure.
   const bool has_other_owner = history.find_node(owner) && owner != operand;
-  if (command == "SETSLOT NODE" && has_other_owner && sends_documented_step(history, position, *op))
+  if (is("SETSLOT NODE") && has_other_owner && sends_documented_step(history, position, *op))
     return from_to(owner, operand);
   return std::nullopt;
 }
@@ -96,8 +96,9 @@ std::optional<StartedMigration> find_main_migration(const RunHistory& history) {
 }  // namespace
 
 bool starts_atomic_migration(const RunHistory& history, std::size_t position) {
-  const std::string name = history.command_name(position);
-  return name == "MIGRATESLOTS" || name == "MIGRATION IMPORT";
+  const std::vector<protocol::Args>& commands = history.event(position).commands;
+  return !commands.empty() && (cause::is_cluster_call(commands[0], "MIGRATESLOTS") ||
+                               cause::is_cluster_call(commands[0], "MIGRATION IMPORT"));
 }
 
 bool has_migration(const RunHistory& history) { return find_main_migration(history).has_value(); }

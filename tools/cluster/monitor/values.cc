@@ -79,6 +79,7 @@ std::optional<Violation> Values::check_read(const std::string& key, const protoc
       .kind = is_nil ? Violation::Kind::nil_read : Violation::Kind::wrong_read,
       .key = key,
       .values = {quote_input(reply.text), valid.contains(kKeyExists) ? "a value" : expected}};
+  if (valid.size() == 1 && !valid.contains(kKeyExists)) violation.expected_value = *valid.begin();
   violation.set_rating(history_.rate_wrong_read(key, valid, is_final));
   return violation;
 }

@@ -9,17 +9,13 @@ namespace slotlab::cause {
 
 // In this group, the node B gives up the slot to the peer A, which is called a release.
 // Returns the change by which A has last taken the slot. Null if B has taken it since, or A never.
-const Change* find_peer_claim_after_own(const Candidate& c);
+const Change* find_transfer_to_peer(const Candidate& c);
 // Whether B has acknowledged the lost write after that change.
-bool node_acks_write_after_peer_claims(const Candidate& c);
+bool acks_write_after_transfer(const Candidate& c);
 // "A still claims slot 7 with a higher config epoch (4 > 3), so B gives it up."
 std::string describe_release(const Candidate& c);
 // The same, but shorter where possible, as an addition to another cause. May be empty.
 std::string describe_release_briefly(const Candidate& c);
-
-// In this group, the replica `c.node` replaces its master `c.peer`.
-bool has_listed_master_as_owner(const Candidate& c);  // in its view, at some earlier time
-bool lacks_importing_state(const Candidate& c);       // which the master had for the slot
 
 // Each of these phrases is empty if it does not apply, or if the given change is null.
 // Says why a node got a new config epoch in the change `bump`: "an epoch collision".

@@ -1,9 +1,6 @@
 // Recognizes the changes that can damage any slot: two clusters merge, a node runs too old a
 // release, an election is invalid, or a master loses its ID.
-//
-// A Candidate `c` is one change of a run, such as "`c.node` meets `c.peer`", with access to the
-// other changes and to the violation. If it is the cause, c.match() makes the result from a title,
-// with a reference to the documentation if there is any, and a sentence.
+// c.find_*() returns the latest such change before `c`, or null. c.match(title, text) blames `c`.
 #include "models/properties/violation_kinds.h"
 #include "tools/analysis/cause/mechanisms/mechanisms.h"
 

@@ -7,19 +7,35 @@
 
 namespace slotlab::cause {
 
-// These three go from the strongest evidence to the weakest.
-// A sequence that no harmless run has, such as a promotion before the first sync.
-OptionalMatch match_known_failure(const Candidate& c);
-// A change that can do the damage, but that harmless runs have too, such as a restart.
-OptionalMatch match_risk(const Candidate& c);
-// A change that only shows the damage, such as a redirection.
+// Recognizes a change that only shows the damage, such as a redirection.
 OptionalMatch match_symptom(const Candidate& c);
 
-// If another change is the cause, returns a sentence on this one that is worth adding, or "".
-std::string describe_context(const Candidate& c);
+// Both return the text of `cause` and sentences on related changes, in the order of the run. The
+// second adds only the other half of the loop to a redirection.
+std::string describe_in_context(const Match& cause, const std::vector<Candidate>& changes);
+std::string describe_redirection_loop(const Match& cause, const std::vector<Candidate>& changes);
 
-// The known failures in which a node returns a slot to the node from which it had taken it.
-OptionalMatch match_undone_claim(const Candidate& c);
+// Each of these expects one kind of change. A faulty change is a known failure, which no harmless
+// run has. A risky one is ordinary, but can have done the damage in this run.
+OptionalMatch match_faulty_promotion(const Candidate& c);  // promotions.cc
+OptionalMatch match_risky_promotion(const Candidate& c);
+OptionalMatch match_faulty_release(const Candidate& c);  // releases.cc
+OptionalMatch match_risky_release(const Candidate& c);
+OptionalMatch match_release_symptom(const Candidate& c);
+Match match_undone_failover(const Candidate& c, const Change& promotion);   // undone_failover.cc
+OptionalMatch match_undone_import(const Candidate& c, const Change& gain);  // undone_import.cc
+OptionalMatch match_write_during_handoff(const Candidate& c);               // atomic_migrations.cc
+OptionalMatch match_atomic_deadlock(const Candidate& c);
+OptionalMatch match_misplaced_write(const Candidate& c);
+OptionalMatch match_concurrent_imports(const Candidate& c);  // open_slots.cc
+OptionalMatch match_faulty_abort(const Candidate& c);
+OptionalMatch match_aborted_import(const Candidate& c);
+OptionalMatch match_aborted_migration(const Candidate& c);
+OptionalMatch match_migration_cycle(const Candidate& c);
+OptionalMatch match_demotion(const Candidate& c);  // deletions.cc
+OptionalMatch match_risky_deletion(const Candidate& c);
+OptionalMatch match_deletion_symptom(const Candidate& c);
+std::string describe_deletion_context(const Candidate& c);
 
 // Changes that affect more than one slot.
 OptionalMatch match_cluster_merge(const Candidate& c);
@@ -30,8 +46,7 @@ OptionalMatch match_new_id(const Candidate& c);  // A master comes back with ano
 // The mechanisms that several functions recognize: a title, and where it is documented.
 inline constexpr Mechanism kOldVotes{"A replica reuses the votes of an earlier election",
                                      see_finding(10)};
-inline constexpr Mechanism kMissedImport{"A node is promoted without the importing state",
-                                         see_finding(11)};
+inline constexpr Mechanism kPowerLoss{"A power loss undoes SETSLOT", kSeeCampaignPage};
 inline constexpr Mechanism kMissedSlot{"A replica is promoted without a slot of its master",
                                        kSeeCampaignPage};
 inline constexpr Mechanism kPauseTimeout{"The write pause of an atomic migration times out",

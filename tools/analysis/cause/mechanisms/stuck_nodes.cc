@@ -29,8 +29,7 @@ std::string describe_missing_majority(const Candidate& c) {
 bool is_opened_at_start(const Candidate& c) {
   const Change* const opening = c.find_prior_for_slot(c.node, Kind::import);
   const Change* const restart = c.find_prior(c.node, Kind::restart);
-  return restart && is_after(opening, restart) &&
-         opening->time <= restart->time + kMaxReplyLatency &&
+  return precedes(restart, opening) && opening->time <= restart->time + kMaxReplyLatency &&
          !c.history->find_node(c.node)->keys.empty();
 }
 
@@ -44,8 +43,7 @@ bool last_setslot_closes_slot(const Candidate& c) {
   const Change* const last = c.find_prior([&](const Change& each) {
     return each.is(Kind::request, c.node) && each.is_setslot(c.damage.slot);
   });
-  const std::string command = last ? last->name_command() : "";
-  return command == "SETSLOT NODE" || command == "SETSLOT STABLE";
+  return last && (last->calls("SETSLOT NODE") || last->calls("SETSLOT STABLE"));
 }
 
 }  // namespace

@@ -1,7 +1,5 @@
-// c.match() takes a title, with a reference to the documentation if there is any, and a sentence.
-// In that, {Command} is the last command that has changed the node's slots, such as SETSLOT NODE.
-// c.find_prior*() returns the latest such change of the run, or null. A node claims a slot either
-// by its promotion or, if it is already a master, by a gain. Any new config epoch is a bump.
+// c.find_*() returns the latest such change of the run, or null. c.match(title, text) makes the
+// result; in its text, {Command} is the last command that has changed the node's slots.
 #include "tools/analysis/cause/mechanisms/wrong_views.h"
 
 #include "models/properties/names.h"
@@ -102,7 +100,7 @@ OptionalMatch match_open_import(const Candidate& c) {
   std::string start = describe_unassignment(c);
   if (!start.empty()) {
     start += ". ";
-  } else if (is_promotion(c.find_prior_claim(c.peer))) {
+  } else if (is_promotion(c.find_acquisition_by(c.peer))) {
     start = c.format("{peer} takes over, but ");
   }
   return c.match({"An unfinished migration leaves a node importing", kSeeCampaignPage},
@@ -119,7 +117,7 @@ std::string describe_weak_claim(const Candidate& c, const std::string& rival) {
   if (has_reason(update, Reason::replication))
     return c.format("{node} applies a replicated SETSLOT NODE {}, but {peer} keeps the slot. ",
                     rival);
-  const Change* const claim = c.find_prior_claim(c.peer);
+  const Change* const claim = c.find_acquisition_by(c.peer);
   if (!claim || is_promotion(claim)) return {};  // A promotion comes with its own config epoch.
   return describe_missing_bump(c, claim);
 }
@@ -157,7 +155,7 @@ OptionalMatch match_forgotten_owner(const Candidate& c) {
 
 OptionalMatch match_late_claim(const Candidate& c) {
   constexpr Mechanism kLateClaim{"A claim does not reach a node"};
-  if (!c.is_model_run()) return {};  // On binaries, it is unknown which messages have arrived.
+  if (c.is_binary_run()) return {};  // On binaries, it is unknown which messages have arrived.
   if (auto match = match_forgotten_owner(c)) return match;  // No claim can reach such a node.
   if (!lists_other_owner(c)) return {};
   if (const std::string text = describe_unassignment(c); !text.empty())

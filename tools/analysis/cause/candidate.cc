@@ -16,6 +16,12 @@ bool lists_key(const Change& change, const Damage& damage) {
   });
 }
 
+bool is_for_other_slots(const Change& request, protocol::Slot slot) {
+  if (request.calls("SETSLOT")) return !request.is_setslot(slot);
+  if (request.calls("DELSLOTS")) return !contains(request.command, std::to_string(slot));
+  return request.calls("DELSLOTSRANGE") && !names_slot(request.command, slot);
+}
+
 std::string name_slot(const Candidate& c) {
   // In the model, damage.slot represents a range of slots that behave alike. Name them all.
   const auto& slots = c.violation->slots;
@@ -99,7 +105,7 @@ const Change* Candidate::find_later(const Test& test) const {
 const Change* Candidate::find_prior_request(const std::string& name,
                                             const std::vector<std::string_view>& commands) const {
   return find_prior([&](const Change& each) {
-    if (!each.is(Kind::request, name)) return false;
+    if (!each.is(Kind::request, name) || is_for_other_slots(each, damage.slot)) return false;
     return std::ranges::any_of(commands, [&](auto wanted) { return each.calls(wanted); });
   });
 }

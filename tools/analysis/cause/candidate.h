@@ -58,7 +58,7 @@ struct Candidate : Change {
 
   // Returns `pattern` with each {} replaced by the next string or number. It also replaces {node},
   // {peer}, {replica} ("replica B1", for `node`), {slot} ("slot 7"), {key} ("the key k") and
-  // {command} (the last that changed the node's slots). {Slot} and {Command} start with a capital.
+  // {command} (the last that changed the slot there). {Slot} and {Command} start with a capital.
   std::string format(std::string_view pattern, const auto&... values) const {
     return expand(pattern, {to_text(values)...});
   }
@@ -100,7 +100,7 @@ struct Candidate : Change {
   const Change* find_acquisition_by(const std::string& name) const;  // The node takes the slot.
   const Change* find_prior_gain_by_any_master() const;  // of the slot; a failover is no gain
   const Change* find_prior_failover_of(const std::string& master) const;
-  // The node gets one of these commands, such as "SETSLOT NODE".
+  // The node gets one of these commands, such as "SETSLOT NODE". Skips edits of other slots.
   const Change* find_prior_request(const std::string& name,
                                    const std::vector<std::string_view>& commands) const;
   // The node gets a new config epoch; if `wanted` is set, exactly that epoch.

@@ -71,6 +71,17 @@ bool is_cluster_call(const protocol::Args& args, std::string_view subcommand) {
   return has(0, "CLUSTER") && has(1, words[0]) && (words.size() == 1 || has(action, words[1]));
 }
 
+bool names_slot(const protocol::Args& words, protocol::Slot slot) {
+  for (std::size_t i = 0; i + 1 < words.size(); ++i) {
+    const auto first = read_number<protocol::Slot>(words[i]);
+    if (!first) continue;
+    const protocol::Slot last = read_number<protocol::Slot>(words[i + 1]).value_or(*first);
+    if (*first <= slot && slot <= last) return true;
+    ++i;  // The end of a range must not start another one.
+  }
+  return false;
+}
+
 std::string Change::name_command() const { return printable(abbreviate_command(command)); }
 
 bool Change::is_setslot(protocol::Slot slot) const {

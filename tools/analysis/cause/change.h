@@ -21,6 +21,9 @@ inline bool is_claimed(const SharedView& view, protocol::Slot slot) {
 
 // Whether `args` is CLUSTER with this subcommand, such as "RESET" or "SETSLOT NODE", in any case.
 bool is_cluster_call(const protocol::Args& args, std::string_view subcommand);
+// Whether a command names `slot`. Two numbers in a row are a range, as in "MIGRATION IMPORT 5 9".
+// A number before any other word is a single slot, as in "SETSLOT 7 IMPORTING A".
+bool names_slot(const protocol::Args& words, protocol::Slot slot);
 
 // What happens to a node, called "it" below. Change has the peer and the slots.
 enum class Kind : std::uint8_t {

@@ -287,7 +287,7 @@ class History::ViewComparer {
     const Change* const last = find_last_if(history_.changes_, [&](const Change& each) {
       return each.node == node_.name && each.is_setslot(open.slot);
     });
-    const bool is_assigned = last && last->command.back() == current().id;
+    const bool is_assigned = last && contains(last->command, current().id);
     const protocol::NodeLine* const owner = node_.view->find_owner(open.slot);
     return is_assigned && owner && owner->id == open.id;
   }

@@ -6,7 +6,6 @@
 #include <set>
 
 #include "models/properties/view.h"
-#include "sim/base/text.h"
 #include "tools/analysis/cause/change.h"
 #include "tools/analysis/cause/condition_text.h"
 #include "tools/analysis/cause/mention.h"
@@ -20,19 +19,6 @@ struct StartedMigration {
   bool is_atomic = false;
   std::optional<std::size_t> op = {};  // nullopt if the slot is open from the start
 };
-
-// Whether a command names `slot`. Two numbers in a row are a range, as in "MIGRATION IMPORT 5 9".
-// A number before any other word is a single slot, as in "SETSLOT 7 IMPORTING A".
-bool names_slot(const protocol::Args& words, protocol::Slot slot) {
-  for (std::size_t i = 0; i + 1 < words.size(); ++i) {
-    const auto first = read_number<protocol::Slot>(words[i]);
-    if (!first) continue;
-    const protocol::Slot last = read_number<protocol::Slot>(words[i + 1]).value_or(*first);
-    if (*first <= slot && slot <= last) return true;
-    ++i;  // The end of a range must not start another one.
-  }
-  return false;
-}
 
 // Whether the command that `op` sends at `position` is a step of the documented SETSLOT procedure.
 bool sends_documented_step(const RunHistory& history, std::size_t position, std::size_t op) {
@@ -50,7 +36,7 @@ std::optional<StartedMigration> parse_migration_command(const RunHistory& histor
   const auto op = history.find_operator(position);
   if (!op || !node || history.is_fix(*op)) return std::nullopt;  // redis-cli --cluster fix
   const protocol::Args& words = history.event(position).commands.front();
-  if (!names_slot(words, history.roles().slots.range(slot).first)) return std::nullopt;
+  if (!cause::names_slot(words, history.roles().slots.range(slot).first)) return std::nullopt;
 
   const RunHistory::NodeState& receiver_before = history.state(position - 1, *node);
   const std::string owner = history.name(receiver_before.config.owner[slot]);  // or "none"

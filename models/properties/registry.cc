@@ -172,7 +172,7 @@ const PropertyInfo* find_property_info(const sim::Property& property) {
   return explainer == nullptr ? nullptr : explainer->row;
 }
 
-bool has_row(const sim::Property& property, std::string_view name) {
+bool is_built_in(const sim::Property& property, std::string_view name) {
   const PropertyInfo* const row = find_property_info(property);
   return row != nullptr && row->name == name;
 }

@@ -115,7 +115,7 @@ sim::Property make_leads_to(std::string_view from, std::string_view to, ActorRol
 // The next three take a result of make_property() or make_leads_to(). For "P leads to Q", they
 // refer to Q. Any other property has no row and no violation.
 const PropertyInfo* find_property_info(const sim::Property& property);
-bool has_row(const sim::Property& property, std::string_view name);
+bool is_built_in(const sim::Property& property, std::string_view name);
 std::optional<Violation> find_violation(const sim::Property& property, const sim::SystemView& view);
 
 }  // namespace slotlab::properties

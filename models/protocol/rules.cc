@@ -13,7 +13,7 @@ struct RuleRow {
   Rule rule;
   std::string_view name;
   bool affects_ownership;
-  std::string_view description;
+  std::string_view summary, remark = {};
 };
 
 // Indexed by Rule.
@@ -26,7 +26,12 @@ const RuleRow& row(Rule rule) { return kRuleRows[static_cast<std::size_t>(rule)]
 }  // namespace
 
 std::string_view rule_name(Rule rule) { return row(rule).name; }
-std::string_view rule_description(Rule rule) { return row(rule).description; }
+std::string_view rule_summary(Rule rule) { return row(rule).summary; }
+
+std::string rule_description(Rule rule) {
+  const std::string summary(row(rule).summary), remark(row(rule).remark);
+  return remark.empty() ? summary : summary + " " + remark;
+}
 
 bool rule_affects_ownership(Rule rule) { return row(rule).affects_ownership; }
 

@@ -9,8 +9,9 @@
 
 namespace slotlab::protocol {
 
-// Each row has an enumerator, a name, kOwner if the rule affects slot ownership, and a description.
-// dialect.cc lists the versions that have the rule. `slotlab list dialects` prints the matrix.
+// Each row has an enumerator, a name, kOwner if the rule affects slot ownership, a summary in one
+// sentence, and optionally a remark. dialect.cc lists the versions that have the rule.
+// `slotlab list dialects` prints the matrix.
 // clang-format off
 #define SLOTLAB_RULES(X) \
   X(importing_slot_pinned, "importing-slot-pinned", kOwner, \
@@ -51,8 +52,8 @@ namespace slotlab::protocol {
   X(setslot_replicated_first, "setslot-replicated-first", kOwner, \
     "SETSLOT runs on the replicas before it runs on their master.") \
   X(foreign_keys_mark_importing, "foreign-keys-mark-importing", kOwner, \
-    "At startup, keys in another node's slot set that slot to importing. Without this rule, they " \
-    "are deleted.") \
+    "At startup, keys in another node's slot set that slot to importing.", \
+    "Without this rule, they are deleted.") \
   X(dirty_deletion_propagated, "dirty-deletion-propagated", kOther, \
     "Deleting the keys of a lost slot is propagated to the replicas and the AOF.") \
   X(same_shard_keeps_slots, "same-shard-keeps-slots", kOwner, \
@@ -102,17 +103,17 @@ namespace slotlab::protocol {
   X(immediate_manual_failover, "immediate-manual-failover", kOther, \
     "A manual failover proceeds as soon as it can, without waiting for the next timer.") \
   X(gossip_adds_nodes, "gossip-adds-nodes", kOther, \
-    "A node learned by gossip is added directly. Without this rule, a handshake starts.") \
+    "A node learned by gossip is added directly.", "Without this rule, a handshake starts.") \
   X(replicate_broadcasts, "replicate-broadcasts", kOther, \
     "REPLICATE is broadcast immediately, or has no effect if the master is unchanged.") \
   X(replicas_know_open_slots, "replicas-know-open-slots", kOther, \
     "On READONLY connections, a replica replies ASK and TRYAGAIN based on its open slots.") \
   X(replica_reads_by_flag, "replica-reads-by-flag", kOther, \
-    "A replica serves only commands with the readonly flag. Without this rule, it serves all " \
-    "commands without the write flag.") \
+    "A replica serves only commands with the readonly flag.", \
+    "Without this rule, it serves all commands without the write flag.") \
   X(migrate_ttl_per_key, "migrate-ttl-per-key", kOther, \
-    "MIGRATE restores each key with its own TTL. Without this rule, a key with no TTL inherits " \
-    "that of the previous key.") \
+    "MIGRATE restores each key with its own TTL.", \
+    "Without this rule, a key with no TTL inherits that of the previous key.") \
   X(subcommands_in_table, "subcommands-in-table", kOther, \
     "The command table includes subcommands, so an unknown one is rejected before any other " \
     "check.") \
@@ -123,8 +124,8 @@ namespace slotlab::protocol {
   X(slots_parsed_first, "slots-parsed-first", kOther, \
     "ADDSLOTS and DELSLOTS parse all slot arguments before checking ownership.") \
   X(slots_listed_in_order, "slots-listed-in-order", kOther, \
-    "CLUSTER SLOTS is sorted by slot and includes node ids. Without this rule, it is grouped by " \
-    "master and omits ids.") \
+    "CLUSTER SLOTS is sorted by slot and includes node ids.", \
+    "Without this rule, it is grouped by master and omits ids.") \
   X(longer_strings_embedded, "longer-strings-embedded", kOther, \
     "Strings of 40 to 44 bytes are encoded as embstr, not as raw.") \
   X(failover_moves_slots, "failover-moves-slots", kOwner, \
@@ -183,7 +184,7 @@ namespace slotlab::protocol {
     "CLUSTER FAILOVER FORCE requests votes immediately, without waiting for the next timer.") \
   X(suspicion_counts_reports, "suspicion-counts-reports", kOther, \
     "A master with slots that suspects a node marks it FAIL immediately if it has a quorum of " \
-    "reports. Without this rule, it waits for the next report.") \
+    "reports.", "Without this rule, it waits for the next report.") \
   X(any_report_checks_quorum, "any-report-checks-quorum", kOther, \
     "A failure report from a node that does not vote makes the receiver check its other reports " \
     "for a quorum.") \
@@ -191,7 +192,8 @@ namespace slotlab::protocol {
     "A failure report about a node that is already flagged FAIL is not stored.") \
   X(stale_election_restarts, "stale-election-restarts", kOther, \
     "A replica abandons its election when a master announces a config epoch at least as great as " \
-    "the election's, or when a manual failover can start. It may start another one immediately.") \
+    "the election's, or when a manual failover can start.", \
+    "It may start another one immediately.") \
   X(empty_master_deletes_keys, "empty-master-deletes-keys", kOther, \
     "A master that loses its last slot while replica migration is off deletes the slot's keys.") \
   X(replica_shard_is_masters, "replica-shard-is-masters", kOther, \
@@ -202,13 +204,13 @@ namespace slotlab::protocol {
     "Flags set during clusterBeforeSleep take effect in the same call or are lost.") \
   /* The dialect `handover`, a proposal that no server implements. The others need the first. */ \
   X(slot_records, "slot-records", kOwner, \
-    "Proposal: each slot has a record (version, shard) that all nodes pass on. The greatest " \
-    "record wins, and the newest master of its shard owns the slot.") \
+    "Proposal: each slot has a record (version, shard) that all nodes pass on.", \
+    "The greatest record wins, and the newest master of its shard owns the slot.") \
   X(epochs_per_shard, "epochs-per-shard", kOwner, \
     "Proposal: only a failover changes a config epoch, and epochs are compared only within a " \
     "shard.") \
   X(source_hands_over, "source-hands-over", kOwner, \
-    "Proposal: only SETSLOT NODE on the empty, migrating source creates a slot's next record. " \
+    "Proposal: only SETSLOT NODE on the empty, migrating source creates a slot's next record.", \
     "Without this rule, the destination does.") \
   X(target_pinned, "target-pinned", kOwner, \
     "Proposal: a migration cannot be cancelled or redirected, and keys move only to its " \

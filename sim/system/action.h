@@ -40,8 +40,9 @@ struct Action {
     return kind() == ActionKind::deliver ? b() : static_cast<std::uint32_t>(bits >> 32 & 0xffffff);
   }
   constexpr std::uint32_t b() const { return static_cast<std::uint32_t>(bits); }
-  // REQUIRES: kind() is step or drop_reply.
+  // REQUIRES (both accessors): kind() is step or drop_reply.
   constexpr ActorId actor() const { return static_cast<ActorId>(a()); }
+  constexpr StepCode step_code() const { return b(); }
   // REQUIRES (both accessors): kind() is fault or recovery.
   constexpr FaultKind fault_kind() const { return static_cast<FaultKind>(a() >> 16); }
   constexpr std::uint32_t rule() const { return a() & 0xffff; }

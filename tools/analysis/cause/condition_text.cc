@@ -2,13 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <optional>
 #include <set>
-#include <string_view>
-#include <vector>
 
-#include "models/protocol/dialect.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/mention.h"
 #include "tools/analysis/check/event_clause.h"
@@ -16,15 +11,19 @@
 namespace slotlab {
 namespace {
 
+// Whether an operator sends CLUSTER FAILOVER to `node`, with or without FORCE or TAKEOVER.
+bool requests_failover(const RunHistory& history, std::size_t position, std::size_t node) {
+  return history.find_operator(position) &&
+         history.event(position).label.to == history.name(node) &&
+         history.command_name(position).starts_with("FAILOVER");
+}
+
 // Returns the number of promotions by CLUSTER FAILOVER in which the two nodes swap their roles.
 std::size_t count_role_swaps(const RunHistory& history, std::size_t a, std::size_t b) {
   std::size_t swaps = 0;
   bool is_requested = false;
   for (std::size_t p = 1; p <= history.size(); ++p) {
-    const std::string& to = history.event(p).label.to;
-    const bool is_failover =
-        history.find_operator(p) && history.command_name(p).starts_with("FAILOVER");
-    if (is_failover && (to == history.name(a) || to == history.name(b))) is_requested = true;
+    if (requests_failover(history, p, a) || requests_failover(history, p, b)) is_requested = true;
     if (history.find_replaced_master(p, a) == b || history.find_replaced_master(p, b) == a) {
       if (is_requested) ++swaps;
       is_requested = false;
@@ -33,13 +32,22 @@ std::size_t count_role_swaps(const RunHistory& history, std::size_t a, std::size
   return swaps;
 }
 
-// Returns true for a command that moves no slot, key or role, and so marks no point of progress.
-bool is_auxiliary_command(const protocol::Args& args) {
+// Whether an operator sends a command that can move a slot, key or role.
+bool marks_progress(const RunHistory& history, std::size_t position) {
   static const std::set<std::string> kAuxiliary = {"COUNTKEYSINSLOT", "GETKEYSINSLOT", "INFO",
                                                    "NODES",           "SAVECONFIG",    "SLOTS"};
-  const std::string name = abbreviate_command(args);
-  return name != "MIGRATE" &&
-         (!equals_ignore_case(args[0], "CLUSTER") || kAuxiliary.contains(name));
+  if (!history.is_operator_command(position)) return false;
+  const std::string name = history.command_name(position);  // without the word CLUSTER
+  const protocol::Args& args = history.event(position).commands.front();
+  return equals_ignore_case(args[0], "CLUSTER") ? !kAuxiliary.contains(name) : name == "MIGRATE";
+}
+
+// Whether the operator is between the step `label` and the one with the next number, such as "4"
+// and "5". The scenario can label its steps with any text, and list them in any order.
+bool is_right_after_step(const RunHistory::OperatorState& state, const std::string& label) {
+  const auto number = read_number<unsigned>(label);
+  return number && state.previous_step == label &&
+         read_number<unsigned>(state.next_step) == *number + 1;
 }
 
 // Describes a command by which the master `node` takes history.slot(), if the master had given the
@@ -70,8 +78,7 @@ std::optional<std::string> describe_unusual_failover(const RunHistory& history,
                                                      std::size_t position, std::size_t node,
                                                      const std::string& command) {
   const protocol::NodeId master_id = history.state(position - 1, node).self().master;
-  const bool is_failover = history.command_name(position).starts_with("FAILOVER");
-  if (!is_failover || master_id == protocol::kNoNode) return {};
+  if (!requests_failover(history, position, node) || master_id == protocol::kNoNode) return {};
   const std::size_t master = history.to_node(master_id);
   const node::NodeRecord& initial = history.state(0, node).self();
   if (const std::size_t swaps = count_role_swaps(history, node, master); swaps > 1) {
@@ -81,8 +88,9 @@ std::optional<std::string> describe_unusual_failover(const RunHistory& history,
                        mention_without_role(initial_replica),
                        swaps == 2 ? "twice" : fmt::format("{} times", swaps), command);
   }
-  const protocol::NodeId initial_id_of_master = history.state(0, master).config.me;
-  if (initial.replica && initial.master == initial_id_of_master) return {};
+  const protocol::NodeId first_id = history.state(0, master).config.me;  // before any RESET HARD
+  const bool has_initial_master = initial.replica && initial.master == first_id;
+  if (has_initial_master) return {};
   return fmt::format("{}, now a replica of {}, runs {}", mention(history.name(node)),
                      mention(history.name(master)), command);
 }
@@ -113,46 +121,40 @@ std::string describe_command(const RunHistory& history, std::size_t position,
 
 std::string describe_next_step(const RunHistory& history, std::size_t position, std::size_t op) {
   const std::string& label = history.event(position).operators[op].next_step;
-  const oper::Plan& plan = history.target().scenario->operators[op].steps;
-  const auto step =
-      std::ranges::find_if(plan, [&](const auto& s) { return s.label.value == label; });
-  if (step == plan.end()) return history.format_step(op, label);
-  protocol::Args args;
-  if (step->send)
-    std::ranges::transform(step->send->args, std::back_inserter(args), &oper::CommandArg::text);
-  return fmt::format("{} ({} on {})", history.format_step(op, label),
-                     step->send ? abbreviate_command(args) : "MIGRATE", mention(step->to.value));
+  const oper::Plan& plan = history.scenario().operators[op].steps;
+  const oper::Step* const step = find_by(plan, &oper::Step::label, Sourced<std::string>{label});
+  if (!step) return history.format_step(op, label);  // The scenario does not list a tool's steps.
+  const std::string command =
+      step->send ? abbreviate_command(map_to_vector(step->send->args, &oper::CommandArg::text))
+                 : "MIGRATE";
+  return fmt::format("{} ({} on {})", history.format_step(op, label), command,
+                     mention(step->to.value));
 }
 
+// The phrase refers to the last command before the event that marks progress.
 std::string describe_timing(const RunHistory& history, std::size_t position) {
-  if (history.event(0).operators.size() != 1) return {};
-  // The phrase refers to the last command before the event that is not auxiliary.
-  const std::size_t sent_at = RunHistory::find_last(position - 1, [&](std::size_t p) {
-    return history.find_operator(p) && !history.event(p).label.to.empty() &&
-           !is_auxiliary_command(history.event(p).commands.front());
-  });
-  const RunHistory::OperatorState& now = history.event(position - 1).operators.front();
+  if (history.scenario().operators.size() != 1) return {};
+  const RunHistory::OperatorState& now = history.operator_before(position, /*op=*/0);
+  const std::size_t sent_at = RunHistory::find_last(
+      position - 1, [&](std::size_t p) { return marks_progress(history, p); });
   if (sent_at == 0) {  // There is no such command.
-    return has_migration(history) && !now.next_step.empty() ? " before the first step" : "";
+    const bool has_steps_left = !now.next_step.empty();
+    return has_migration(history) && has_steps_left ? " before the first step" : "";
   }
   if (starts_atomic_migration(history, sent_at)) return {};  // describe_setting() names it.
   const std::string command = fmt::format("{} on {}", history.command_name(sent_at),
                                           mention(history.event(sent_at).label.to));
-  const RunHistory::OperatorState& when_sent = history.event(sent_at - 1).operators.front();
-  if (when_sent.step_index == now.step_index) return " during " + command;
-  // The label of a step is any text. Say "after step 4" only if the step "4" has sent the command,
-  // and the operator is now between the steps "4" and "5".
-  const std::string& sending_step = when_sent.next_step;
-  const auto number = read_number<unsigned>(sending_step);
-  const bool is_between = number && now.previous_step == sending_step &&
-                          read_number<unsigned>(now.next_step) == *number + 1;
-  return is_between ? fmt::format(" after step {} ({})", *number, command) : " after " + command;
+  const RunHistory::OperatorState& when_sent = history.operator_before(sent_at, /*op=*/0);
+  const bool is_in_same_step = now.step_index == when_sent.step_index;
+  if (is_in_same_step) return " during " + command;  // as between two batches of MIGRATE
+  const std::string& step = when_sent.next_step;  // the label of the step that has sent the command
+  if (is_right_after_step(now, step)) return fmt::format(" after step {} ({})", step, command);
+  return " after " + command;
 }
 
 std::string describe_rule(protocol::Rule rule, bool is_enabled) {
-  const std::string_view description = protocol::rule_description(rule);
-  std::string text(description.substr(0, description.find(". ")));  // the first sentence
-  if (text.ends_with('.')) text.pop_back();
+  std::string text(protocol::rule_summary(rule));
+  text.pop_back();                                           // the full stop
   const bool is_command = text[1] >= 'A' && text[1] <= 'Z';  // "SETSLOT ..." keeps its case.
   if (!is_command) text.replace(0, 1, to_lower(text.substr(0, 1)));
   return (is_enabled ? "the modification causes this: " : "unmodified servers avoid this: ") + text;
@@ -161,7 +163,7 @@ std::string describe_rule(protocol::Rule rule, bool is_enabled) {
 std::string describe_versions(const RunHistory& history) {
   const auto others = protocol::find_dialect(history.target().dialect);  // the default dialect
   std::vector<std::string> versions;
-  for (const scenario::NodeSpec& node : history.target().scenario->nodes) {
+  for (const scenario::NodeSpec& node : history.scenario().nodes) {
     if (node.dialect.value.empty()) continue;
     const auto own = protocol::find_dialect(node.dialect.value);
     const bool is_older = own && others && own->rdb_version < others->rdb_version;
@@ -190,8 +192,7 @@ std::string describe_initial_views(const RunHistory& history) {
   return fmt::format(
       "{} with a wrong view in which {}, not {}, owns {}",
       names.size() == 1 ? names.front() + " starts" : fmt::format("{} nodes start", names.size()),
-      mention(history.name(assumed)), mention(history.name(history.to_node(owner->config.me))),
-      history.slot_name());
+      mention(history.name(assumed)), mention(history.name(owner->config.me)), history.slot_name());
 }
 
 }  // namespace slotlab

@@ -13,6 +13,8 @@
 
 namespace slotlab {
 
+// Migrations, in migration_text.cc.
+
 // Whether the event sends CLUSTER MIGRATESLOTS (Valkey) or CLUSTER MIGRATION IMPORT (Redis).
 bool starts_atomic_migration(const RunHistory& history, std::size_t position);
 
@@ -24,6 +26,12 @@ std::string describe_setting(const RunHistory& history);
 // `second_op` starts a migration other than the one that describe_setting() names.
 std::string describe_other_migration(const RunHistory& history, std::size_t first_op,
                                      std::size_t second_op);
+
+// Removes the marks from `text`. The first mention of each node gets its initial role, as in "B's
+// replica B1" or "the third master C", except for the source and destination of the migration.
+std::string introduce_nodes(const RunHistory& history, const std::string& text);
+
+// Commands and the setup, in condition_text.cc.
 
 // For example "A1 runs CLUSTER FAILOVER". REQUIRES: an operator sends `command` at `position`.
 std::string describe_command(const RunHistory& history, std::size_t position,
@@ -45,15 +53,13 @@ std::string describe_versions(const RunHistory& history);
 // For example "C starts with a wrong view in which B, not A, owns slot 7".
 std::string describe_initial_views(const RunHistory& history);
 
+// Faults and delays, in fault_text.cc.
+
 // For example "B crashes permanently". REQUIRES: the event injects a fault.
 std::string describe_fault(const RunHistory& history, std::size_t position);
 
 // For example "gossip from B is delayed". REQUIRES: `delays` is not empty.
 std::string summarize_delays(const RunHistory& history, const std::vector<Delay>& delays);
-
-// Removes the marks from `text`. The first mention of each node gets its initial role, as in "B's
-// replica B1" or "the third master C", except for the source and destination of the migration.
-std::string introduce_nodes(const RunHistory& history, const std::string& text);
 
 // The last two phrases have no marks.
 // For example "gossip from B to A and C, until B crashes"; one for each kind of delay and sender.

@@ -1,17 +1,8 @@
-// Each test_*() function takes one circumstance away from the scenario or the run, and replays the
-// run. If the violation is then gone, that circumstance is a condition of it. For example, if slot
-// 7 keeps its owner in a replay without B's crash, "B crashes after step 4" is a condition.
+// Finds the conditions of a violation. Each propose_*() function lists hypotheses, such as "B
+// crashes after step 4", and confirm_hypotheses() tests them: if slot 7 keeps its owner in a replay
+// without B's crash, then the crash is a condition.
 // A position is the number of an event, from 1; `op` is an index of the scenario's operators.
-// A test that returns a bool returns whether it has found a condition.
-//
-// The counterexample has `run_.length` events, and only those are replayed. `history_` continues
-// until the cluster settles. Its outcome_position() is where the violation is finally judged.
 #include <fmt/format.h>
-
-#include <algorithm>
-#include <map>
-#include <set>
-#include <utility>
 
 #include "models/protocol/rules.h"
 #include "models/scenario/involvement.h"
@@ -25,6 +16,225 @@ namespace {
 
 constexpr std::size_t kMaxNamedCommands = 2, kMaxTestedCommands = 8;
 
+// A circumstance that may be necessary for the violation.
+struct Hypothesis {
+  enum class Kind {
+    clause,          // a part of the sentence that states the cause
+    implied_clause,  // evident from the rest of the report, so stated only for lack of others
+    rule,            // a modified protocol rule, which gets a sentence of its own
+  };
+  Kind kind = Kind::clause;
+  std::string text = {};
+  Counterfactual without = {};   // takes the circumstance away
+  std::uint32_t line = 0;        // in the scenario file, or 0
+  std::string advice = {};       // how the user gets `without.scenario`; may be empty
+  std::size_t position = 0;      // orders the clauses; 0 for the setup
+  bool explains_delays = false;  // If it is confirmed, the delays of the run need no clause.
+};
+using Hypotheses = std::vector<Hypothesis>;
+
+scenario::Scenario copy_checked_scenario(const RunHistory& history) {
+  scenario::Scenario copy = history.scenario();
+  copy.dialects = {{history.target().dialect, {}}};  // The file may list several.
+  return copy;
+}
+
+Hypotheses propose_equal_epochs(const RunHistory& history) {
+  std::multimap<protocol::Epoch, std::size_t> masters;
+  for (std::size_t node = 0; node < history.node_count(); ++node) {
+    const RunHistory::NodeState& state = history.state(0, node);
+    if (state.is_master()) masters.emplace(state.self().config_epoch, node);
+  }
+  std::vector<std::string> tied;
+  std::set<protocol::Epoch> shared_epochs;
+  std::uint32_t line = 0;
+  for (const auto& [epoch, node] : masters) {
+    if (masters.count(epoch) == 1) continue;
+    if (tied.empty()) line = history.scenario().nodes[node].name.at.line;
+    tied.push_back(mention(history.name(node)));
+    shared_epochs.insert(epoch);
+  }
+  if (tied.empty()) return {};
+  scenario::Scenario distinct = copy_checked_scenario(history);
+  protocol::Epoch previous = 0;
+  for (const auto& [epoch, node] : masters) {  // Raise each epoch above the previous one.
+    previous = std::max(previous + 1, epoch);
+    distinct.nodes[node].epoch = Sourced<protocol::Epoch>{previous, {}};
+  }
+  const char* what = shared_epochs.size() == 1 ? "the same config epoch" : "shared config epochs";
+  return {Hypothesis{.text = join_with_and(tied) + " start with " + what,
+                     .without = {.scenario = distinct},
+                     .line = line,
+                     .advice = "wait until the masters have distinct config epochs"}};
+}
+
+// Proposes each protocol rule that differs from the release. A rule is set by the dialect, as in
+// "redis-7.0-bump-on-import", unless the scenario has a setting that overrides it.
+Hypotheses propose_modified_rules(const RunHistory& history) {
+  const auto dialect = protocol::find_dialect(history.target().dialect);
+  const auto release = protocol::find_dialect(protocol::strip_switches(history.target().dialect));
+  if (!dialect || !release) return {};
+  Hypotheses rules;
+  for (std::size_t i = 0; i < protocol::kRuleCount; ++i) {
+    const auto rule = static_cast<protocol::Rule>(i);
+    const auto sets_rule = [&](const auto& each) { return each.rule.value == rule; };
+    const auto* const setting = find_first_if(history.scenario().rules, sets_rule);
+    const bool is_enabled = setting ? setting->enabled : dialect->has(rule);
+    if (is_enabled == release->has(rule)) continue;
+    scenario::Scenario as_released = copy_checked_scenario(history);
+    std::erase_if(as_released.rules, sets_rule);
+    if (dialect->has(rule) != release->has(rule))
+      as_released.dialects = {{dialect->with(rule, release->has(rule)).name, {}}};
+    rules.push_back({.kind = Hypothesis::Kind::rule,
+                     .text = describe_rule(rule, is_enabled),
+                     .without = {.scenario = as_released},
+                     .line = setting ? setting->rule.at.line : 0});
+  }
+  return rules;
+}
+
+Hypotheses propose_mixed_versions(const RunHistory& history) {
+  const std::string versions = describe_versions(history);
+  if (versions.empty()) return {};
+  scenario::Scenario uniform = copy_checked_scenario(history);
+  for (scenario::NodeSpec& node : uniform.nodes) {
+    node.dialect = {};
+    node.upgrade = false;
+  }
+  const std::string advice = "run the same version on all nodes";
+  return {Hypothesis{.text = versions, .without = {.scenario = uniform}, .advice = advice}};
+}
+
+Hypotheses propose_initial_views(const RunHistory& history) {
+  const std::vector<scenario::ViewSpec>& views = history.scenario().views;
+  if (views.empty()) return {};
+  scenario::Scenario other = copy_checked_scenario(history);
+  other.views.clear();
+  const bool is_open = std::ranges::any_of(views, [](const scenario::ViewSpec& view) {
+    return !view.migrating.empty() || !view.importing.empty();
+  });
+  return {Hypothesis{
+      .kind = is_open ? Hypothesis::Kind::implied_clause : Hypothesis::Kind::clause,
+      .text = is_open ? "the slot is open from the start" : describe_initial_views(history),
+      .without = {.scenario = other},
+      .line = views.front().node.at.line}};
+}
+
+Hypotheses propose_suppressed_heartbeats(const RunHistory& history) {
+  const auto& suppressed = history.scenario().network.suppressed_heartbeats;
+  if (suppressed.empty()) return {};
+  scenario::Scenario other = copy_checked_scenario(history);
+  other.network.suppressed_heartbeats.clear();
+  const auto& sender = suppressed.front().from;
+  const auto who = suppressed.size() == 1 ? mention(sender.value) + " sends" : "some nodes send";
+  return {Hypothesis{.text = who + " no periodic heartbeats",
+                     .without = {.scenario = other},
+                     .line = sender.at.line}};
+}
+
+Hypothesis make_plan_hypothesis(const RunHistory& history, std::size_t op,
+                                const PlanChange& change) {
+  return {.text = change.difference,
+          .without = {.scenario = change_plan(copy_checked_scenario(history), op, change),
+                      .new_step_indices = {{op, change.new_indices}}},
+          .line = change.line,
+          .advice = change.advice};
+}
+
+// Proposes each step that is missing or out of order, compared with the documented migration.
+Hypotheses propose_procedure_flaws(const RunHistory& history, std::size_t op) {
+  const std::vector<scenario::OperatorSpec>& operators = history.scenario().operators;
+  Hypotheses flaws;
+  for (const PlanChange& change : list_corrections(history.scenario(), operators[op].steps)) {
+    Hypothesis& flaw = flaws.emplace_back(make_plan_hypothesis(history, op, change));
+    if (change.is_unfinished) flaw.kind = Hypothesis::Kind::implied_clause;
+    if (operators.size() > 1) flaw.advice = "in " + operators[op].name.value + ", " + flaw.advice;
+  }
+  return flaws;
+}
+
+enum class ProposedSteps { all, undocumented };  // `undocumented`: not one of the six usual steps
+
+// Proposes the last steps before the outcome that have sent a modifying command, the latest first.
+Hypotheses propose_commands(const RunHistory& history, ProposedSteps which) {
+  Hypotheses commands;
+  std::set<const oper::Step*> proposed;  // A step can send several commands.
+  for (std::size_t position = history.outcome_position(); position > 0; --position) {
+    if (!history.is_operator_command(position)) continue;
+    const std::size_t op = *history.find_operator(position);
+    if (history.scenario().operators[op].tool) continue;  // A tool has no steps to drop.
+    const oper::Plan& plan = history.scenario().operators[op].steps;
+    const std::size_t index = history.operator_before(position, op).step_index;
+    if (which == ProposedSteps::undocumented && is_documented_step(plan, index)) continue;
+    const auto& sent = plan[index].send;  // unset for a step that moves keys
+    const std::string name = history.command_name(position);
+    const bool only_reads = sent && (scenario::is_query(*sent) || name == "WAIT" || name == "INFO");
+    if (only_reads || !proposed.insert(&plan[index]).second) continue;
+
+    Hypothesis command = make_plan_hypothesis(history, op, drop_step(plan, index));
+    command.text = describe_command(history, position, sent ? sent->command_text.value : "MIGRATE");
+    command.position = position;
+    if (starts_atomic_migration(history, position)) command.kind = Hypothesis::Kind::implied_clause;
+    commands.push_back(std::move(command));
+    if (commands.size() == kMaxTestedCommands) break;
+  }
+  return commands;
+}
+
+Hypotheses propose_tool(const RunHistory& history, std::size_t op) {
+  const scenario::OperatorSpec& spec = history.scenario().operators[op];
+  if (!spec.tool) return {};
+  scenario::Scenario other = copy_checked_scenario(history);
+  other.operators[op].tool.reset();
+  const std::string name = oper::kToolKindNames[static_cast<std::size_t>(spec.tool->kind)];
+  const bool is_controller = spec.tool->kind == oper::ToolKind::controller;
+  const std::string text = (is_controller ? "the " : "redis-cli --cluster ") + name + " runs";
+  return {Hypothesis{.text = text, .without = {.scenario = other}, .line = spec.name.at.line}};
+}
+
+std::set<std::size_t> find_positions_of(const ExaminedRun& run, sim::ActorId actor) {
+  std::set<std::size_t> positions;
+  for (std::size_t position = 1; position <= run.length; ++position) {
+    const sim::Action action = run.history.event(position).action;
+    const bool is_step = action.kind() == sim::ActionKind::step;
+    if (is_step && action.actor() == actor) positions.insert(position);
+  }
+  return positions;
+}
+
+// Proposes that two operators run at once. The replay leaves out the second altogether. Whether it
+// is safe to run it after the first, as the advice says, is for find_fixes() to check.
+Hypothesis make_overlap_hypothesis(const ExaminedRun& run, std::size_t first, std::size_t second) {
+  scenario::Scenario sequential = copy_checked_scenario(run.history);
+  const auto &earlier = sequential.operators[first].name,
+             &later = sequential.operators[second].name;
+  sequential.operators[second].wait_for = earlier;
+  const std::string migration = describe_other_migration(run.history, first, second);
+  return {
+      .kind = migration.empty() ? Hypothesis::Kind::implied_clause : Hypothesis::Kind::clause,
+      .text = migration.empty() ? "two procedures run at once" : migration,
+      .without = {.scenario = sequential,
+                  .omitted = find_positions_of(run, run.history.roles().operators[second])},
+      .line = later.at.line,
+      .advice = fmt::format("start '{}' only when '{}' has finished", later.value, earlier.value)};
+}
+
+// Proposes each pair of operators that act in the run, and do not already wait for another.
+Hypotheses propose_overlaps(const ExaminedRun& run) {
+  Hypotheses pairs;
+  std::vector<std::size_t> earlier;
+  for (std::size_t op = 0; op < run.history.roles().operators.size(); ++op) {
+    const scenario::OperatorSpec& spec = run.history.scenario().operators[op];
+    const bool waits = spec.wait_for || (!spec.steps.empty() && spec.steps.front().wait_for);
+    if (waits || find_positions_of(run, run.history.roles().operators[op]).empty()) continue;
+    for (const std::size_t first : earlier)
+      pairs.push_back(make_overlap_hypothesis(run, first, op));
+    earlier.push_back(op);
+  }
+  return pairs;
+}
+
+// Returns how a client differs from the policy 'careful', or "" if it does not.
 std::string describe_policy(const client::Policy& policy) {
   if (!policy.asking) return "does not send ASKING";
   if (policy.map_on_ask) return "treats ASK like MOVED";
@@ -35,386 +245,163 @@ std::string describe_policy(const client::Policy& policy) {
   return policy.map_on_moved ? "" : "does not update its slot map on MOVED";
 }
 
-// A circumstance that may be necessary for the violation.
-struct Hypothesis {
-  std::string text;          // for example "A crashes after step 4"
-  std::uint32_t line = 0;    // in the scenario file, or 0
-  std::string advice = {};   // how the user can avoid it; may be empty
-  std::size_t position = 0;  // in the run; 0 for the setup
-  bool is_implied = false;   // The report shows it anyway, so it is named only as a last resort.
+Hypotheses propose_client_settings(const RunHistory& history) {
+  Hypotheses settings;
+  for (std::size_t i = 0; i < history.scenario().clients.sessions.size(); ++i) {
+    const scenario::SessionSpec& session = history.scenario().clients.sessions[i];
+    if (const std::string behaviour = describe_policy(session.policy); !behaviour.empty()) {
+      scenario::Scenario other = copy_checked_scenario(history);
+      other.clients.sessions[i].policy = {};  // The default is the policy 'careful'.
+      settings.push_back({.text = "the client " + behaviour,
+                          .without = {.scenario = other},
+                          .line = session.name.at.line,
+                          .advice = "use the client policy 'careful'"});
+    }
+    if (!session.reads_from.empty()) {
+      scenario::Scenario other = copy_checked_scenario(history);
+      other.clients.sessions[i].reads_from.clear();
+      settings.push_back(
+          {.text = "the client reads from the replica " + mention_without_role(session.reads_from),
+           .without = {.scenario = other},
+           .line = session.name.at.line,
+           .advice = "read from masters"});
+    }
+  }
+  return settings;
+}
+
+// Proposes the settings of the clients, and then that they send any command during a procedure.
+Hypotheses propose_clients(const ExaminedRun& run) {
+  Hypotheses clients = propose_client_settings(run.history);
+  const std::set<std::size_t> requests = find_positions_of(run, run.history.roles().clients);
+  if (requests.empty() || run.history.scenario().operators.empty()) return clients;
+  // The clause gives the time of the last request, or of the violation if that is earlier.
+  const std::size_t last = std::min(*requests.rbegin(), run.history.result().first_violation);
+  const std::string timing = describe_timing(run.history, std::max<std::size_t>(last, 1));
+  clients.push_back({.kind = Hypothesis::Kind::implied_clause,
+                     .text = "a client sends a command" + timing,
+                     .without = {.omitted = requests},
+                     .position = last});
+  return clients;
+}
+
+// Whether all delays only hold back messages of a node that the fault at `position` then stops.
+bool cuts_off_delayed_messages(const ExaminedRun& run, std::size_t position) {
+  for (const Delay& delay : run.delays) {
+    if (delay.kind == Delay::Kind::timers || delay.end > position) return false;
+    const std::size_t sender = sim::index(delay.from);  // Nodes are the first actors.
+    const bool stops_sender = sender < run.history.node_count() &&
+                              run.history.state(position - 1, sender).is_live() &&
+                              !run.history.state(position, sender).is_live();
+    if (!stops_sender) return false;
+  }
+  return !run.delays.empty();
+}
+
+// Whether only gossip is delayed, and `fault` is a permanent partition, which implies that.
+bool drops_delayed_gossip(const ExaminedRun& run, const sim::FaultRule& fault) {
+  const auto is_gossip = [](const Delay& delay) { return delay.kind == Delay::Kind::bus; };
+  return fault.kind == sim::FaultKind::partition && !fault.recovers &&
+         std::ranges::all_of(run.delays, is_gossip);
+}
+
+Hypotheses propose_fault(const ExaminedRun& run, std::size_t position) {
+  const RunHistory::Event& event = run.history.event(position);
+  if (!sim::is_fault(event.action.kind())) return {};
+  Hypothesis fault{.without = {.omitted = {position}}, .position = position};
+  if (event.action.kind() == sim::ActionKind::drop_reply) {
+    fault.text = fmt::format("the reply of {} to {} is lost", mention(event.label.to),
+                             event.label.description);
+    return {fault};
+  }
+  fault.text = describe_fault(run.history, position) + describe_timing(run.history, position);
+  const bool cuts_off = cuts_off_delayed_messages(run, position);
+  if (cuts_off) fault.text += ", before its last messages arrive";
+  fault.explains_delays = cuts_off || drops_delayed_gossip(run, *run.history.find_fault(position));
+  return {fault};
+}
+
+// Collects the hypotheses without which the violation does not occur.
+struct HypothesisTester {
+  const ExaminedRun& run;
+  const sim::Budget& budget;
+  const ReplayEnd end;
+  Hypotheses confirmed = {};
+
+  // Tests the hypotheses in order, until `limit` of them are confirmed.
+  void test(const Hypotheses& hypotheses, std::size_t limit = SIZE_MAX) {
+    for (const Hypothesis& each : hypotheses) {
+      budget.check();
+      if (!removes_violation(run, each.without, end)) continue;
+      confirmed.push_back(each);
+      if (--limit == 0) return;
+    }
+  }
 };
 
-class ConditionFinder {
- public:
-  ConditionFinder(const ExaminedRun& run, const sim::Budget& budget)
-      : run_(run), history_(run.history), budget_(budget), scenario_(*history_.target().scenario) {
-    scenario_.dialects = {{history_.target().dialect, {}}};  // The file may list several.
+Hypotheses confirm_hypotheses(const ExaminedRun& run, const sim::Budget& budget) {
+  const RunHistory& history = run.history;
+  const std::size_t operators = history.scenario().operators.size();
+  // Unless the violation needs an operator that stops halfway, each replay lets them finish. A
+  // change that merely postpones the violation to a later step then does not seem to prevent it.
+  const bool needs_stop = removes_violation(run, {}, ReplayEnd::after_procedures);
+  HypothesisTester tester{run, budget,
+                          needs_stop ? ReplayEnd::as_original : ReplayEnd::after_procedures};
+  if (!needs_stop) {
+    for (std::size_t op = 0; op < operators; ++op)
+      tester.test(propose_procedure_flaws(history, op), /*limit=*/1);
+  } else if (const auto op = history.find_unfinished_operator(run.length)) {
+    tester.confirmed.push_back(
+        {.text = "the operator never sends " + describe_next_step(history, run.length, *op)});
   }
-
-  Conditions find() {
-    // The tests prove nothing if the violation is already gone in a replay without any change.
-    if (is_gone_after({})) return {};
-    if (is_gone_after({.finishes_procedures = true})) {
-      add_unsent_step();  // The violation only occurs because an operator stops halfway.
-    } else {
-      // All further replays let the operators finish, so that a change which merely postpones the
-      // violation to a later step does not seem to prevent it.
-      finishes_procedures_ = true;
-      test_procedures();
-    }
-    test_equal_epochs();
-    test_rules();
-    test_versions();
-    test_initial_views();
-    test_heartbeats();
-    test_undocumented_commands();
-    for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
-      if (history_.is_fix(op)) test_tool(op);  // redis-cli --cluster fix
-    }
-    test_concurrency();
-    test_clients();
-    test_faults();
-    if (confirmed_.empty() && conditions_.rules.empty()) test_last_command();
-    if (confirmed_.empty() && history_.result().first_violation == 0)
-      confirmed_.push_back({"the scenario starts in this state"});
-    select_clauses();
-    return std::move(conditions_);
+  tester.test(propose_equal_epochs(history));
+  tester.test(propose_modified_rules(history));
+  tester.test(propose_mixed_versions(history));
+  tester.test(propose_initial_views(history));
+  tester.test(propose_suppressed_heartbeats(history));
+  tester.test(propose_commands(history, ProposedSteps::undocumented), kMaxNamedCommands);
+  for (std::size_t op = 0; op < operators; ++op) {
+    if (history.is_fix(op)) tester.test(propose_tool(history, op));  // redis-cli --cluster fix
   }
+  tester.test(propose_overlaps(run), /*limit=*/1);
+  tester.test(propose_clients(run), /*limit=*/1);
+  for (std::size_t p = 1; p <= run.length; ++p) tester.test(propose_fault(run, p));
+  // The delays come last. They need no test: `run.delays` has only those that the outcome needs.
+  if (!run.delays.empty() && std::ranges::none_of(tester.confirmed, &Hypothesis::explains_delays))
+    tester.confirmed.push_back(
+        {.text = summarize_delays(history, run.delays), .position = SIZE_MAX});
 
- private:
-  void select_clauses() {
-    const bool are_all_implied = std::ranges::all_of(confirmed_, &Hypothesis::is_implied);
-    std::ranges::stable_sort(confirmed_, {}, &Hypothesis::position);
-    for (const Hypothesis& each : confirmed_) {
-      const bool is_new = std::ranges::count(conditions_.clauses, each.text) == 0;
-      if (is_new && (!each.is_implied || are_all_implied)) conditions_.clauses.push_back(each.text);
-    }
+  if (tester.confirmed.empty()) {  // As a last resort, name an ordinary command or tool.
+    Hypotheses ordinary = propose_commands(history, ProposedSteps::all);
+    for (std::size_t op = operators; op-- > 0;) append_range(ordinary, propose_tool(history, op));
+    tester.test(ordinary, /*limit=*/1);
   }
-
-  bool is_gone_after(Counterfactual change) {
-    budget_.check();
-    change.finishes_procedures = change.finishes_procedures || finishes_procedures_;
-    return removes_violation(run_, change);
-  }
-
-  // Records `hypothesis` as a condition if `change`, which takes it away, removes the violation.
-  bool test(const Hypothesis& hypothesis, const Counterfactual& change) {
-    if (!is_gone_after(change)) return false;
-    confirmed_.push_back(hypothesis);
-    if (conditions_.line == 0) conditions_.line = hypothesis.line;
-    if (!hypothesis.advice.empty())
-      conditions_.changes.push_back({hypothesis.advice, change.scenario.value()});
-    return true;
-  }
-
-  bool test_changed_plan(std::size_t op, const PlanChange& change, std::size_t position = 0) {
-    Hypothesis flaw{change.difference, change.line, change.advice, position};
-    // Other parts of the report already say that a plan ends early, or that a migration is atomic.
-    flaw.is_implied = change.is_unfinished || starts_atomic_migration(history_, position);
-    if (!flaw.advice.empty() && scenario_.operators.size() > 1)
-      flaw.advice.insert(0, "in " + scenario_.operators[op].name.value + ", ");
-    return test(flaw, {.scenario = change_plan(scenario_, op, change),
-                       .changed_operator = op,
-                       .new_step_indices = change.new_indices});
-  }
-
-  void add_unsent_step() {
-    const auto op = history_.find_unfinished_operator(run_.length);
-    if (!op) return;  // A tool plans its steps as it goes, so it has no next step to name.
-    confirmed_.push_back(
-        {"the operator never sends " + describe_next_step(history_, run_.length, *op)});
-  }
-
-  // Tests each step that is missing or out of order, compared with the documented migration.
-  void test_procedures() {
-    for (std::size_t op = 0; op < scenario_.operators.size(); ++op) {
-      for (const PlanChange& change : list_corrections(scenario_, scenario_.operators[op].steps)) {
-        if (test_changed_plan(op, change)) break;  // one correction per operator
-      }
-    }
-  }
-
-  void test_equal_epochs() {
-    std::multimap<protocol::Epoch, std::size_t> masters;
-    for (std::size_t node = 0; node < history_.node_count(); ++node) {
-      const RunHistory::NodeState& state = history_.state(0, node);
-      if (state.is_master()) masters.emplace(state.self().config_epoch, node);
-    }
-    std::vector<std::string> tied;
-    std::set<protocol::Epoch> shared_epochs;
-    std::uint32_t line = 0;
-    for (const auto& [epoch, node] : masters) {
-      if (masters.count(epoch) == 1) continue;
-      if (tied.empty()) line = scenario_.nodes[node].name.at.line;
-      tied.push_back(mention(history_.name(node)));
-      shared_epochs.insert(epoch);
-    }
-    if (tied.empty()) return;
-    scenario::Scenario distinct = scenario_;
-    protocol::Epoch previous = 0;
-    for (const auto& [epoch, node] : masters) {  // Raise each epoch above the previous one.
-      previous = std::max(previous + 1, epoch);
-      distinct.nodes[node].epoch = Sourced<protocol::Epoch>{previous, {}};
-    }
-    const char* what = shared_epochs.size() == 1 ? "the same config epoch" : "shared config epochs";
-    test({.text = join_with_and(tied) + " start with " + what,
-          .line = line,
-          .advice = "wait until the masters have distinct config epochs"},
-         {.scenario = distinct});
-  }
-
-  // Tests each protocol rule that differs from the release. A rule is set by the dialect, as in
-  // "redis-7.0-bump-on-import", unless the scenario has a setting that overrides it.
-  void test_rules() {
-    const std::string& name = history_.target().dialect;
-    const auto dialect = protocol::find_dialect(name);
-    const auto release = protocol::find_dialect(protocol::strip_switches(name));
-    for (std::size_t i = 0; dialect && release && i < protocol::kRuleCount; ++i) {
-      const auto rule = static_cast<protocol::Rule>(i);
-      test_rule(rule, *dialect, release->has(rule));
-    }
-  }
-
-  void test_rule(protocol::Rule rule, const protocol::Dialect& dialect, bool is_in_release) {
-    const auto sets_rule = [&](const auto& each) { return each.rule.value == rule; };
-    const auto setting = std::ranges::find_if(scenario_.rules, sets_rule);
-    const bool is_set = setting != scenario_.rules.end();
-    const bool is_enabled = is_set ? setting->enabled : dialect.has(rule);
-    if (is_enabled == is_in_release) return;
-    scenario::Scenario as_released = scenario_;
-    std::erase_if(as_released.rules, sets_rule);
-    if (dialect.has(rule) != is_in_release)
-      as_released.dialects = {{dialect.with(rule, is_in_release).name, {}}};
-    if (!is_gone_after({.scenario = as_released})) return;
-    conditions_.rules.push_back(describe_rule(rule, is_enabled));
-    if (is_set && conditions_.line == 0) conditions_.line = setting->rule.at.line;
-  }
-
-  void test_versions() {
-    const std::string versions = describe_versions(history_);
-    if (versions.empty()) return;
-    scenario::Scenario other = scenario_;
-    for (scenario::NodeSpec& node : other.nodes) {
-      node.dialect = {};
-      node.upgrade = false;
-    }
-    test({.text = versions, .advice = "run the same version on all nodes"}, {.scenario = other});
-  }
-
-  void test_initial_views() {
-    if (scenario_.views.empty()) return;
-    scenario::Scenario other = scenario_;
-    other.views.clear();
-    const bool is_open = std::ranges::any_of(scenario_.views, [](const scenario::ViewSpec& view) {
-      return !view.migrating.empty() || !view.importing.empty();
-    });
-    const std::string text =
-        is_open ? "the slot is open from the start" : describe_initial_views(history_);
-    const std::uint32_t line = scenario_.views.front().node.at.line;
-    test({.text = text, .line = line, .is_implied = is_open}, {.scenario = other});
-  }
-
-  void test_heartbeats() {
-    const auto& suppressed = scenario_.network.suppressed_heartbeats;
-    if (suppressed.empty()) return;
-    scenario::Scenario other = scenario_;
-    other.network.suppressed_heartbeats.clear();
-    const auto& sender = suppressed.front().from;
-    const auto who = suppressed.size() == 1 ? mention(sender.value) + " sends" : "some nodes send";
-    test({.text = who + " no periodic heartbeats", .line = sender.at.line}, {.scenario = other});
-  }
-
-  struct ExecutedStep {
-    std::size_t op = 0, index = 0, position = 0;  // `index` is that in the operator's plan
-  };
-
-  // Returns the steps up to the outcome that have sent a modifying command, the latest first.
-  std::vector<ExecutedStep> list_executed_steps() const {
-    std::vector<ExecutedStep> steps;
-    std::set<std::pair<std::size_t, std::size_t>> seen;
-    for (std::size_t position = history_.outcome_position(); position > 0; --position) {
-      const auto op = history_.find_operator(position);
-      if (!op || scenario_.operators[*op].tool || history_.event(position).label.to.empty()) {
-        continue;  // A tool has no steps to drop, and an event without a receiver sends nothing.
-      }
-      const std::size_t index = history_.event(position - 1).operators[*op].step_index;
-      const auto& command = scenario_.operators[*op].steps[index].send;  // unset for a move of keys
-      const std::string name = history_.command_name(position);
-      const bool only_reads =
-          command && (scenario::is_query(*command) || name == "WAIT" || name == "INFO");
-      if (!only_reads && seen.emplace(*op, index).second)
-        steps.push_back({.op = *op, .index = index, .position = position});
-    }
-    return steps;
-  }
-
-  bool test_command(const ExecutedStep& executed) {
-    const oper::Plan& plan = scenario_.operators[executed.op].steps;
-    const oper::Step& step = plan[executed.index];
-    PlanChange change = drop_step(plan, executed.index);
-    const std::string command = step.send ? step.send->command_text.value : "MIGRATE";
-    change.difference = describe_command(history_, executed.position, command);
-    return test_changed_plan(executed.op, change, executed.position);
-  }
-
-  void test_undocumented_commands() {
-    std::size_t tested = 0, named = 0;
-    for (const ExecutedStep& step : list_executed_steps()) {
-      if (is_documented_step(scenario_.operators[step.op].steps, step.index)) continue;
-      if (++tested > kMaxTestedCommands || named == kMaxNamedCommands) break;
-      if (test_command(step)) ++named;
-    }
-  }
-
-  void test_tool(std::size_t op) {
-    scenario::Scenario other = scenario_;
-    const oper::ToolKind kind = other.operators[op].tool->kind;
-    const std::string name = oper::kToolKindNames[static_cast<std::size_t>(kind)];
-    const auto tool = (kind == oper::ToolKind::controller ? "the " : "redis-cli --cluster ") + name;
-    other.operators[op].tool.reset();
-    test({.text = tool + " runs", .line = other.operators[op].name.at.line}, {.scenario = other});
-  }
-
-  std::set<std::size_t> find_actions_of(sim::ActorId actor) const {
-    std::set<std::size_t> positions;
-    for (std::size_t position = 1; position <= run_.length; ++position) {
-      const sim::Action action = history_.event(position).action;
-      const bool is_step = action.kind() == sim::ActionKind::step;
-      if (is_step && action.actor() == actor) positions.insert(position);
-    }
-    return positions;
-  }
-
-  // Tests whether it helps to start the operator `second` only when `first` has finished.
-  bool test_overlap(std::size_t first, std::size_t second) {
-    const std::vector<sim::ActorId>& actors = history_.roles().operators;
-    for (const std::size_t op : {first, second}) {  // Both must act, and neither already wait.
-      const scenario::OperatorSpec& spec = scenario_.operators[op];
-      const bool waits = spec.wait_for || (!spec.steps.empty() && spec.steps.front().wait_for);
-      if (waits || find_actions_of(actors[op]).empty()) return false;
-    }
-    const auto &earlier = scenario_.operators[first].name,
-               &later = scenario_.operators[second].name;
-    scenario::Scenario sequential = scenario_;
-    sequential.operators[second].wait_for = earlier;
-    const std::string migration = describe_other_migration(history_, first, second);
-    const Hypothesis overlap{
-        .text = migration.empty() ? "two procedures run at once" : migration,
-        .line = later.at.line,
-        .advice = fmt::format("start '{}' only when '{}' has finished", later.value, earlier.value),
-        .is_implied = migration.empty()};
-    return test(overlap, {.scenario = sequential, .omitted = find_actions_of(actors[second])});
-  }
-
-  void test_concurrency() {
-    for (std::size_t second = 1; second < history_.roles().operators.size(); ++second) {
-      for (std::size_t first = 0; first < second; ++first) {
-        if (test_overlap(first, second)) return;
-      }
-    }
-  }
-
-  bool test_client_policy(std::size_t client) {
-    const scenario::SessionSpec& session = scenario_.clients.sessions[client];
-    const std::string behaviour = describe_policy(session.policy);
-    if (behaviour.empty()) return false;
-    scenario::Scenario other = scenario_;
-    other.clients.sessions[client].policy = {};  // The default is the policy 'careful'.
-    const std::string advice = "use the client policy 'careful'";
-    return test({"the client " + behaviour, session.name.at.line, advice}, {.scenario = other});
-  }
-
-  bool test_replica_reads(std::size_t client) {
-    const scenario::SessionSpec& session = scenario_.clients.sessions[client];
-    if (session.reads_from.empty()) return false;
-    scenario::Scenario other = scenario_;
-    other.clients.sessions[client].reads_from.clear();
-    const std::string text =
-        "the client reads from the replica " + mention_without_role(session.reads_from);
-    return test({text, session.name.at.line, "read from masters"}, {.scenario = other});
-  }
-
-  void test_clients() {
-    for (std::size_t client = 0; client < scenario_.clients.sessions.size(); ++client) {
-      if (test_client_policy(client) || test_replica_reads(client)) return;
-    }
-    // No setting of a client is at fault, so test whether its requests are needed at all.
-    if (scenario_.clients.sessions.empty() || scenario_.operators.empty()) return;
-    const std::set<std::size_t> requests = find_actions_of(history_.roles().clients);
-    if (requests.empty()) return;
-    // The clause gives the time of the last request, or of the violation if that is earlier.
-    const std::size_t last = std::min(*requests.rbegin(), history_.result().first_violation);
-    const std::string text =
-        "a client sends a command" + describe_timing(history_, std::max<std::size_t>(last, 1));
-    test({.text = text, .position = last, .is_implied = true}, {.omitted = requests});
-  }
-
-  // Whether all delays only hold back messages of a node that the fault at `position` then stops.
-  bool cuts_off_delayed_messages(std::size_t position) const {
-    for (const Delay& delay : run_.delays) {
-      if (delay.kind == Delay::Kind::timers || delay.end > position) return false;
-      const std::size_t sender = sim::index(delay.from);  // Nodes are the first actors.
-      const bool stops_sender = sender < history_.node_count() &&
-                                history_.state(position - 1, sender).is_live() &&
-                                !history_.state(position, sender).is_live();
-      if (!stops_sender) return false;
-    }
-    return !run_.delays.empty();
-  }
-
-  // Whether only gossip is delayed, and `fault` is a permanent partition, which implies that.
-  bool drops_delayed_gossip(const sim::FaultRule& fault) const {
-    const auto is_gossip = [](const Delay& delay) { return delay.kind == Delay::Kind::bus; };
-    return fault.kind == sim::FaultKind::partition && !fault.recovers &&
-           std::ranges::all_of(run_.delays, is_gossip);
-  }
-
-  void test_faults() {
-    bool has_unexplained_delays = !run_.delays.empty();
-    for (std::size_t position = 1; position <= run_.length; ++position) {
-      const RunHistory::Event& event = history_.event(position);
-      if (event.action.kind() == sim::ActionKind::drop_reply) {
-        const std::string reply = mention(event.label.to) + " to " + event.label.description;
-        test({.text = "the reply of " + reply + " is lost", .position = position},
-             {.omitted = {position}});
-      }
-      const sim::FaultRule* const fault = history_.find_fault(position);
-      if (fault == nullptr) continue;
-      const bool cuts_off_messages = cuts_off_delayed_messages(position);
-      std::string text = describe_fault(history_, position) + describe_timing(history_, position);
-      if (cuts_off_messages) text += ", before its last messages arrive";
-      if (!test({.text = text, .position = position}, {.omitted = {position}})) continue;
-      if (cuts_off_messages || drops_delayed_gossip(*fault)) has_unexplained_delays = false;
-    }
-    // The delays come last. They need no test: `run_.delays` has only those that the outcome needs.
-    if (has_unexplained_delays)
-      confirmed_.push_back({.text = summarize_delays(history_, run_.delays), .position = SIZE_MAX});
-  }
-
-  // The last resort if no other condition is found: tests the latest commands, then the tools.
-  void test_last_command() {
-    std::size_t tested = 0;
-    for (const ExecutedStep& step : list_executed_steps()) {
-      if (++tested > kMaxTestedCommands || test_command(step)) return;
-    }
-    for (std::size_t op = scenario_.operators.size(); confirmed_.empty() && op-- > 0;) {
-      if (scenario_.operators[op].tool) test_tool(op);
-    }
-  }
-
-  const ExaminedRun& run_;
-  const RunHistory& history_;
-  const sim::Budget& budget_;
-  scenario::Scenario scenario_;       // in the checked dialect
-  bool finishes_procedures_ = false;  // whether every replay lets the operators finish
-  Conditions conditions_;
-  std::vector<Hypothesis> confirmed_;
-};
+  return tester.confirmed;
+}
 
 }  // namespace
 
 Conditions find_conditions(const ExaminedRun& run, const sim::Budget& budget) {
-  return ConditionFinder(run, budget).find();
+  budget.check();
+  // The tests prove nothing if the violation is already gone in a replay without any change.
+  if (removes_violation(run, {}, ReplayEnd::as_original)) return {};
+  Hypotheses confirmed = confirm_hypotheses(run, budget);
+  Conditions conditions;
+  for (const Hypothesis& each : confirmed) {
+    if (conditions.line == 0) conditions.line = each.line;
+    if (!each.advice.empty()) conditions.changes.push_back({each.advice, *each.without.scenario});
+  }
+  std::ranges::stable_sort(confirmed, {}, &Hypothesis::position);
+  std::vector<std::string> implied;
+  for (const Hypothesis& each : confirmed) {
+    if (each.kind == Hypothesis::Kind::clause) append_if_absent(conditions.clauses, each.text);
+    if (each.kind == Hypothesis::Kind::implied_clause) append_if_absent(implied, each.text);
+    if (each.kind == Hypothesis::Kind::rule) conditions.rules.push_back(each.text);
+  }
+  if (conditions.clauses.empty()) conditions.clauses = implied;
+  if (conditions.clauses.empty() && run.history.result().first_violation == 0)
+    conditions.clauses.emplace_back("the scenario starts in this state");
+  return conditions;
 }
 
 }  // namespace slotlab

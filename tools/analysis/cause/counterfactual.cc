@@ -1,6 +1,5 @@
 #include "tools/analysis/cause/counterfactual.h"
 
-#include <algorithm>
 #include <stdexcept>
 
 #include "models/properties/view.h"
@@ -12,6 +11,7 @@ constexpr std::size_t kMaxInsertedCommands = 200;  // An operator may retry fore
 
 // Repeats the events of a run in the changed scenario, and skips those that are no longer possible.
 // A changed plan sends each command at the point of the run where the original plan sent it.
+// A `position` is the number of the original event that is due next, from 1.
 class CounterfactualReplay {
  public:
   CounterfactualReplay(const ExaminedRun& original, Continuation& changed_system,
@@ -22,57 +22,59 @@ class CounterfactualReplay {
         links_(changed_system.system()->spec().links),
         replay_(changed_system) {}
 
-  sim::Run run() {
-    for (; position_ <= original_.length; ++position_) repeat_event();
-    for (std::size_t op = 0; op < history_.roles().operators.size(); ++op) finish_operator(op);
+  sim::Run run(ReplayEnd end) {
+    for (std::size_t position = 1; position <= original_.length; ++position) repeat_event(position);
+    const std::size_t past_end = original_.length + 1;
+    for (std::size_t op = 0; op < history_.roles().operators.size(); ++op) {
+      // If one of its commands was omitted, finishing the procedure would send it after all.
+      if (end == ReplayEnd::after_procedures && !omits_event_of(op)) {
+        send_steps_before(kEndOfPlan, op, past_end);
+      } else if (has_changed_plan(op)) {
+        // If the original stops before step 4, and the new plan inserts step 3, that is still sent.
+        if (const auto step = find_due_step(op, past_end)) send_steps_before(*step, op, past_end);
+      }
+    }
     return replay_.result();
   }
 
  private:
-  // Handles the messages, and the timers due before `next`, that the original does not delay.
-  void let_time_pass(sim::Action next = {}) {
-    replay_.run_pending(original_.delays, /*index=*/position_ - 1, next);
-  }
+  static constexpr std::size_t kEndOfPlan = SIZE_MAX;  // greater than the index of any step
 
-  void repeat_event() {
-    const std::optional<sim::Action> action = translate_action(position_);
+  void repeat_event(std::size_t position) {
+    const std::optional<sim::Action> action = translate_action(position);
     if (!action) return;
-    let_time_pass(*action);  // also for an omitted event, so that the timing stays the same
-    if (change_.omitted.contains(position_)) return;
-    const auto op = history_.find_operator(position_);
-    if (op && has_changed_plan(*op)) return repeat_command_of_changed_plan(*op);
+    // Time also passes for an omitted event, so that the timing of the others stays the same.
+    replay_.run_pending(original_.delays, position, *action);
+    if (change_.omitted.contains(position)) return;
+    const auto op = history_.find_operator(position);
+    if (op && has_changed_plan(*op)) return repeat_command_of_changed_plan(*op, position);
     replay_.try_take(*action);
   }
 
-  void repeat_command_of_changed_plan(std::size_t op) {
-    const std::optional<std::size_t> step = find_due_step(op);
+  void repeat_command_of_changed_plan(std::size_t op, std::size_t position) {
+    const std::optional<std::size_t> step = find_due_step(op, position);
     if (!step) return;
-    advance_to_step(op, *step);  // sends the steps that the new plan inserts before it
+    send_steps_before(*step, op, position);  // those that the new plan inserts
     // The operator may be stuck before the step. It may also be past it, for example if the step
     // repeats MIGRATE, and there are now fewer keys to move.
     if (replay_.step_index(actor(op)) == *step) send_next_command(op);
   }
 
-  void finish_operator(std::size_t op) {
-    // If one of its commands was omitted, finishing the procedure would send it after all.
-    const bool was_omitted = std::ranges::any_of(change_.omitted, [&](std::size_t position) {
-      return history_.find_operator(position) == op;
-    });
-    if (change_.finishes_procedures && !was_omitted) return advance_to_step(op, SIZE_MAX);
-    if (!has_changed_plan(op)) return;
-    if (const auto step = find_due_step(op)) advance_to_step(op, *step);
-  }
-
   // Finds the step that the operator has reached at this point of the original run, and returns its
   // index in the new plan, or nullopt if that plan drops it.
-  std::optional<std::size_t> find_due_step(std::size_t op) const {
-    const RunHistory::OperatorState& before_event = history_.event(position_ - 1).operators[op];
-    const std::size_t step = change_.new_step_indices[before_event.step_index];
+  std::optional<std::size_t> find_due_step(std::size_t op, std::size_t position) const {
+    const std::size_t original_step = history_.operator_before(position, op).step_index;
+    const std::size_t step = change_.new_step_indices.at(op)[original_step];
     return step == PlanChange::kDropped ? std::nullopt : std::optional(step);
   }
 
-  bool has_changed_plan(std::size_t op) const {
-    return op == change_.changed_operator && !change_.new_step_indices.empty();
+  bool has_changed_plan(std::size_t op) const { return change_.new_step_indices.contains(op); }
+
+  bool omits_event_of(std::size_t op) const {
+    const auto is_own = [&](std::size_t position) {
+      return history_.find_operator(position) == op;
+    };
+    return std::ranges::any_of(change_.omitted, is_own);
   }
 
   // Returns the action of an original event. A delivery gets the index that its link has in the
@@ -99,10 +101,10 @@ class CounterfactualReplay {
            try_step(Operator::kPollDependency);
   }
 
-  void advance_to_step(std::size_t op, std::size_t step) {
+  void send_steps_before(std::size_t step, std::size_t op, std::size_t position) {
     for (std::size_t i = 0; i < kMaxInsertedCommands && replay_.step_index(actor(op)) < step; ++i) {
       if (!send_next_command(op)) return;
-      let_time_pass();
+      replay_.run_pending(original_.delays, position, /*next=*/{});  // delivers messages
     }
   }
 
@@ -110,22 +112,18 @@ class CounterfactualReplay {
   const RunHistory& history_;  // of the original
   const Counterfactual& change_;
   const std::vector<sim::LinkSpec>& links_;  // of the changed scenario
-  PromptReplay replay_;       // builds the new run, in which messages arrive promptly
-  std::size_t position_ = 1;  // of the next original event to repeat
+  PromptReplay replay_;  // builds the new run, in which messages arrive promptly
 };
 
 // Whether an operator is refused that had no error in the original run. Such an operator ends
 // early, which avoids the violation without addressing its cause.
-bool has_new_refusal(const RunHistory& history, const Continuation& changed_system) {
-  bool found = false;
-  changed_system.visit([&](const auto& view) {
-    const std::vector<sim::ActorId>& operators = history.roles().operators;
-    for (std::size_t op = 0; op < operators.size(); ++op) {
-      const bool had_error = !history.event(history.size()).operators[op].error.empty();
-      if (!had_error && properties::get_operator(view, operators[op]).is_refused()) found = true;
-    }
-  });
-  return found;
+bool has_new_refusal(const RunHistory& original, const sim::SystemView& end_of_replay) {
+  const std::vector<sim::ActorId>& actors = original.roles().operators;
+  for (std::size_t op = 0; op < actors.size(); ++op) {
+    const bool had_error = !original.event(original.size()).operators[op].error.empty();
+    if (!had_error && properties::get_operator(end_of_replay, actors[op]).is_refused()) return true;
+  }
+  return false;
 }
 
 // Returns nullopt if the scenario is invalid, because a step refers to one that was dropped.
@@ -148,15 +146,16 @@ bool is_gone_or_different(const Classification& outcome, const Classification& o
 }
 
 // `classifier` and `property` are those of the changed scenario.
-bool is_gone_in_replay(const ExaminedRun& run, const Counterfactual& change, Classifier& classifier,
-                       std::size_t property) {
-  Continuation& changed_system = classifier.continuation();
-  const sim::Run replayed = CounterfactualReplay(run, changed_system, change).run();
-  // This executes the run on `changed_system` until the cluster settles, and leaves it there.
+bool is_gone_in_replay(const ExaminedRun& run, const Counterfactual& change, ReplayEnd end,
+                       Classifier& classifier, std::size_t property) {
+  const sim::Run replayed = CounterfactualReplay(run, classifier.continuation(), change).run(end);
   const Classification outcome = classifier.evaluate(property, replayed);
+  if (!is_gone_or_different(outcome, run.history.result())) return false;
   const bool edits_plan = !change.new_step_indices.empty();
-  if (edits_plan && has_new_refusal(run.history, changed_system)) return false;
-  return is_gone_or_different(outcome, run.history.result());
+  if (!edits_plan) return true;
+  sim::World world(classifier.continuation().system());
+  for (const sim::Action action : outcome.actions) world.take(action, sim::TraceLevel::none);
+  return !has_new_refusal(run.history, world);
 }
 
 }  // namespace
@@ -184,16 +183,15 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
   return scenario;
 }
 
-bool removes_violation(const ExaminedRun& run, const Counterfactual& change) {
-  if (!change.scenario) return is_gone_in_replay(run, change, run.classifier, run.property);
+bool removes_violation(const ExaminedRun& run, const Counterfactual& change, ReplayEnd end) {
+  if (!change.scenario) return is_gone_in_replay(run, change, end, run.classifier, run.property);
   const std::optional<CheckTarget> changed = make_changed_target(*change.scenario);
   if (!changed) return false;
   const std::string& name = run.history.target().properties[run.property].name;
-  const auto same = std::ranges::find(changed->properties, name, &sim::Property::name);
-  if (same == changed->properties.end()) return false;
-  const auto property = static_cast<std::size_t>(same - changed->properties.begin());
+  const auto property = find_index(changed->properties, name, &sim::Property::name);
+  if (!property) return false;
   Classifier classifier(*changed);
-  return is_gone_in_replay(run, change, classifier, property);
+  return is_gone_in_replay(run, change, end, classifier, *property);
 }
 
 }  // namespace slotlab

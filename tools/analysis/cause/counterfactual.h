@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -27,13 +28,14 @@ struct ExaminedRun {
 // How a replay differs from the original run. For example, {.omitted = {5}} leaves out event 5.
 struct Counterfactual {
   std::optional<scenario::Scenario> scenario = {};  // replaces the target's; has the same actors
-  // If `scenario` edits the steps of an operator: that operator, and for each step index of its
-  // original plan the index in the new one. A step inserted after the first yields {0, 2, 3, ...}.
-  std::size_t changed_operator = 0;
-  std::vector<std::size_t> new_step_indices = {};
+  // For each operator whose steps `scenario` edits, the new index of each original step, or
+  // PlanChange::kDropped. A step inserted after the first yields {0, 2, 3, ...}.
+  std::map<std::size_t, std::vector<std::size_t>> new_step_indices = {};
   std::set<std::size_t> omitted = {};  // positions of the events that do not happen
-  bool finishes_procedures = false;    // Operators then send their remaining steps.
 };
+
+// Whether the operators stop where they did in the original run, or send their remaining steps.
+enum class ReplayEnd { as_original, after_procedures };
 
 // Returns the scenario in which operator `op` has the plan of `change`.
 scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
@@ -41,7 +43,7 @@ scenario::Scenario change_plan(scenario::Scenario scenario, std::size_t op,
 
 // Replays `run` under `change`. Returns true if its violation is gone, milder or of another kind,
 // and no operator is refused that was not before.
-bool removes_violation(const ExaminedRun& run, const Counterfactual& change);
+bool removes_violation(const ExaminedRun& run, const Counterfactual& change, ReplayEnd end);
 
 // The circumstances without which a counterexample does not happen: "B crashes after step 4".
 struct Conditions {

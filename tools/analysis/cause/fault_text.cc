@@ -1,7 +1,6 @@
 // Phrases for the faults and delays of a run.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <map>
 #include <set>
 
@@ -70,14 +69,11 @@ std::string describe_event(const RunHistory& history, std::size_t position) {
   const RunHistory::Event& event = history.event(position);
   const sim::ActionKind kind = event.action.kind();
   // A milestone is an effect such as "B1 replaces B as master". The lowest kind matters most.
-  const properties::Milestone* milestone = nullptr;
-  for (const properties::Milestone& each : history.result().milestones) {
-    if (each.event != position) continue;
-    if (milestone == nullptr || each.kind < milestone->kind) milestone = &each;
-  }
-  if (milestone != nullptr && !sim::is_fault(kind) && kind != sim::ActionKind::recovery) {
-    return milestone->text +
-           (event.label.step.empty() ? "" : " (" + format_operator_step(event.label) + ")");
+  const auto is_of_event = [&](const auto& milestone) { return milestone.event == position; };
+  const auto milestones = filter_to_vector(history.result().milestones, is_of_event);
+  if (!milestones.empty() && !sim::is_fault(kind) && kind != sim::ActionKind::recovery) {
+    const std::string text = std::ranges::min(milestones, {}, &properties::Milestone::kind).text;
+    return event.label.step.empty() ? text : text + " (" + format_operator_step(event.label) + ")";
   }
   if (kind != sim::ActionKind::deliver) return format_event_clause(event.label, kind);
   return fmt::format("{} receives a message from {}", event.label.to, event.label.from);

@@ -1,8 +1,8 @@
 // Determines which delays a counterexample needs. At first, a replay delays all links and timers.
 // The set of delays is then reduced until any further reduction changes the outcome.
-#include <algorithm>
 #include <bit>
 
+#include "sim/base/ranges.h"
 #include "tools/analysis/cause/prompt_replay.h"
 
 namespace slotlab {
@@ -45,9 +45,8 @@ class DelayReducer {
   // simplest explanation, and remove_chunks() can miss it.
   bool try_single_actor(sim::ActorId Delay::* side) {
     for (std::size_t i = 0; i < continuation_.space().system().actor_count(); ++i) {
-      std::vector<Delay> fewer = delays_;
-      std::erase_if(fewer, [&](const Delay& delay) { return sim::index(delay.*side) != i; });
-      if (try_delays(fewer)) return true;
+      const auto is_of_actor = [&](const Delay& delay) { return sim::index(delay.*side) == i; };
+      if (try_delays(filter_to_vector(delays_, is_of_actor))) return true;
     }
     return false;
   }
@@ -81,8 +80,8 @@ class DelayReducer {
   bool try_delays(const std::vector<Delay>& delays) {
     PromptReplay replay(continuation_);
     for (std::size_t i = 0; i < actions_.size(); ++i) {
-      replay.run_pending(delays, i, actions_[i]);  // handles all that is pending and not delayed
-      replay.try_take(actions_[i]);                // skips an event that is no longer possible
+      replay.run_pending(delays, /*position=*/i + 1, actions_[i]);  // all that is not delayed
+      replay.try_take(actions_[i]);  // skips an event that is no longer possible
     }
     if (!has_same_outcome_(replay.result())) return false;
     delays_ = delays;

@@ -42,9 +42,7 @@ std::optional<MigrationStep> parse_migration_step(const oper::Step& step) {
 }
 
 PlanChange copy_plan(const oper::Plan& plan) {
-  PlanChange change;
-  change.plan = plan;
-  change.new_indices.resize(plan.size() + 1);
+  PlanChange change{.plan = plan, .new_indices = std::vector<std::size_t>(plan.size() + 1)};
   std::iota(change.new_indices.begin(), change.new_indices.end(), std::size_t{0});
   return change;
 }

@@ -15,10 +15,10 @@ namespace slotlab {
 
 // A plan that differs from the operator's in one respect.
 struct PlanChange {
-  std::string difference;      // The fault in the operator's plan: "step 5 runs before step 4"
-  std::string advice;          // "send step 4 before step 5"
-  std::uint32_t line = 0;      // in the scenario file
-  bool is_unfinished = false;  // The operator's plan merely ends before the added steps.
+  std::string difference = {};  // The flaw in the operator's plan: "step 5 runs before step 4"
+  std::string advice = {};      // "send step 4 before step 5"
+  std::uint32_t line = 0;       // in the scenario file
+  bool is_unfinished = false;   // The operator's plan merely ends before the added steps.
   oper::Plan plan;
   // Maps each step index of the operator's plan, and its end, to that of `plan` or to kDropped, so
   // that a replay can keep the timing. Only added and dropped steps shift the indices.

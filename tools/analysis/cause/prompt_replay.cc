@@ -1,12 +1,27 @@
 #include "tools/analysis/cause/prompt_replay.h"
 
-#include <algorithm>
-
 #include "models/protocol/packet.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab {
+namespace {
 
 constexpr std::size_t kMaxPromptEvents = 2000;  // The limit for one call of run_pending().
+
+// What the cluster does next by itself. Sending a heartbeat counts as a message.
+enum class PendingEvent { none, message, timer };
+
+// The scheduler lists that event first, before choices such as commands and faults.
+PendingEvent classify_first_choice(const std::vector<sim::Choice>& choices) {
+  if (choices.empty()) return PendingEvent::none;
+  const sim::Choice& first = choices.front();
+  if (first.kind == sim::Choice::Kind::heartbeat) return PendingEvent::message;
+  if (first.kind != sim::Choice::Kind::standard) return PendingEvent::none;
+  const bool is_delivery = first.action->kind() == sim::ActionKind::deliver;
+  return is_delivery ? PendingEvent::message : PendingEvent::timer;
+}
+
+}  // namespace
 
 Delay::Kind classify_link(const sim::LinkSpec& link) {
   if (link.stream == protocol::kOutbound || link.stream == protocol::kReplies)
@@ -23,13 +38,16 @@ PromptReplay::PromptReplay(Continuation& continuation)
       scheduler_(continuation.scheduler()),
       state_(scheduler_.initial()) {}
 
+bool PromptReplay::is_enabled(sim::Action action) {
+  if (action.kind() != sim::ActionKind::drop_reply)
+    return scheduler_.stepper().is_enabled(state_, action);
+  // A lost reply is a variant of a command that only the scheduler's list of choices offers.
+  scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
+  return contains(choices_, action, &sim::Choice::action);
+}
+
 bool PromptReplay::try_take(sim::Action action) {
-  if (action.kind() == sim::ActionKind::drop_reply) {  // The stepper cannot test a drop_reply.
-    scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
-    if (std::ranges::count(choices_, action, &sim::Choice::action) == 0) return false;
-  } else if (!scheduler_.stepper().is_enabled(state_, action)) {
-    return false;
-  }
+  if (!is_enabled(action)) return false;
   take(action);
   return true;
 }
@@ -38,24 +56,21 @@ std::uint32_t PromptReplay::step_index(sim::ActorId actor) const {
   return scheduler_.stepper().local_state(state_, actor).phase;
 }
 
-// Takes the scheduler's default action, which is its first choice, until it has none. The scheduler
-// skips whatever is suspended: the delayed links, and each timer that must not fire before `next`.
-void PromptReplay::run_pending(std::vector<Delay> active, std::size_t index, sim::Action next) {
-  std::erase_if(active,
-                [&](const Delay& delay) { return index < delay.first || index >= delay.end; });
+// The scheduler skips what is suspended: the delayed links, and the timers that come after `next`.
+void PromptReplay::run_pending(const std::vector<Delay>& delays, std::size_t position,
+                               sim::Action next) {
+  const std::vector<Delay> active = filter_to_vector(
+      delays, [&](const Delay& delay) { return delay.first < position && position <= delay.end; });
   suspend_links(active);
   for (std::size_t i = 0; i < kMaxPromptEvents; ++i) {
     scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
-    if (choices_.empty()) return;
-    const sim::Choice& first = choices_.front();
-    const bool is_heartbeat = first.kind == sim::Choice::Kind::heartbeat;
-    if (!is_heartbeat && first.kind != sim::Choice::Kind::standard) return;  // Not a default.
-    const sim::Action action = *first.action;
-    const bool is_timer = !is_heartbeat && action.kind() != sim::ActionKind::deliver;
-    if (!is_timer || fires_first(action, next, active)) {
+    const PendingEvent pending = classify_first_choice(choices_);
+    if (pending == PendingEvent::none) return;
+    const sim::Action action = *choices_.front().action;
+    if (pending == PendingEvent::message || fires_first(action, next, active)) {
       take(action);
     } else {
-      suspend({sim::Suspension::Kind::timer, sim::index(action.actor()), /*code=*/action.b()});
+      suspend({sim::Suspension::Kind::timer, sim::index(action.actor()), action.step_code()});
     }
   }
 }
@@ -78,12 +93,14 @@ void PromptReplay::suspend(sim::Suspension suspension) {  // The scheduler needs
   state_.suspended.insert(std::ranges::lower_bound(state_.suspended, suspension), suspension);
 }
 
-// Whether `timer` expires before `next` and is not delayed. Commands (Guard::can_send) and faults
-// take no time, so this is only possible if `next` is a longer timer.
+// Whether `timer` expires before `next` and is not delayed. Commands, faults and heartbeats can
+// occur at once, so this is only possible if `next` is a longer timer.
 bool PromptReplay::fires_first(sim::Action timer, sim::Action next,
                                const std::vector<Delay>& active) const {
   const sim::EnabledStep* const later = find_step(next);
-  if (later == nullptr || later->guard == sim::Guard::can_send) return false;
+  if (later == nullptr) return false;
+  const bool is_heartbeat = later->guard == sim::Guard::can_send;
+  if (is_heartbeat) return false;
   const auto holds_timer = [&](const Delay& delay) {
     return delay.kind == Delay::Kind::timers && delay.to == timer.actor();
   };
@@ -95,8 +112,7 @@ bool PromptReplay::fires_first(sim::Action timer, sim::Action next,
 const sim::EnabledStep* PromptReplay::find_step(sim::Action action) const {
   if (action.kind() != sim::ActionKind::step) return nullptr;
   const auto& steps = scheduler_.stepper().local_state(state_, action.actor()).steps;
-  const auto step = std::ranges::find(steps, action.b(), &sim::EnabledStep::code);
-  return step == steps.end() ? nullptr : &*step;
+  return find_by(steps, &sim::EnabledStep::code, action.step_code());
 }
 
 void PromptReplay::take(sim::Action action) {

@@ -13,8 +13,7 @@ struct Delay {  // Holds back one kind of message between two actors, or the tim
   enum class Kind : std::uint8_t { bus, replication, connection, timers };
   Kind kind = Kind::bus;
   sim::ActorId from = sim::kNoActor, to = sim::kNoActor;  // Equal for timers.
-  // The delay is in effect before the events with an index in [first, end).
-  std::size_t first = 0, end = 0;
+  std::size_t first = 0, end = 0;  // The events with an index in [first, end) overtake it.
 };
 
 Delay::Kind classify_link(const sim::LinkSpec& link);
@@ -26,14 +25,15 @@ class PromptReplay {
  public:
   explicit PromptReplay(Continuation& continuation);  // Uses its scheduler, not its state.
 
-  // Takes the actions that would precede `next`, the event at `index` of the original run. A delay
-  // in `active` holds back its links or timers only if it is in effect at `index`.
-  void run_pending(std::vector<Delay> active, std::size_t index, sim::Action next);
+  // Takes the actions that would precede `next`, which is event number `position` (from 1) of the
+  // original run. It leaves out the links and timers of the `delays` that this event overtakes.
+  void run_pending(const std::vector<Delay>& delays, std::size_t position, sim::Action next);
   bool try_take(sim::Action action);  // Returns false if the action is not enabled.
   std::uint32_t step_index(sim::ActorId actor) const;  // of an operator, in its plan
   const sim::Run& result() const { return run_; }
 
  private:
+  bool is_enabled(sim::Action action);
   void suspend_links(const std::vector<Delay>& active);
   void suspend(sim::Suspension suspension);
   bool fires_first(sim::Action timer, sim::Action next, const std::vector<Delay>& active) const;

@@ -1,9 +1,11 @@
-// Decides what the cause of a counterexample must explain: find_run_focus() of model_history.h.
-// A position is the number of an event, from 1 to history.size(). The property first fails at
-// `first_violation`, and the run continues until the cluster settles. outcome_position() is that
-// end or, if the violation passes without damage, the event at which it last began.
-#include <algorithm>
-
+// Decides what the cause of a counterexample must explain (a violation, with its slot and key), and
+// the last event that can belong to that cause. See RunFocus in model_history.h.
+// A position is the number of an event. For example:
+//    4  A gives slot 7 away: it has no owner   result().first_violation
+//    6  B takes the slot
+//    9  the cluster has settled                size()
+// Here outcome_position() is 4, as the violation passes. If B never took the slot, that would be
+// lasting damage, and outcome_position() would be 9.
 #include "models/properties/names.h"
 #include "models/properties/view.h"
 #include "sim/base/text.h"
@@ -25,10 +27,9 @@ enum class Subject { key, slot, neither };
 // Returns what the violation is about. Lasting damage takes precedence over the checked property.
 Subject find_subject(const RunHistory& history, const sim::Property& checked) {
   if (history.result().damage) return history.loses_data() ? Subject::key : Subject::slot;
-  const properties::PropertyInfo* const built_in =
-      properties::find_property_info(checked);  // or null
-  const auto is = [&](std::string_view name) { return built_in && built_in->name == name; };
-  const properties::Scope reads = built_in ? built_in->scope : properties::Scope::cluster;
+  const auto is = [&](std::string_view name) { return properties::is_built_in(checked, name); };
+  const properties::PropertyInfo* const info = properties::find_property_info(checked);
+  const properties::Scope reads = info ? info->scope : properties::Scope::cluster;
   if (reads == properties::Scope::data || is(properties::kNoOrphanedKeys)) return Subject::key;
   // No state of a slot shows a hang, or a violation in past events, such as too many redirections.
   if (is_hang(history.result(), checked) || reads == properties::Scope::history)
@@ -39,18 +40,23 @@ Subject find_subject(const RunHistory& history, const sim::Property& checked) {
   return has_agreed_owner(history, history.outcome_position()) ? Subject::neither : Subject::slot;
 }
 
-// If the run leaves damage (a lost key or slot, differing views or an undone failover), that damage
-// is the violation to explain, whichever property was checked.
+// Returns the name of the property whose violation needs a cause. For example, if the user checks
+// that the views agree, but the run also loses a key permanently, that is no-key-loss.
+std::string name_explained_property(const Classification& run, const sim::Property& checked) {
+  if (run.damage) return run.outcome.detected_by();
+  const properties::PropertyInfo* const info = properties::find_property_info(checked);
+  return info ? std::string(info->name) : checked.name;  // Only built-in properties have an `info`.
+}
+
 properties::Violation identify_violation(const RunHistory& history, const sim::Property& checked,
                                          Subject subject) {
-  const Classification& result = history.result();
-  const properties::PropertyInfo* const built_in = properties::find_property_info(checked);
-  const std::string checked_name(built_in ? built_in->name : checked.name);
-  const std::string property_name = result.damage ? result.outcome.detected_by() : checked_name;
-  properties::Violation violation{.property = property_name, .severity = result.severity};
-  if (result.damage == properties::Damage::Kind::undone_failover ||
-      violation.property == properties::kReplicasHaveMaster)
-    violation.nodes = result.outcome.nodes;  // Only these two causes are looked up by their nodes.
+  const Classification& run = history.result();
+  const std::string name = name_explained_property(run, checked);
+  properties::Violation violation{.property = name, .severity = run.severity};
+  // These two concern a replica and its master, as in "the failover from B to B1 is undone".
+  const bool is_undone_failover = run.damage == properties::Damage::Kind::undone_failover;
+  if (is_undone_failover || name == properties::kReplicasHaveMaster)
+    violation.nodes = run.outcome.nodes;
   if (subject == Subject::neither) return violation;
   if (subject == Subject::key) violation.key = history.key();
   return properties::at_slot(history.roles(), history.slot(), violation);
@@ -60,7 +66,7 @@ properties::Violation identify_violation(const RunHistory& history, const sim::P
 std::optional<std::size_t> find_wrong_read(const RunHistory& history) {
   const auto reads_key = [&](const protocol::Args& args) {
     return to_upper(args[0]).ends_with("GET") &&  // or MGET
-           std::find(args.begin() + 1, args.end(), history.key()) != args.end();
+           contains(std::views::drop(args, 1), history.key());
   };
   for (std::size_t p = history.result().first_violation; p <= history.size(); ++p) {
     const RunHistory::Event& event = history.event(p);
@@ -98,11 +104,11 @@ std::size_t find_end_of_cause(const RunHistory& history, Subject subject) {
 
 RunFocus find_run_focus(const RunHistory& history, const sim::Property& property) {
   const Subject subject = find_subject(history, property);
-  RunFocus focus{identify_violation(history, property, subject)};
+  RunFocus focus{.violation = identify_violation(history, property, subject)};
   if (!focus.violation.key.empty()) {
     if (history.has_wrong_reply()) focus.wrong_read = find_wrong_read(history);
-    focus.last_write =
-        find_last_write(history, focus.wrong_read.value_or(history.result().first_violation));
+    const std::size_t noticed_at = focus.wrong_read.value_or(history.result().first_violation);
+    focus.last_write = find_last_write(history, noticed_at);
   }
   focus.end = focus.wrong_read ? *focus.wrong_read : find_end_of_cause(history, subject);
   return focus;

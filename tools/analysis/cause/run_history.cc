@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <ranges>
 #include <set>
 
 #include "models/client/client.h"
@@ -23,11 +21,11 @@ struct SlotRelevance {
   bool has_lost_key = false;
   bool is_not_anchor = false;  // An anchor is a slot that exists only so that its master owns one.
   bool has_no_owner = false;
-  bool shows_damaged_views = false;
+  bool is_disputed_forever = false;  // `is_disputed`, in a run whose damage is differing views
   bool is_open = false;
   bool was_migrated = false;
   bool has_keys = false;
-  bool is_disputed = false;
+  bool is_disputed = false;  // The live nodes list different owners.
   auto operator<=>(const SlotRelevance&) const = default;
 };
 
@@ -49,7 +47,7 @@ SlotRelevance rate_slot_relevance(const RunHistory& history, protocol::SlotClass
   SlotRelevance result{.is_not_anchor = history.roles().anchor_owner[slot] == sim::kNoActor,
                        .has_no_owner = !history.has_owner(position, slot),
                        .is_disputed = history.is_disputed(position, slot)};
-  result.shows_damaged_views =
+  result.is_disputed_forever =
       result.is_disputed && history.result().damage == properties::Damage::Kind::views;
   for (const properties::KeyStatus& key : final_keys) {
     if (key.slot == slot) result.has_keys = true;
@@ -91,25 +89,35 @@ RunHistory::Reply convert_reply(const sim::World::Event::Reply& reply,
   return {reply.caller, value, protocol::replace_addresses(text, nodes)};
 }
 
-// Whether the replies that the clients have got for `key` are not linearizable.
+// Whether the replies that the clients have got for `key` in the whole run are not linearizable.
 bool is_misread(const std::string& key, const RunHistory& history, const sim::World& end) {
   if (history.roles().clients == sim::kNoActor) return false;
   const auto& clients = static_cast<const client::Clients&>(end.actor(history.roles().clients));
   return clients.state().registers.at(key).is_violated();
 }
 
-// Returns a key of the slot that has a problem (it is lost or unreadable), or else any, or "".
-std::string select_key(const RunHistory& history, const KeyStatuses& at_violation,
-                       const KeyStatuses& at_end) {
-  const bool has_recovered = !history.result().damage;  // so the end shows no problem
-  for (const properties::KeyStatus& key : std::views::reverse(at_violation)) {
-    if (has_recovered && key.slot == history.slot() && key.problem) return key.key;
+struct SelectedKey {
+  std::string name = {};  // empty if the slot has no keys
+  bool is_misread = false;
+};
+
+// Selects the key of history.slot() that shows the violation best. If a rule applies to several
+// keys, any of them will do. `at_violation` has the keys when the property first fails.
+SelectedKey select_key(const RunHistory& history, const KeyStatuses& at_violation,
+                       const sim::World& end) {
+  const auto is_in_slot = [&](const auto& key) { return key.slot == history.slot(); };
+  const auto is_unreadable = [&](const auto& key) { return is_in_slot(key) && key.problem; };
+  for (const properties::KeyStatus& key : at_violation) {
+    if (is_in_slot(key) && is_misread(key.key, history, end))
+      return {.name = key.key, .is_misread = true};
   }
-  for (const properties::KeyStatus& key : at_end) {
-    if (key.slot == history.slot() && key.problem) return key.key;
+  if (!history.result().damage) {  // The cluster recovers, so the end shows no problem.
+    if (const auto* key = find_last_if(at_violation, is_unreadable)) return {.name = key->key};
   }
-  const auto any = std::ranges::find(at_end, history.slot(), &properties::KeyStatus::slot);
-  return any == at_end.end() ? "" : any->key;
+  const KeyStatuses at_end = properties::inspect_keys(history.roles(), end);
+  if (const auto* key = find_first_if(at_end, is_unreadable)) return {.name = key->key};
+  if (const auto* key = find_first_if(at_end, is_in_slot)) return {.name = key->key};
+  return {};
 }
 
 }  // namespace
@@ -136,13 +144,10 @@ RunHistory::RunHistory(const CheckTarget& target, Classifier& classifier, const 
       event.replies.push_back(convert_reply(reply, roles().directory.identities));
     if (position == run.first_violation) at_violation = properties::inspect_keys(roles(), world);
   }
-  const KeyStatuses at_end = properties::inspect_keys(roles(), world);
-  slot_ = select_slot(*this, at_end);
-  const auto misread = std::ranges::find_if(at_violation, [&](const properties::KeyStatus& key) {
-    return key.slot == slot_ && is_misread(key.key, *this, world);
-  });
-  has_wrong_reply_ = misread != at_violation.end();
-  key_ = has_wrong_reply_ ? misread->key : select_key(*this, at_violation, at_end);
+  slot_ = select_slot(*this, properties::inspect_keys(roles(), world));
+  const SelectedKey selected = select_key(*this, at_violation, world);
+  key_ = selected.name;
+  has_wrong_reply_ = selected.is_misread;
 }
 
 // Appends `event`, with the states that the nodes and operators have in `world`.
@@ -213,10 +218,12 @@ std::string RunHistory::name(protocol::NodeId id) const {
 std::string RunHistory::slot_name() const { return properties::format_slot_class(roles(), slot_); }
 
 std::optional<std::size_t> RunHistory::find_operator(std::size_t position) const {
-  for (std::size_t op = 0; op < roles().operators.size(); ++op) {
-    if (is_step_of(position, roles().operators[op])) return op;
-  }
-  return std::nullopt;
+  const auto acts = [&](sim::ActorId actor) { return is_step_of(position, actor); };
+  return find_index(roles().operators, /*value=*/true, acts);
+}
+
+bool RunHistory::is_operator_command(std::size_t position) const {
+  return find_operator(position) && !events_[position].commands.empty();
 }
 
 std::optional<std::size_t> RunHistory::find_unfinished_operator(std::size_t position) const {
@@ -228,14 +235,14 @@ std::optional<std::size_t> RunHistory::find_unfinished_operator(std::size_t posi
 }
 
 bool RunHistory::is_fix(std::size_t op) const {
-  const auto& tool = target_.scenario->operators[op].tool;
+  const auto& tool = scenario().operators[op].tool;
   return tool && tool->kind == oper::ToolKind::fix;
 }
 
 std::string RunHistory::format_step(std::size_t op, const std::string& label) const {
   const bool is_numbered = !label.empty() && label[0] >= '0' && label[0] <= '9';
   const std::string step = is_numbered ? "step " + label : "step '" + label + "'";
-  const auto& operators = target_.scenario->operators;
+  const auto& operators = scenario().operators;
   return operators.size() == 1 ? step : fmt::format("{}'s {}", operators[op].name.value, step);
 }
 
@@ -254,10 +261,9 @@ bool RunHistory::resolves_collision(std::size_t position, std::size_t node) cons
   const NodeState& after = state(position, node);
   if (events_[position].action.kind() != sim::ActionKind::deliver) return false;
   if (!before.is_master() || after.self().config_epoch <= before.self().config_epoch) return false;
-  const auto sender =
-      after.config.nodes.find(roles().directory.by_name(events_[position].label.from));
-  return sender != after.config.nodes.end() && !sender->second.replica &&
-         sender->second.config_epoch == before.self().config_epoch;
+  const protocol::NodeId sender_id = roles().directory.by_name(events_[position].label.from);
+  const node::NodeRecord* const sender = find_or_null(after.config.nodes, sender_id);
+  return sender && !sender->replica && sender->config_epoch == before.self().config_epoch;
 }
 
 bool RunHistory::has_owner(std::size_t position, protocol::SlotClass slot) const {
@@ -285,13 +291,12 @@ const sim::LinkSpec* RunHistory::find_link(std::size_t position) const {
 }
 
 std::optional<std::string> RunHistory::find_value(std::size_t position, std::size_t node) const {
-  const node::Keys& stored = state(position, node).keys[slot()];
-  const auto found = stored.find(key());
-  return found == stored.end() ? std::nullopt : std::optional(found->second);
+  const std::string* const value = find_or_null(state(position, node).keys[slot()], key());
+  return value ? std::optional(*value) : std::nullopt;
 }
 
 bool RunHistory::replies_to(std::size_t position, sim::ActorId caller) const {
-  return std::ranges::count(events_[position].replies, caller, &Reply::caller) > 0;
+  return contains(events_[position].replies, caller, &Reply::caller);
 }
 
 bool RunHistory::is_fault_or_recovery(std::size_t position) const {
@@ -309,10 +314,7 @@ std::size_t RunHistory::to_node(protocol::NodeId id) const {
 }
 
 std::optional<std::size_t> RunHistory::find_node(const std::string& node_name) const {
-  for (std::size_t node = 0; node < node_count(); ++node) {
-    if (name(node) == node_name) return node;
-  }
-  return std::nullopt;
+  return find_index(scenario().nodes, node_name, [](const auto& node) { return node.name.value; });
 }
 
 }  // namespace slotlab

@@ -11,6 +11,7 @@
 
 #include "models/node/state.h"
 #include "models/protocol/resp.h"
+#include "sim/base/ranges.h"
 #include "sim/system/world.h"
 #include "tools/analysis/check/classifier.h"
 
@@ -71,6 +72,7 @@ class RunHistory {
   RunHistory(const CheckTarget& target, Classifier& classifier, const Classification& run);
 
   const CheckTarget& target() const { return target_; }
+  const scenario::Scenario& scenario() const { return *target_.scenario; }
   const properties::ActorRoles& roles() const { return *target_.roles; }
   bool has_slots() const { return roles().slots.count() > 0; }  // If false, slot() is not valid.
   bool loses_data() const;  // The run's damage is to keys, whether or not that is documented.
@@ -81,12 +83,15 @@ class RunHistory {
   const NodeState& state(std::size_t position, std::size_t node) const {
     return *events_[position].nodes[node];
   }
+  const OperatorState& operator_before(std::size_t position, std::size_t op) const {
+    return events_[position - 1].operators[op];
+  }
   // The position at which the outcome is visible. This is the end of the run or, if the violation
   // ends without damage, the position at which the violation last began.
   std::size_t outcome_position() const;
   // The slot class that is most affected by the violation, or else by the operators.
   protocol::SlotClass slot() const { return slot_; }
-  // A key of slot() that is lost or unreadable in the end, or else any of its keys, or "".
+  // A key of slot() that is misread, lost or unreadable, or else any of its keys, or "".
   const std::string& key() const { return key_; }
   std::optional<std::string> find_value(std::size_t position, std::size_t node) const;  // of key()
   // Whether a client gets a wrong reply for key().
@@ -97,6 +102,7 @@ class RunHistory {
   std::string slot_name() const;                // "slot 7"
   // The operator that acts in the event, as an index of Scenario::operators.
   std::optional<std::size_t> find_operator(std::size_t position) const;
+  bool is_operator_command(std::size_t position) const;  // as opposed to its timeout or poll
   // An operator that has steps left after the event, and has not been refused.
   std::optional<std::size_t> find_unfinished_operator(std::size_t position) const;
   bool is_fix(std::size_t op) const;  // The operator is redis-cli --cluster fix.

@@ -2,7 +2,6 @@
 
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <bit>
 
 #include "sim/base/text.h"
@@ -10,9 +9,7 @@
 #include "tools/analysis/cause/counterfactual.h"
 #include "tools/analysis/cause/headline.h"
 #include "tools/analysis/cause/model_history.h"
-#include "tools/analysis/cause/prompt_replay.h"
 #include "tools/analysis/cause/run_table.h"
-#include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/violation.h"
 
@@ -147,7 +144,7 @@ class RunDescriber {
   bool is_notable_event(std::size_t position) const {
     const sim::ActionKind kind = result_.actions[position - 1].kind();
     return sim::is_fault(kind) || kind == sim::ActionKind::recovery ||
-           std::ranges::count(result_.milestones, position, &properties::Milestone::event) > 0;
+           contains(result_.milestones, position, &properties::Milestone::event);
   }
 
   const CheckTarget& target_;

@@ -1,14 +1,13 @@
 // Turns the events of a run into rows. A row has the kind of an event ("step 4"), its text ("B>
 // SETSLOT 7 NODE B"), and for each selected node a cell with the owner of the slot in that node's
 // view ("A migrating, 1 key"). A position is the number of an event; 0 is the initial state.
+// history.slot() is the slot that the violation concerns.
 #include "tools/analysis/cause/run_table.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <map>
-#include <optional>
 #include <set>
 
 #include "models/protocol/packet.h"
@@ -30,23 +29,101 @@ bool is_data_command(const RunHistory& history, std::size_t position) {
   return kNames.contains(history.command_name(position));
 }
 
-// Returns " -> REPLY, ..." or "". A row shows errors, the replies to reads and writes, and all that
-// a client gets except its slot map.
-std::string format_row_replies(const RunHistory& history, std::size_t position) {
+// Whether the run ends with differing views, and `node` disagrees with a live node's claim.
+bool ends_with_wrong_view(const RunHistory& history, std::size_t node) {
+  if (history.result().damage != properties::Damage::Kind::views) return false;
+  const auto& states = history.event(history.outcome_position()).nodes;
+  for (const auto& owner : states) {
+    if (!owner->is_live() || !owner->claims(history.slot())) continue;
+    if (states[node]->config.owner[history.slot()] != owner->config.me) return true;
+  }
+  return false;
+}
+
+ColumnRank rate_column(const RunHistory& history, std::size_t node) {
+  ColumnRank rank = ends_with_wrong_view(history, node) ? ColumnRank::wrong_view : ColumnRank::none;
+  const auto raise_to = [&](ColumnRank other) { rank = std::max(rank, other); };
+  for (std::size_t position = 0; position <= history.size(); ++position) {
+    const RunHistory::NodeState& state = history.state(position, node);
+    const bool moves_slot = state.is_master() && state.is_open(history.slot());
+    if (state.claims(history.slot()) || moves_slot) return ColumnRank::owns_or_moves_slot;
+    if (state.status != sim::Status::up) raise_to(ColumnRank::fault_or_data);
+    if (position == 0) continue;
+    if (history.find_replaced_master(position, node)) raise_to(ColumnRank::new_role_or_epoch);
+    if (history.resolves_collision(position, node)) raise_to(ColumnRank::new_role_or_epoch);
+    const bool is_receiver = history.event(position).label.to == history.name(node);
+    if (is_receiver && is_data_command(history, position)) raise_to(ColumnRank::fault_or_data);
+  }
+  return rank;
+}
+
+struct ViewColumns {
+  std::set<std::size_t> nodes;
+  bool shows_keys = false, shows_epochs = false;
+};
+
+ViewColumns select_view_columns(const RunHistory& history) {
+  ViewColumns columns;
+  std::multimap<ColumnRank, std::size_t, std::greater<>> ranked;
+  for (std::size_t i = 0; i < history.node_count(); ++i) ranked.emplace(rate_column(history, i), i);
+  for (const auto& [rank, node] : ranked) {
+    const auto limit = rank == ColumnRank::none ? kMinNodeColumns : kMaxNodeColumns;
+    if (columns.nodes.size() < limit) columns.nodes.insert(node);
+  }
+  const bool has_clients = history.roles().clients != sim::kNoActor;
+  // Keys are left out if they would only distract from a violation that concerns ownership.
+  const bool keys_matter = history.loses_data() || has_clients || !history.result().is_violation;
+  columns.shows_keys = keys_matter && !history.key().empty();
+  columns.shows_epochs = history.result().damage == properties::Damage::Kind::undone_failover;
+  for (std::size_t position = 1; position <= history.size(); ++position) {
+    for (std::size_t node = 0; node < history.node_count(); ++node) {
+      if (history.resolves_collision(position, node)) columns.shows_epochs = true;
+    }
+  }
+  return columns;
+}
+
+std::vector<std::string> format_view_cells(const RunHistory& history, const ViewColumns& columns,
+                                           std::size_t position) {
+  const protocol::SlotClass slot = history.slot();
+  return map_to_vector(columns.nodes, [&](std::size_t node) -> std::string {
+    const RunHistory::NodeState& state = history.state(position, node);
+    if (!state.is_live()) return "down";
+    const std::string epoch = state.is_master() ? std::to_string(state.self().config_epoch) : "-";
+    std::string cell = columns.shows_epochs ? epoch + " " : "";
+    cell += history.name(state.config.owner[slot]);
+    if (state.config.migrating_to[slot] != protocol::kNoNode) cell += " migrating";
+    if (state.config.importing_from[slot] != protocol::kNoNode) cell += " importing";
+    if (state.config.migrating_to[slot] == state.config.me) cell += " to itself";
+    if (state.config.importing_from[slot] == state.config.me) cell += " from itself";
+    if (columns.shows_keys && !state.keys[slot].empty())
+      cell += ", " + format_count(state.keys[slot].size(), "key");
+    return cell;
+  });
+}
+
+// A row shows errors, the replies to reads and writes, and all that a client gets but its slot map.
+bool is_shown_reply(const RunHistory& history, std::size_t position,
+                    const RunHistory::Reply& reply) {
+  if (contains(reply.text, '\n')) return false;  // A row is one line.
+  if (reply.value.is_error() || is_data_command(history, position)) return true;
+  return reply.caller == history.roles().clients && history.command_name(position) != "SLOTS";
+}
+
+// Returns " -> REPLY, ...", if the event has replies to show.
+std::optional<std::string> format_row_replies(const RunHistory& history, std::size_t position) {
   const RunHistory::Event& event = history.event(position);
   if (event.action.kind() == sim::ActionKind::drop_reply) return " -> the reply is lost";
   std::vector<std::string> texts;
   for (const RunHistory::Reply& reply : event.replies) {
-    if (reply.text.find('\n') != std::string::npos) continue;  // A row is one line.
-    const bool is_for_client =
-        reply.caller == history.roles().clients && history.command_name(position) != "SLOTS";
-    if (!reply.value.is_error() && !is_data_command(history, position) && !is_for_client) continue;
+    if (!is_shown_reply(history, position, reply)) continue;
     texts.push_back(reply.text);
     for (const char* code : {"TRYAGAIN", "CLUSTERDOWN"}) {
       if (reply.has_error(code)) texts.back() = code;  // without its long message
     }
   }
-  return texts.empty() ? "" : fmt::format(" -> {}", fmt::join(texts, ", "));
+  if (texts.empty()) return {};
+  return fmt::format(" -> {}", fmt::join(texts, ", "));
 }
 
 // Returns "MIGRATE k to B", "SETSLOT 7 NODE B" without the word CLUSTER, or else the whole command.
@@ -61,230 +138,161 @@ std::string shorten_row_command(const RunHistory& history, std::size_t position)
   return oper::format_args({args.begin() + 1, args.end()});
 }
 
-// Returns "B> SETSLOT 7 NODE B" and any replies, or "" if the event only reads the topology.
-std::string format_row_command(const RunHistory& history, std::size_t position) {
+// Returns the name of the client, or that of one of several operators, or else a step: "step 6".
+std::string name_row_caller(const RunHistory& history, std::size_t position) {
+  const auto op = history.find_operator(position);
+  if (!op) return history.event(position).label.instance;
+  if (history.scenario().operators.size() > 1) return history.scenario().operators[*op].name.value;
+  const RunHistory::OperatorState& state = history.operator_before(position, *op);
+  // The label of a step is free text, or numbered like "6 (C)", whose `step_name` is "6".
+  const bool is_numbered = state.next_step.find_first_of("0123456789") == 0;
+  return is_numbered ? "step " + state.step_name : state.next_step;
+}
+
+// Returns the change of role or config epoch that the event causes.
+std::optional<std::string> describe_new_role(const RunHistory& history, std::size_t position) {
+  for (std::size_t node = 0; node < history.node_count(); ++node) {
+    const std::string& name = history.name(node);
+    const node::NodeRecord& self = history.state(position, node).self();
+    if (const auto master = history.find_replaced_master(position, node)) {
+      return fmt::format("{} is promoted in place of {}", name, history.name(*master));
+    }
+    if (self.replica && history.state(position - 1, node).is_master()) {
+      return fmt::format("{} becomes a replica of {}", name, history.name(self.master));
+    }
+    if (history.resolves_collision(position, node)) {
+      return fmt::format("{} collides with {} and takes epoch {}", name,
+                         history.event(position).label.from, self.config_epoch);
+    }
+  }
+  return {};
+}
+
+// The first three are events of an operator or a client. A query only reads the topology, or polls
+// a condition. A reply is one that comes later than its command.
+enum class RowType { command, query, timeout, fault, recovery, new_role, reply, message, timer };
+
+RowType classify_row(const RunHistory& history, std::size_t position) {
   static const std::set<std::string> kQueries = {
       "COUNTKEYSINSLOT",   "INFO", "NODES", "PING",
       "GETSLOTMIGRATIONS", "ROLE", "SLOTS", "GETKEYSINSLOT"};
   const RunHistory::Event& event = history.event(position);
-  if (event.commands.empty())  // This is a timeout, or a poll of a condition, which gets no row.
-    return event.label.id.args.front() == "poll" ? "" : event.label.description;
-  const std::string replies = format_row_replies(history, position);
-  if (kQueries.contains(history.command_name(position)) && replies.empty()) return {};
-  return event.label.to + "> " + shorten_row_command(history, position) + replies;
+  const bool shows_replies = format_row_replies(history, position).has_value();
+  if (!event.commands.empty()) {
+    const bool is_query = kQueries.contains(history.command_name(position)) && !shows_replies;
+    return is_query ? RowType::query : RowType::command;
+  }
+  if (history.find_operator(position) || history.is_client(position))
+    return event.label.id.args.front() == "poll" ? RowType::query : RowType::timeout;
+  if (event.action.kind() == sim::ActionKind::fault) return RowType::fault;
+  if (event.action.kind() == sim::ActionKind::recovery) return RowType::recovery;
+  if (describe_new_role(history, position)) return RowType::new_role;
+  if (shows_replies) return RowType::reply;
+  return event.action.kind() == sim::ActionKind::deliver ? RowType::message : RowType::timer;
 }
 
-// Consecutive messages of one kind to different nodes share a row: "B and C hear from A".
-struct DeliveryGroup {
-  Delay::Kind kind;  // of their links: the cluster bus, replication, or any other connection
-  std::vector<std::string> senders = {}, receivers = {};
-
-  void add(const std::string& sender, const std::string& receiver) {
-    if (std::ranges::count(senders, sender) == 0) senders.push_back(sender);
-    receivers.push_back(receiver);
-  }
-
-  RunTable::Row make_row() const {
-    const bool is_mutual = receivers.size() > 1 && std::ranges::is_permutation(receivers, senders);
-    const std::string text = fmt::format(
-        "{} {}{} from {}", join_with_and(receivers), kind == Delay::Kind::bus ? "hear" : "receive",
-        receivers.size() == 1 ? "s" : "", is_mutual ? "each other" : join_with_and(senders));
-    if (kind == Delay::Kind::bus) return {"gossip", text, /*cells=*/{}};
-    return {kind == Delay::Kind::replication ? "sync" : "data", text, /*cells=*/{}};
-  }
+// The events that share a row. Its cells show the state after the last one.
+struct RowEvents {
+  RowType type;  // of the first event; any others are messages
+  std::vector<std::size_t> positions = {};
+  bool is_decisive = false;
 };
 
-class RunTableBuilder {
- public:
-  RunTableBuilder(const RunHistory& history, std::size_t decisive)
-      : history_(history), slot_(history.slot()), decisive_(decisive) {
-    const bool has_clients = history.roles().clients != sim::kNoActor;
-    // Keys are left out if they would only distract from a violation that concerns ownership.
-    const bool keys_matter = history.loses_data() || has_clients || !history.result().is_violation;
-    shows_keys_ = keys_matter && !history.key().empty();
-    shows_epochs_ = history.result().damage == properties::Damage::Kind::undone_failover;
-    for (std::size_t position = 1; position <= history.size(); ++position) {
-      for (std::size_t node = 0; node < history.node_count(); ++node) {
-        shows_epochs_ = shows_epochs_ || history.resolves_collision(position, node);
-      }
-    }
-  }
+// Whether the message at `position` joins `row`, instead of starting the next row.
+bool joins_row(const RunHistory& history, std::size_t position, const RowEvents& row,
+               std::size_t decisive) {
+  const sim::LinkSpec& link = *history.find_link(position);
+  const bool moves_keys = link.stream == protocol::kData || link.stream == protocol::kDataReplies;
+  if (moves_keys && history.command_name(row.positions.front()) == "MIGRATE") return true;
+  // Messages of one kind to different nodes share a row, unless one of them is decisive.
+  if (row.type != RowType::message || row.is_decisive || position == decisive) return false;
+  return std::ranges::all_of(row.positions, [&](std::size_t earlier) {
+    const sim::LinkSpec& other = *history.find_link(earlier);
+    return classify_link(other) == classify_link(link) && other.to != link.to;
+  });
+}
 
-  RunTable build() {
-    select_columns();
-    table_.heading =
-        fmt::format("{}owner of {} according to", shows_epochs_ ? "own config epoch, and " : "",
-                    history_.slot_name());
-    table_.rows.push_back({"start", "", format_cells(0)});
-    for (std::size_t position = 1; position <= history_.size(); ++position) add_event(position);
-    return std::move(table_);
+std::vector<RowEvents> group_into_rows(const RunHistory& history, const ViewColumns& columns,
+                                       std::size_t decisive) {
+  const auto cells_at = [&](std::size_t p) { return format_view_cells(history, columns, p); };
+  std::vector<RowEvents> rows;
+  for (std::size_t position = 1; position <= history.size(); ++position) {
+    const RowType type = classify_row(history, position);
+    const bool is_message = type == RowType::message;
+    const bool is_routine = is_message || type == RowType::query || type == RowType::timer;
+    if (is_routine && cells_at(position) == cells_at(position - 1)) continue;
+    const std::size_t last_shown = rows.empty() ? 0 : rows.back().positions.back();
+    if (!is_message || rows.empty() || !joins_row(history, position, rows.back(), decisive))
+      rows.push_back({.type = type});
+    rows.back().positions.push_back(position);
+    // The decisive event may be omitted as routine. The next one that is shown then gets the mark.
+    if (last_shown < decisive && decisive <= position) rows.back().is_decisive = true;
   }
+  return rows;
+}
 
- private:
-  ColumnRank rate_node(std::size_t node) const {
-    ColumnRank rank = has_wrong_view(node) ? ColumnRank::wrong_view : ColumnRank::none;
-    const auto raise_to = [&](ColumnRank other) { rank = std::max(rank, other); };
-    for (std::size_t position = 0; position <= history_.size(); ++position) {
-      const RunHistory::NodeState& state = history_.state(position, node);
-      const bool moves_slot = state.is_master() && state.is_open(slot_);
-      if (state.claims(slot_) || moves_slot) return ColumnRank::owns_or_moves_slot;
-      if (state.status != sim::Status::up) raise_to(ColumnRank::fault_or_data);
-      if (position == 0) continue;
-      if (history_.find_replaced_master(position, node)) raise_to(ColumnRank::new_role_or_epoch);
-      if (history_.resolves_collision(position, node)) raise_to(ColumnRank::new_role_or_epoch);
-      const bool is_receiver = history_.event(position).label.to == history_.name(node);
-      if (is_receiver && is_data_command(history_, position)) raise_to(ColumnRank::fault_or_data);
-    }
-    return rank;
-  }
-
-  // Whether the run ends with differing views, and `node` disagrees with a live node's claim.
-  bool has_wrong_view(std::size_t node) const {
-    if (history_.result().damage != properties::Damage::Kind::views) return false;
-    const auto& states = history_.event(history_.outcome_position()).nodes;
-    for (const auto& owner : states) {
-      if (!owner->is_live() || !owner->claims(slot_)) continue;
-      if (states[node]->config.owner[slot_] != owner->config.me) return true;
-    }
-    return false;
-  }
-
-  void select_columns() {
-    std::multimap<ColumnRank, std::size_t, std::greater<>> ranked;
-    for (std::size_t i = 0; i < history_.node_count(); ++i) ranked.emplace(rate_node(i), i);
-    for (const auto& [rank, node] : ranked) {
-      const auto limit = rank == ColumnRank::none ? kMinNodeColumns : kMaxNodeColumns;
-      if (columns_.size() < limit) columns_.insert(node);
-    }
-    for (const std::size_t node : columns_) table_.nodes.push_back(history_.name(node));
-  }
-
-  std::vector<std::string> format_cells(std::size_t position) const {
-    std::vector<std::string> cells;
-    for (const std::size_t node : columns_) {
-      const RunHistory::NodeState& state = history_.state(position, node);
-      std::string& cell = cells.emplace_back(state.is_live() ? "" : "down");
-      if (!state.is_live()) continue;
-      if (shows_epochs_) {
-        cell = state.is_master() ? fmt::format("{} ", state.self().config_epoch) : "- ";
-      }
-      cell += history_.name(state.config.owner[slot_]);
-      if (state.config.migrating_to[slot_] != protocol::kNoNode) cell += " migrating";
-      if (state.config.importing_from[slot_] != protocol::kNoNode) cell += " importing";
-      if (state.config.migrating_to[slot_] == state.config.me) cell += " to itself";
-      if (state.config.importing_from[slot_] == state.config.me) cell += " from itself";
-      if (shows_keys_ && !state.keys[slot_].empty()) {
-        cell += ", " + format_count(state.keys[slot_].size(), "key");
-      }
-    }
-    return cells;
-  }
-
-  // Returns the operator's name if there are several, else its step, such as "step 6".
-  std::string format_kind(std::size_t position, std::size_t op) const {
-    const auto& operators = history_.target().scenario->operators;
-    if (operators.size() > 1) return operators[op].name.value;
-    const RunHistory::OperatorState& state = history_.event(position - 1).operators[op];
-    // The label of a step is free text, or numbered like "6 (C)", whose `step_name` is "6".
-    const bool is_numbered = state.next_step.find_first_of("0123456789") == 0;
-    return is_numbered ? "step " + state.step_name : state.next_step;
-  }
-
-  // Returns the change of role or config epoch that the event causes, or "".
-  std::string describe_role_change(std::size_t position) const {
-    for (std::size_t node = 0; node < history_.node_count(); ++node) {
-      const std::string& name = history_.name(node);
-      const node::NodeRecord& self = history_.state(position, node).self();
-      if (const auto master = history_.find_replaced_master(position, node)) {
-        return fmt::format("{} is promoted in place of {}", name, history_.name(*master));
-      }
-      if (self.replica && history_.state(position - 1, node).is_master()) {
-        return fmt::format("{} becomes a replica of {}", name, history_.name(self.master));
-      }
-      if (history_.resolves_collision(position, node)) {
-        return fmt::format("{} collides with {} and takes epoch {}", name,
-                           history_.event(position).label.from, self.config_epoch);
-      }
-    }
-    return {};
-  }
-
-  void add_row(std::size_t position, std::string kind, std::string event) {
-    table_.rows.push_back({std::move(kind), std::move(event), /*cells=*/{}});
-    row_position_ = position;
-    deliveries_.reset();
-    show_state_in_last_row(position);
-  }
-
-  void show_state_in_last_row(std::size_t position) {
-    table_.rows.back().cells = format_cells(position);
-    // The decisive event may have no row, so mark the first row whose state includes that event.
-    if (shown_position_ < decisive_ && decisive_ <= position) table_.rows.back().is_decisive = true;
-    shown_position_ = position;
-  }
-
-  void add_delivery(std::size_t position) {
-    const sim::EventLabel& message = history_.event(position).label;
-    const std::uint8_t stream = history_.find_link(position)->stream;
-    // The transfer of the keys only updates the row of its MIGRATE command.
-    const bool is_transfer = stream == protocol::kData || stream == protocol::kDataReplies;
-    if (is_transfer && history_.command_name(row_position_) == "MIGRATE")
-      return show_state_in_last_row(position);
-    const Delay::Kind kind = classify_link(*history_.find_link(position));
-    const bool fits_last_row = deliveries_ && deliveries_->kind == kind &&
-                               std::ranges::count(deliveries_->receivers, message.to) == 0;
-    // The decisive event shares its row with no other.
-    if (!fits_last_row || table_.rows.back().is_decisive || position == decisive_) {
-      table_.rows.emplace_back();
-      row_position_ = position;
-      deliveries_ = DeliveryGroup{kind};
-    }
-    deliveries_->add(message.from, message.to);
-    table_.rows.back() = deliveries_->make_row();
-    show_state_in_last_row(position);
-  }
-
-  void add_event(std::size_t position) {
-    const RunHistory::Event& event = history_.event(position);
-    const sim::ActionKind kind = event.action.kind();
-    const bool changes_cells = format_cells(position) != table_.rows.back().cells;
-    const auto op = history_.find_operator(position);
-    if (op || history_.is_client(position)) {  // `label.instance` is the name of the client.
-      const std::string text = format_row_command(history_, position);
-      if (text.empty() && !changes_cells) return;
-      return add_row(position, op ? format_kind(position, *op) : event.label.instance,
-                     text.empty() ? event.label.description : text);
-    }
-    if (kind == sim::ActionKind::fault) return add_row(position, "fault", event.label.text());
-    if (kind == sim::ActionKind::recovery) return add_row(position, "later", event.label.text());
-    if (std::string change = describe_role_change(position); !change.empty()) {
-      return add_row(position, "later", std::move(change));
-    }
-    if (const std::string replies = format_row_replies(history_, position); !replies.empty()) {
-      const std::string& caller = history_.target().system->name(event.replies.front().caller);
-      return add_row(position, "reply", "to " + caller + replies);
-    }
-    if (!changes_cells) return;
-    if (kind == sim::ActionKind::deliver) return add_delivery(position);
-    add_row(position, "later", format_event_clause(event.label, kind));
-  }
-
-  const RunHistory& history_;
-  const protocol::SlotClass slot_;           // the slot that the violation concerns
-  const std::size_t decisive_;               // the position of the event to mark, or 0
-  std::size_t shown_position_ = 0;           // of the latest state that the table shows
-  std::size_t row_position_ = 0;             // of the event that has added the last row
-  std::optional<DeliveryGroup> deliveries_;  // set while the last row shows messages
-  bool shows_keys_ = false, shows_epochs_ = false;
-  std::set<std::size_t> columns_;  // the nodes that are shown
-  RunTable table_;
+struct RowCaption {
+  std::string kind, text;  // "gossip", "B and C hear from A"
 };
+
+RowCaption make_message_caption(const RunHistory& history, const RowEvents& row) {
+  std::vector<std::string> senders, receivers;
+  for (const std::size_t position : row.positions) {
+    append_if_absent(senders, history.event(position).label.from);
+    receivers.push_back(history.event(position).label.to);
+  }
+  const Delay::Kind kind = classify_link(*history.find_link(row.positions.front()));
+  const bool is_mutual = receivers.size() > 1 && std::ranges::is_permutation(receivers, senders);
+  const std::string text = fmt::format(
+      "{} {}{} from {}", join_with_and(receivers), kind == Delay::Kind::bus ? "hear" : "receive",
+      receivers.size() == 1 ? "s" : "", is_mutual ? "each other" : join_with_and(senders));
+  if (kind == Delay::Kind::bus) return {"gossip", text};
+  return {kind == Delay::Kind::replication ? "sync" : "data", text};
+}
+
+RowCaption make_row_caption(const RunHistory& history, const RowEvents& row) {
+  const std::size_t position = row.positions.front();
+  const RunHistory::Event& event = history.event(position);
+  const std::string replies = format_row_replies(history, position).value_or("");
+  switch (row.type) {
+    case RowType::command:
+      return {name_row_caller(history, position),
+              event.label.to + "> " + shorten_row_command(history, position) + replies};
+    case RowType::query:
+    case RowType::timeout:
+      return {name_row_caller(history, position), event.label.description};
+    case RowType::fault:
+      return {"fault", event.label.text()};
+    case RowType::recovery:
+      return {"later", event.label.text()};
+    case RowType::new_role:
+      return {"later", *describe_new_role(history, position)};
+    case RowType::reply:
+      return {"reply", "to " + history.target().system->name(event.replies[0].caller) + replies};
+    case RowType::timer:
+      return {"later", format_event_clause(event.label, event.action.kind())};
+    case RowType::message:
+      break;
+  }
+  return make_message_caption(history, row);
+}
 
 }  // namespace
 
 RunTable make_run_table(const RunHistory& history, std::size_t decisive) {
   if (!history.has_slots()) return {};
-  return RunTableBuilder(history, decisive).build();
+  const ViewColumns columns = select_view_columns(history);
+  RunTable table;
+  table.heading = fmt::format("owner of {} according to", history.slot_name());
+  if (columns.shows_epochs) table.heading = "own config epoch, and " + table.heading;
+  for (const std::size_t node : columns.nodes) table.nodes.push_back(history.name(node));
+  table.rows.push_back({"start", "", format_view_cells(history, columns, 0)});
+  for (const RowEvents& row : group_into_rows(history, columns, decisive)) {
+    const auto [kind, text] = make_row_caption(history, row);
+    const auto cells = format_view_cells(history, columns, row.positions.back());
+    table.rows.push_back({kind, text, cells, row.is_decisive});
+  }
+  return table;
 }
 
 }  // namespace slotlab

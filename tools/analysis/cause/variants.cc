@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <stdexcept>
 
 #include "models/properties/names.h"
@@ -22,6 +21,7 @@ namespace {
 constexpr std::uint64_t kMaxVariantStates = 150'000;  // for each search that a check runs
 constexpr std::size_t kMaxCorrections = 32;
 
+// Searches the runs of `scenario` with up to `max_delays` delays, in the dialect of `original`.
 CheckResult check_variant(scenario::Scenario scenario, const CheckTarget& original,
                           std::uint32_t max_delays, SearchOptions options) {
   options.max_delays = max_delays;
@@ -64,10 +64,9 @@ scenario::Scenario make_fault_free(scenario::Scenario scenario) {
   return scenario;
 }
 
-// Returns the violations of the default properties, the most severe first.
+// Returns all violations, including those too mild to fail the check. The most severe come first,
+// and among equally mild ones those that a client notices, which the check lists last.
 std::vector<properties::Violation> list_found_violations(const CheckResult& result) {
-  // `tolerated` has those too mild to fail the check, with the ones that a client notices last.
-  // Those should win among equally severe violations, so the list is read backwards.
   std::vector<properties::Violation> found(result.tolerated.rbegin(), result.tolerated.rend());
   for (const auto& summary : result.violations) {
     if (summary) found.push_back(summary->violation);
@@ -82,8 +81,7 @@ std::optional<properties::Violation> find_own_violation(const CheckTarget& targe
                                                         const SearchOptions& options) {
   const CheckResult own = check_variant(make_fault_free(*target.scenario), target, 0, options);
   const CheckResult other = check_variant(make_fault_free(documented), target, 0, options);
-  if (other.status != Status::passed) return std::nullopt;
-  // As `other` has passed, all of its violations are in `tolerated`.
+  if (other.status != Status::passed) return {};  // All violations of a pass are in `tolerated`.
   for (const properties::Violation& each : list_found_violations(own)) {
     const auto is_same = [&](const properties::Violation& shared) {
       return shared.property == each.property && shared.severity >= each.severity;
@@ -102,8 +100,7 @@ std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
     if (corrections.empty()) return differences;
     if (count == kMaxCorrections) return {};
     scenario = change_plan(scenario, /*op=*/0, corrections.front());
-    const std::string difference = resolve_mentions(corrections.front().difference);
-    if (std::ranges::count(differences, difference) == 0) differences.push_back(difference);
+    append_if_absent(differences, resolve_mentions(corrections.front().difference));
   }
 }
 
@@ -112,49 +109,24 @@ std::vector<std::string> correct_procedure(scenario::Scenario& scenario) {
 bool has_same_failure(scenario::Scenario documented, const CheckTarget& target,
                       const CheckResult& result, std::size_t property,
                       const SearchOptions& options) {
-  // `origins` has the number of delays of each counterexample. A purely exhaustive search has none.
-  if (result.origins.empty()) return false;
   const sim::PropertyResult& violated = result.search.properties[property];
   documented.clients = find_run_target(target, result, property).scenario->clients;
   if (count_faults(*violated.run) == 0) documented.faults.clear();
   keep_only_check(violated.name, documented);
-  const auto found = check_variant(documented, target, result.origins[property].delays, options);
+  const std::uint32_t delays = result.origins.at(property).delays;  // of the counterexample
+  const auto found = check_variant(documented, target, delays, options);
   return found.search.properties.front().severity == sim::Severity::permanent;
 }
 
-}  // namespace
-
-std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
-                                    std::size_t property, const SearchOptions& options) {
-  const sim::PropertyResult& violated = result.search.properties[property];
-  const auto is_as_severe = [&](const auto& each) { return each.severity >= violated.severity; };
-  std::vector<std::string> fixes;
-  for (ViolationSummary::Change change : result.violations[property]->changes) {
-    if (options.budget.exhausted()) break;
-    restore_epochs_and_ids(*target.scenario, change.scenario);
-    if (!has_default_checks(target)) keep_only_check(violated.name, change.scenario);
-    const std::uint32_t needed = std::max(kRequiredDelays, result.origins.at(property).delays);
-    const std::uint32_t delays = result.max_delays.value_or(needed);  // The user's bound wins.
-    const CheckResult found = check_variant(change.scenario, target, delays, options);
-    const std::string advice = make_sentence(change.advice);
-    // For each property, `gaps` says why the search fell short of the delay bound, or is "".
-    const bool is_fully_searched = std::ranges::all_of(found.gaps, &std::string::empty);
-    if (std::ranges::any_of(found.search.properties, is_as_severe)) {
-      fixes.push_back(advice + " That prevents this run, but not every failure.");
-    } else if (is_fully_searched) {
-      // One complete fix makes the partial ones irrelevant.
-      return {fmt::format("{} No such failure is then found {}.", advice,
-                          sim::format_delay_bound(*found.bounded))};
-    } else {
-      fixes.push_back(advice + " That prevents this run; not all others were checked.");
-    }
-  }
-  return fixes;
+// Whether a result of check_variant() covers all runs within its bound, for every property.
+bool is_fully_searched(const CheckResult& result) {
+  return result.bounded && std::ranges::all_of(result.gaps, &std::string::empty);
 }
 
-ProcedureComparison compare_with_documented(const CheckTarget& target, const CheckResult& result,
-                                            const SearchOptions& options) try {
-  if (!has_default_checks(target) || target.scenario->operators.size() != 1) return {};
+// ERRORS: throws std::invalid_argument if the corrected steps are not a valid plan, and InputError
+// if they do not fit the rest of the scenario.
+ProcedureComparison compare_with_corrected(const CheckTarget& target, const CheckResult& result,
+                                           const SearchOptions& options) {
   scenario::Scenario documented = *target.scenario;
   const std::vector<std::string> differences = correct_procedure(documented);
   if (differences.empty()) return {};
@@ -177,10 +149,46 @@ ProcedureComparison compare_with_documented(const CheckTarget& target, const Che
   }
   comparison.cancelled_by = options.budget.exhausted();
   return comparison;
-} catch (const std::invalid_argument&) {
-  return {};  // The corrected steps are not a valid plan.
-} catch (const InputError&) {
-  return {};  // They do not fit the rest of the scenario.
+}
+
+}  // namespace
+
+std::vector<std::string> find_fixes(const CheckTarget& target, const CheckResult& result,
+                                    std::size_t property, const SearchOptions& options) {
+  const sim::PropertyResult& violated = result.search.properties[property];
+  const auto is_as_severe = [&](const auto& each) { return each.severity >= violated.severity; };
+  std::vector<std::string> fixes;
+  for (ViolationSummary::Change change : result.violations[property]->changes) {
+    if (options.budget.exhausted()) break;
+    restore_epochs_and_ids(*target.scenario, change.scenario);
+    if (!has_default_checks(target)) keep_only_check(violated.name, change.scenario);
+    const std::uint32_t needed = std::max(kRequiredDelays, result.origins.at(property).delays);
+    const std::uint32_t delays = result.max_delays.value_or(needed);  // The user's bound wins.
+    const CheckResult found = check_variant(change.scenario, target, delays, options);
+    const std::string advice = make_sentence(change.advice);
+    if (std::ranges::any_of(found.search.properties, is_as_severe)) {
+      fixes.push_back(advice + " That prevents this run, but not every failure.");
+    } else if (is_fully_searched(found)) {
+      // One complete fix makes the partial ones irrelevant.
+      return {fmt::format("{} No such failure is then found {}.", advice,
+                          sim::format_delay_bound(*found.bounded))};
+    } else {
+      fixes.push_back(advice + " That prevents this run; not all others were checked.");
+    }
+  }
+  return fixes;
+}
+
+ProcedureComparison compare_with_documented(const CheckTarget& target, const CheckResult& result,
+                                            const SearchOptions& options) {
+  if (!has_default_checks(target) || target.scenario->operators.size() != 1) return {};
+  try {
+    return compare_with_corrected(target, result, options);
+  } catch (const std::invalid_argument&) {
+    return {};
+  } catch (const InputError&) {
+    return {};
+  }
 }
 
 }  // namespace slotlab

@@ -47,8 +47,8 @@ std::vector<std::string> list_ignored_faults(const scenario::Scenario& scenario)
   // Lists all that is not in these arrays. `kept` stays in the scenario, so the cells report on it.
   const scenario::Feature kept[] = {server_options, client_access, full_sync, clients};
   const sim::FaultKind row_faults[] = {sim::FaultKind::crash, sim::FaultKind::abort};
-  if (const auto ignored = scenario::list_unhonoured(scenario, kept, row_faults);
-      !ignored.empty()) {
+  const auto ignored = scenario::list_unhonoured(scenario, kept, row_faults);
+  if (!ignored.empty()) {
     unchecked.push_back(
         fmt::format("crash-points ignores the scenario's {}; use check for those, or remove them",
                     fmt::join(ignored, ", ")));

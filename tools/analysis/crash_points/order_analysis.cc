@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <numeric>
 
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/crash_points/tools.h"
 
@@ -24,11 +24,8 @@ bool precedes(const std::vector<T>& order, const T& first, const T& second) {
 }
 
 std::size_t find_step_index(const oper::Plan& steps, const std::string& label) {
-  std::vector<std::string> labels;
-  for (std::size_t i = 0; i < steps.size(); ++i) {
-    if (steps[i].label.value == label) return i;
-    labels.push_back(steps[i].label.value);
-  }
+  const auto labels = map_to_vector(steps, [](const oper::Step& step) { return step.label.value; });
+  if (const auto found = find_index(labels, label)) return *found;
   throw InputError(fmt::format("unknown step '{}' in an ordering constraint{}", label,
                                format_name_hint(label, labels)));
 }

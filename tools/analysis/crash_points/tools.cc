@@ -10,6 +10,7 @@
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
+#include "sim/base/ranges.h"
 #include "sim/system/world.h"
 #include "tools/analysis/check/variation.h"
 
@@ -40,13 +41,6 @@ operator: {tool: fix 7.0, slot: 7, fair: true})"},
   B: {slots: [4]}
 operator: {tool: rebalance 7.0, fair: true})"}};
 
-std::optional<sim::Action> find_next_step(const sim::World& world, sim::ActorId operator_id) {
-  for (const sim::Action action : world.enabled_actions()) {
-    if (action.kind() == sim::ActionKind::step && action.a() == index(operator_id)) return action;
-  }
-  return std::nullopt;
-}
-
 void replace_tool_with_its_steps(scenario::Scenario& scenario, const std::string& dialect) {
   scenario::OperatorSpec& spec = scenario.operators.front();
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = dialect});
@@ -58,7 +52,10 @@ void replace_tool_with_its_steps(scenario::Scenario& scenario, const std::string
   // Run the tool until it has a plan. The loop is bounded because no other actor takes steps here,
   // so a tool that waits for one would poll forever.
   for (int queries = 0; !tool().state().planned && queries < kMaxPlanningQueries; ++queries) {
-    const auto next = find_next_step(world, operator_id);
+    const std::vector<sim::Action> actions = world.enabled_actions();
+    const sim::Action* const next = find_first_if(actions, [&](sim::Action action) {
+      return action.kind() == sim::ActionKind::step && action.actor() == operator_id;
+    });
     if (!next) break;
     world.take(*next);
   }

@@ -5,11 +5,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/operator/binding.h"
 #include "models/operator/operator.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/drive/replay.h"
 #include "sim/trace/event_text.h"
 #include "tools/cluster/cluster.h"
@@ -25,11 +24,9 @@ constexpr std::size_t kMaxEventsPerNode = 400;  // per console line
 
 // Returns the number of steps up to and including `label`, or 0 if no such step remains.
 std::size_t count_steps_through(const oper::Operator& runner, const std::string& label) {
-  const oper::Plan plan = runner.plan();
-  const auto last = std::ranges::find(plan, Sourced<std::string>{label}, &oper::Step::label);
-  const auto position = static_cast<std::size_t>(last - plan.begin());
+  const auto last = find_index(runner.plan(), Sourced<std::string>{label}, &oper::Step::label);
   const std::size_t finished = runner.phase();
-  return last == plan.end() || position < finished ? 0 : position - finished + 1;
+  return last && *last >= finished ? *last - finished + 1 : 0;
 }
 
 }  // namespace
@@ -47,9 +44,8 @@ const node::Node& Driver::get_node(sim::ActorId id) const {
 }
 
 sim::ActorId Driver::find_actor(const std::string& name) const {
-  const std::vector<std::string>& names = world_.system().spec().names;
-  const auto found = std::ranges::find(names, name);
-  return found == names.end() ? sim::kNoActor : static_cast<sim::ActorId>(found - names.begin());
+  const auto found = find_index(world_.system().spec().names, name);
+  return found ? static_cast<sim::ActorId>(*found) : sim::kNoActor;
 }
 
 std::vector<std::string> Driver::list_unanswered() const {
@@ -87,12 +83,10 @@ void Driver::run(const Line& line, const RedisCommand& command) {
   if (status != sim::Status::up) {
     throw InputError(fmt::format("{} is {}", command.node, cluster::format_status(status)));
   }
-  const auto call = std::ranges::find(calls_, std::string(), &Call::line);  // a free console
-  if (call == calls_.end()) {
-    throw InputError(fmt::format("{} commands still wait for a reply", calls_.size()));
-  }
-  const sim::ActorId console = model_->consoles[static_cast<std::size_t>(call - calls_.begin())];
-  *call = {line.text, static_cast<const Console&>(world_.actor(console)).reply_count()};
+  const auto idle = find_index(calls_, std::string(), &Call::line);  // a console without a command
+  if (!idle) throw InputError(fmt::format("{} commands still wait for a reply", calls_.size()));
+  const sim::ActorId console = model_->consoles[*idle];
+  calls_[*idle] = {line.text, static_cast<const Console&>(world_.actor(console)).reply_count()};
   auto message = std::make_shared<protocol::Command>();
   message->args = oper::Binding{model_->roles->directory, {}}.resolve(command.command.args);
 
@@ -111,7 +105,7 @@ void Driver::run(const Line& line, const RedisCommand& command) {
                  .to = command.node,
                  .description = command.command.command_text.value,
                  .id = {.actor = name, .peer = command.node}};
-  for (const oper::CommandArg& arg : command.command.args) event.label.id.args.push_back(arg.text);
+  event.label.id.args = map_to_vector(command.command.args, &oper::CommandArg::text);
   record({.event = std::move(event), .is_visible = true});
   complete_migrate_commands();
 }
@@ -123,11 +117,10 @@ void Driver::run(const Line&, const LinkCommand& command) {
     if (held_.erase(pair) == 0) throw InputError("the messages " + route + " are not held");
     return;
   }
-  std::vector<PendingMessage> messages = list_messages();
-  std::erase_if(messages, [&](const PendingMessage& each) {  // keeps those that the command names
+  const auto messages = filter_to_vector(list_messages(), [&](const PendingMessage& each) {
     const sim::LinkSpec& link = world_.system().spec().links[each.link];
-    if (NodePair(link.from, link.to) != pair) return true;
-    return !command.connection.empty() && command.connection != connection_name(link.stream);
+    if (NodePair(link.from, link.to) != pair) return false;
+    return command.connection.empty() || command.connection == connection_name(link.stream);
   });
   if (command.kind == LinkCommand::Kind::hold) {
     if (!held_.insert(pair).second) throw InputError("the messages " + route + " are already held");
@@ -201,7 +194,7 @@ sim::ActorId Driver::find_operator(const std::string& name) const {
   if (model_->roles->clients != sim::kNoActor) actors.push_back(model_->roles->clients);
   if (actors.empty()) throw InputError("the scenario has no operator; type the commands yourself");
   const sim::ActorId id = name.empty() ? actors.front() : find_actor(name);
-  if (std::ranges::count(actors, id) > 0) return id;
+  if (contains(actors, id)) return id;
   throw InputError("the scenario has no operator " + quote_input(name));
 }
 
@@ -231,8 +224,8 @@ void Driver::run(const Line&, const serve::StepOperator& request) {
 }
 
 sim::Instant Driver::find_deadline(sim::ActorId actor, const sim::EnabledStep& timer) const {
-  const auto running = deadlines_.find(sim::make_step_action(actor, timer.code));
-  return running == deadlines_.end() ? now_ + timer.delay_min : running->second;
+  const sim::Action action = sim::make_step_action(actor, timer.code);
+  return find_or_default(deadlines_, action, now_ + timer.delay_min);
 }
 
 std::optional<Driver::Due> Driver::update_timers() {

@@ -1,9 +1,8 @@
 // Executes single events, and decides which of them the user sees. To find out whether a heartbeat
 // from A would visibly change B, it is delivered to a copy of B, and the two states are compared.
-#include <algorithm>
-
 #include "models/node/step_codes.h"
 #include "models/protocol/packet.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/learn/driver.h"
 
 namespace slotlab::learn {
@@ -33,9 +32,8 @@ bool differs_visibly(const node::NodeState& a, const node::NodeState& b) {
   // Only a master's PFAIL flags count towards a failure, so those of a replica are not shown.
   const bool can_report = !b.config.nodes.at(b.config.me).replica;
   for (const auto& [id, before] : a.config.nodes) {
-    const auto found = b.config.nodes.find(id);
-    if (found == b.config.nodes.end()) return true;
-    const node::NodeRecord& after = found->second;
+    if (!b.config.nodes.contains(id)) return true;
+    const node::NodeRecord& after = b.config.nodes.at(id);
     if (before.fail != after.fail || before.replica != after.replica) return true;
     if (can_report && before.pfail != after.pfail) return true;
     if (id == a.config.me && before.master != after.master) return true;
@@ -135,7 +133,7 @@ std::optional<PendingMessage> Driver::find_queued_message(sim::LinkId link) cons
     sim::Effects effects(/*record_notes=*/false);
     copy.receive(spec.from, spec.stream, *queue[i], effects);
     const bool replies =  // to a waiting client, as for WAIT
-        std::ranges::count(effects.outputs, sim::Output::Kind::reply, &sim::Output::kind) > 0;
+        contains(effects.outputs, sim::Output::Kind::reply, &sim::Output::kind);
     if (replies || differs_visibly(receiver.state(), copy.state())) {
       return PendingMessage{.link = link, .message = queue[i], .position = i};
     }
@@ -154,7 +152,7 @@ std::vector<PendingMessage> Driver::list_messages() {
       if (!is_heartbeat(step) || step.stream != protocol::kOutbound) continue;
       if (!world_.is_enabled(action)) continue;
       const sim::LinkId link = world_.system().link(id, step.peer, step.stream);
-      if (std::ranges::count(messages, link, &PendingMessage::link) > 0) continue;
+      if (contains(messages, link, &PendingMessage::link)) continue;
       const Heartbeat& heartbeat = predict_heartbeat(id, step);
       if (heartbeat.effect != Effect::visible) continue;
       messages.push_back({.link = link,
@@ -166,7 +164,6 @@ std::vector<PendingMessage> Driver::list_messages() {
   return messages;
 }
 
-// Delivers the messages that have no visible effect. They are not shown, but would fill the links.
 void Driver::deliver_routine_messages() {
   for (sim::LinkId link = 0; link < world_.system().link_count(); ++link) {
     while (can_flow(link) && !find_queued_message(link)) take(make_delivery(link));

@@ -2,9 +2,9 @@
 // It tries each line that the level permits on a copy of the cluster, in a best-first search.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <bit>
 
+#include "sim/base/ranges.h"
 #include "tools/analysis/learn/level.h"
 
 namespace slotlab::learn {
@@ -60,7 +60,7 @@ class HintSearch {
       // Try each write only once: it advances the replication offset, so the search would not end.
       const auto* command = std::get_if<RedisCommand>(&moves_[i].request);
       const bool is_repeated_write =
-          command && command->is_write && std::ranges::count(state.lines, moves_[i].text) > 0;
+          command && command->is_write && contains(state.lines, moves_[i].text);
       if (!is_completed_step && !is_repeated_write) moves.push_back(moves_[i]);
     }
     const sim::System& system = state.driver.world().system();

@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <bit>
 
 #include "models/properties/goal.h"
 #include "models/scenario/reader.h"
 #include "models/scenario/write.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::learn {
@@ -30,9 +30,7 @@ std::vector<Value> read_items(const MapReader& map, std::string_view key) {
 }
 
 std::vector<std::string> read_texts(const MapReader& map, std::string_view key) {
-  std::vector<std::string> texts;
-  for (const Value& item : read_items(map, key)) texts.push_back(item.text());
-  return texts;
+  return map_to_vector(read_items(map, key), [](const Value& item) { return item.text(); });
 }
 
 std::vector<Condition> read_conditions(const MapReader& top, std::string_view key) {
@@ -126,18 +124,16 @@ void Referee::require_allowed(const Line& line, const Progress& progress) const 
   const bool is_restricted =
       level_.commands != Level::Commands::any && !is_solved(level_, progress);
   if (command == nullptr || !is_restricted) return;
-  const auto step = std::ranges::find_if(level_.steps, [&](const LevelStep& each) {
-    return normalize_line(each.line) == normalize_line(line.text);
-  });
-  if (step == level_.steps.end()) {
+  const auto normalize_step = [](const LevelStep& each) { return normalize_line(each.line); };
+  const auto step = find_index(level_.steps, normalize_line(line.text), normalize_step);
+  if (!step) {
     if (!reconfigures_cluster(command->command)) return;
     throw InputError(level_.steps.empty()
                          ? "this level needs no command that reconfigures the cluster"
                          : "that is not one of this level's steps; check the node before the '>'");
   }
-  const auto first_open = static_cast<std::ptrdiff_t>(std::countr_one(progress.steps));
-  const bool skips_a_step = step - level_.steps.begin() > first_open;
-  if (level_.commands == Level::Commands::steps_in_order && skips_a_step) {
+  const auto first_open = static_cast<std::size_t>(std::countr_one(progress.steps));
+  if (level_.commands == Level::Commands::steps_in_order && *step > first_open) {
     throw InputError(
         fmt::format("this level keeps the documented order: step {} comes first", first_open + 1));
   }

@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/node/modules.h"
 #include "models/protocol/packet.h"
 #include "models/scenario/command_parser.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/cluster/serve/control_syntax.h"
 
@@ -20,16 +19,15 @@ std::string_view trim(std::string_view text) {
 }
 
 void require_node(const std::string& name, const std::vector<std::string>& nodes) {
-  if (std::ranges::count(nodes, name) > 0) return;
+  if (contains(nodes, name)) return;
   throw InputError(
       fmt::format("unknown node {}; expected {}", quote_input(name), format_alternatives(nodes)));
 }
 
 std::string suggest_command(const std::string& name) {
-  if (std::ranges::count(node::command_specs(), "cluster|" + name, &node::CommandSpec::name) > 0)
+  if (contains(node::command_specs(), "cluster|" + name, &node::CommandSpec::name))
     return fmt::format("; did you mean 'CLUSTER {}'?", to_upper(name));
-  std::vector<std::string> known;
-  for (const std::string& each : list_redis_commands()) known.push_back(to_lower(each));
+  std::vector<std::string> known = map_to_vector(list_redis_commands(), to_lower);
   for (const ControlHelp& control : list_controls()) known.emplace_back(control.name);
   const std::string hint = did_you_mean(name, known);
   return hint.empty() ? "; 'help' lists the commands" : hint;
@@ -39,9 +37,8 @@ Line parse_redis_command(const std::string& target, std::string_view text,
                          const std::vector<std::string>& nodes) {
   if (text.empty()) throw InputError(fmt::format("expected a command, as in '{}> PING'", target));
   const std::string name = to_lower(split_whitespace(text).front());
-  const auto spec = std::ranges::find(node::command_specs(), name, &node::CommandSpec::name);
-  if (spec == node::command_specs().end())
-    throw InputError("unknown command " + quote_input(name) + suggest_command(name));
+  const auto* const spec = find_by(node::command_specs(), &node::CommandSpec::name, name);
+  if (!spec) throw InputError("unknown command " + quote_input(name) + suggest_command(name));
   if (spec->has('?')) {  // a command that the model only knows by name
     throw InputError(fmt::format("the model does not have {}; its only data type is the string",
                                  to_upper(name)));
@@ -117,12 +114,12 @@ Line parse_line(std::string_view text, const std::vector<std::string>& nodes,
     if (rest.empty()) throw InputError("expected 'take KEYWORDS', as in 'take B crashes'");
     return {fmt::format("take {}", rest), TakeEvent{std::string(rest)}};
   }
-  if (std::ranges::count(list_controls(), control, &ControlHelp::name) > 0) {
+  if (contains(list_controls(), control, &ControlHelp::name)) {
     protocol::Args args = serve::split_control_line(text);
     args[0] = control;
     return {protocol::format_quoted(args), parse_control(args, nodes)};
   }
-  if (std::ranges::count(nodes, first) > 0) return parse_redis_command(first, rest, nodes);
+  if (contains(nodes, first)) return parse_redis_command(first, rest, nodes);
   return parse_redis_command(default_node.empty() ? nodes.front() : default_node, text, nodes);
 }
 

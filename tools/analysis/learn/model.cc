@@ -1,10 +1,8 @@
 #include "tools/analysis/learn/model.h"
 
-#include <algorithm>
-#include <cstdint>
-
 #include "models/scenario/build.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::learn {
@@ -29,7 +27,7 @@ std::vector<std::string> choose_console_names(const scenario::Scenario& scenario
   for (const scenario::OperatorSpec& each : scenario.operators) used.push_back(each.name.value);
   for (std::size_t n = 1; names.size() < kConsoles; ++n) {
     const std::string name = n == 1 ? "console" : "console" + std::to_string(n);
-    if (std::ranges::count(used, name) == 0) names.push_back(name);
+    if (!contains(used, name)) names.push_back(name);
   }
   return names;
 }

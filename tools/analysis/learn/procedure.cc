@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/properties/goal.h"
 #include "models/properties/names.h"
 #include "models/properties/predicates.h"
@@ -11,6 +9,7 @@
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/search.h"
@@ -106,23 +105,20 @@ ProcedureResult run_procedure_stage(const Level& level, scenario::Scenario scena
       .max_delays = std::min(scenario.max_delays.value_or(1) + stage.extra_delays, sim::kMaxDelays),
       .max_states = kMaxProcedureStates};
   const sim::ExploreResult found = search(target, BoundedSearch{options}).search;
-  ProcedureResult result{.status = Status::passed};
   for (const sim::PropertyResult& property : found.properties) {
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
-    result.status = Status::failed;
-    result.reason = property.modality == sim::Modality::always
-                        ? property.explanation
-                        : "the procedure waits forever for a condition";
-    result.trace = make_trace(target, "bounded", make_timeline(target.system, *property.run));
-    return result;
+    const bool hangs = property.modality != sim::Modality::always;
+    return {.status = Status::failed,
+            .reason = hangs ? "the procedure waits forever for a condition" : property.explanation,
+            .trace = make_trace(target, "bounded", make_timeline(target.system, *property.run))};
   }
   const bool has_searched_all = found.stopped_by == sim::StopCause::delays;  // within the bound
   if (!has_searched_all) return {Status::inconclusive, "the search ran out of its budget"};
-  for (const sim::PropertyResult& property : found.properties) {
+  for (const sim::PropertyResult& property : std::views::reverse(found.properties)) {
     if (property.verdict != sim::Verdict::bounded)  // `bounded` is the pass of such a search
-      result = {Status::inconclusive, property.explanation};
+      return {Status::inconclusive, property.explanation};
   }
-  return result;
+  return {Status::passed};
 }
 
 }  // namespace
@@ -164,9 +160,9 @@ scenario::Scenario compile_procedure(const Level& level, const std::string& text
   try {
     scenario = scenario::load_text(yaml, "procedure");
   } catch (const InputError& error) {
-    const auto step = numbers.find(static_cast<std::ptrdiff_t>(error.at().line));
-    if (step == numbers.end()) throw;
-    throw InputError(fmt::format("line {}: {}", step->second, error.message()));
+    const auto* const step = find_or_null(numbers, static_cast<std::ptrdiff_t>(error.at().line));
+    if (!step) throw;
+    throw InputError(fmt::format("line {}: {}", *step, error.message()));
   }
   add_setup_keys(level, base, scenario);
   return scenario;

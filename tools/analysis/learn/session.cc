@@ -2,13 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/drive/replay.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/check/make_trace.h"
@@ -28,10 +27,10 @@ void require_known_slots(const scenario::Scenario& scenario, const oper::Command
 
 void add_console_step(scenario::Scenario& scenario, const std::string& name,
                       const RedisCommand& command) {
-  auto console = std::ranges::find(scenario.operators, Sourced<std::string>{name},
-                                   &scenario::OperatorSpec::name);
-  if (console == scenario.operators.end()) {
-    console = scenario.operators.emplace(console);
+  auto* console =
+      find_by(scenario.operators, &scenario::OperatorSpec::name, Sourced<std::string>{name});
+  if (!console) {
+    console = &scenario.operators.emplace_back();
     console->name.value = name;
   }
   append_console_step(*console, command);
@@ -60,7 +59,7 @@ Session::Session(Setup setup)
 
 Line Session::parse(std::string_view text, const std::string& default_node) const {
   const std::vector<std::string> nodes = scenario_->node_names();
-  Line line = parse_line(text, nodes, std::ranges::count(nodes, default_node) ? default_node : "");
+  Line line = parse_line(text, nodes, contains(nodes, default_node) ? default_node : "");
   if (const auto* command = std::get_if<RedisCommand>(&line.request)) {
     require_known_slots(*scenario_, command->command);
   }
@@ -132,7 +131,7 @@ sim::Trace Session::export_trace() const {
       const sim::World::Event& event = record.event;
       events.push_back(sim::make_trace_event(event.label));
       const sim::ActorId sender = rerun.find_actor(event.label.from);
-      const bool is_typed_command = std::ranges::count(model.consoles, sender) > 0;
+      const bool is_typed_command = contains(model.consoles, sender);
       const bool is_unlisted_fault = event.action.kind() == sim::ActionKind::fault &&
                                      event.action.rule() >= model.scenario_fault_rules;
       if (is_typed_command) {
@@ -143,7 +142,7 @@ sim::Trace Session::export_trace() const {
     };
     rerun.execute(line, {sim::TraceLevel::notes, on_event});
   }
-  extended.faults.insert(extended.faults.end(), faults.begin(), faults.end());
+  append_range(extended.faults, faults);
   // A chosen dialect replaces the scenario's only one, unless an expectation depends on its name.
   const auto names_dialect = [](const auto& expect) { return !expect.dialect.empty(); };
   const bool is_named = std::ranges::any_of(extended.expects, names_dialect);
@@ -175,11 +174,8 @@ sim::Trace Session::export_trace() const {
 }
 
 std::vector<std::string> list_trace_lines(const sim::Trace& trace) {
-  std::vector<std::string> lines;
-  for (const sim::TraceEvent& event : trace.events) {
-    lines.push_back("take " + sim::format_event_id(event.id));
-  }
-  return lines;
+  const auto make_line = [](const auto& event) { return "take " + sim::format_event_id(event.id); };
+  return map_to_vector(trace.events, make_line);
 }
 
 }  // namespace slotlab::learn

@@ -13,7 +13,6 @@
 #include "sim/drive/timed.h"
 #include "sim/explain/shrink.h"
 #include "tools/analysis/check/brief_answer.h"
-#include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/check/verdict_text.h"

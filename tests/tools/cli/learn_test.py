@@ -170,6 +170,12 @@ def test_the_checker_attacks_a_procedure(server):
     assert check([wait, "", "B> PING until pigs fly"])["error"]["text"].startswith("line 3: ")
 
 
+def test_the_extent_of_a_check_stays_within_the_greatest_bound(server):
+    level = "title: t\nintro: t\nscenario: |\n  cluster: {B: {slots: [7]}}\n  max-delays: 100\n"
+    result = server.call("procedure", level=level, text="B> PING")
+    assert result["extent"].endswith("100 delays, or 100 without a fault")
+
+
 @pytest.mark.parametrize(
     "order, count", [("123456", 2), ("213546", 4), ("", 8), ("1234456x", 4)], ids=str
 )

@@ -179,7 +179,7 @@ ProcedureResult check_procedure(const Level& level, const std::string& text, Eff
   }
   const std::uint32_t delays = scenario.max_delays.value_or(1);
   result.extent = fmt::format("all runs of this cluster with up to {}, or {} without a fault",
-                              format_count(delays, "delay"), delays + 1);
+                              format_count(delays, "delay"), std::min(delays + 1, sim::kMaxDelays));
   result.passed_stages = passed;
   return result;
 }

@@ -30,10 +30,10 @@ struct PropertyResult {
   //   eventually_always  states in which P is false that are terminal or on a fair cycle
   //   leads_to           states with P and not Q from which a fair run can avoid Q forever
   std::uint64_t states = 0;
-  std::optional<std::uint32_t> depth;  // depth of the nearest such state
+  std::optional<std::uint32_t> depth = {};  // depth of the nearest such state
   // A shortest counterexample (always) or witness (sometimes). For liveness properties, a lasso
   // with a shortest stem, or a finite run that ends in a terminal state.
-  std::optional<Run> run;
+  std::optional<Run> run = {};
   std::string explanation;  // one sentence, may be empty
   // For any other stage, `run` need not be shortest, `depth` is the length of its stem and `states`
   // is not counted.

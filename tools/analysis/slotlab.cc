@@ -13,7 +13,6 @@
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/brief_answer.h"
-#include "tools/analysis/check/check.h"
 #include "tools/analysis/check/verdict_text.h"
 
 namespace slotlab {
@@ -149,17 +148,12 @@ Scenario Scenario::from_text(std::string_view yaml, const std::string& name) {
 }
 
 std::vector<std::string> Scenario::dialects() const {
-  std::vector<std::string> names;
-  for (const auto& dialect : data_->parsed.dialects) names.push_back(dialect.value);
-  return names;
+  return map_to_vector(data_->parsed.dialects, &Sourced<std::string>::value);
 }
 
 const PropertyReport& Report::property(std::string_view name) const {
-  std::vector<std::string> names;
-  for (const PropertyReport& candidate : properties) {
-    if (candidate.name == name) return candidate;
-    names.push_back(candidate.name);
-  }
+  if (const auto* found = find_by(properties, &PropertyReport::name, name)) return *found;
+  const std::vector<std::string> names = map_to_vector(properties, &PropertyReport::name);
   throw Error(fmt::format("'{}' is not a checked property{}", name,
                           format_name_hint(std::string(name), names)));
 }

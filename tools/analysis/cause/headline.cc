@@ -125,7 +125,7 @@ std::string make_headline(const RunHistory& history, Classifier& classifier,
                           const sim::Property& property) {
   const HeadlineForm form = select_headline_form(history, property);
   if (const auto text = describe_in_form(form, history, classifier, property)) return *text;
-  return format_headline(select_outcome(classifier, property, history.result()));
+  return format_headline(select_reported_violation(classifier, property, history.result()));
 }
 
 }  // namespace slotlab

@@ -1,6 +1,5 @@
 #include "tools/analysis/check/brief_answer.h"
 
-#include <algorithm>
 #include <tuple>
 
 #include "sim/base/assert.h"
@@ -55,7 +54,7 @@ BriefAnswer make_brief_answer(const CheckResult& result) {
 
 void merge_assumptions(const CheckResult& result, std::vector<scenario::Assumption>& list) {
   for (const scenario::Assumption& each : result.assumptions) {
-    if (std::ranges::count(list, each.text, &scenario::Assumption::text) == 0) list.push_back(each);
+    if (!contains(list, each.text, &scenario::Assumption::text)) list.push_back(each);
   }
 }
 

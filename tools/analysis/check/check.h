@@ -81,6 +81,9 @@ std::optional<std::size_t> find_reported_property_or_witness(const CheckResult& 
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                          const AnalysisContext& context = {});
 
+// A step of check_target(): completes `assumptions`, and adds the bounds in `options`.
+void add_search_limits(const CheckTarget& target, const SearchOptions& options,
+                       CheckResult& result);
 // The last step of check_target(): sets `verdict`, `answer`, `status` and `unexpected`.
 void draw_conclusions(const CheckTarget& target, CheckResult& result);
 

@@ -1,12 +1,12 @@
 // evaluate() replays a run on `continuation_`, a simulator with one current state, and then lets it
-// go on without faults. The outcome is one of:
-//   a lasting violation  the property is still false at the end;
-//   damage               other harm remains, such as a key lost while a slot had two owners;
-//   a recovery           neither, so the violation is transient.
+// go on without faults. The outcome is the first of these that applies:
+//   1. permanent damage, such as a key lost while a slot had two owners;
+//   2. for a property about data, a documented loss of data;
+//   3. a lasting violation: the property is still false at the end;
+//   4. any other damage;
+//   5. a recovery, which makes the violation transient.
 // A loss is "documented" if Redis allows it, as for an unreplicated write. Its `excuse` says why.
 #include "tools/analysis/check/classifier.h"
-
-#include <algorithm>
 
 #include "models/properties/predicates.h"
 #include "models/properties/violation_kinds.h"
@@ -65,14 +65,14 @@ properties::Rating rate_lasting(const Violation& violation, const sim::Property&
   // A violation about keys, or one with an excuse, was rated by the property that found it.
   if (is_data_property(property) || !violation.excuse.empty())
     return {violation.severity, violation.excuse};
-  // The monitor rates the others by what has happened in the run. The name selects special rules,
-  // as for a slot that an interrupted operator leaves open. Without a name, the general ones apply.
+  // The monitor rates the others by what has happened in the run. It has further rules for some
+  // built-in properties: no-open-slots, for example, is excused if the operator was interrupted.
   const properties::PropertyInfo* const built_in = properties::find_property_info(property);
   return monitor.rate_lasting_violation(built_in ? built_in->name : "", end);
 }
 
-// Whether `damage` is reported instead of a lasting violation of `property`. Nothing is worse than
-// permanent damage, and a documented loss of data is the reason why a data property is violated.
+// Whether the outcome is `damage`, although a violation of `property` lasts too. Nothing is worse
+// than permanent damage, and a documented loss of data is why a data property is violated.
 bool supersedes_violation(const Damage& damage, const sim::Property& property) {
   if (damage.violation.severity == sim::Severity::permanent) return true;
   return is_data_property(property) && damage.kind == Damage::Kind::documented_data;
@@ -87,12 +87,19 @@ bool checks_property(const CheckTarget& target, const char* name) {
 // Returns the position of the last promotion if a node stays down, or else 0. A counterexample must
 // include it, or a reader would expect the failover to repair the damage.
 std::size_t find_last_promotion(const Classification& result, const sim::SystemView& end) {
-  if (std::ranges::count(end.environment().status, sim::Status::permanently_down) == 0) return 0;
-  std::size_t event = 0;
-  for (const properties::Milestone& milestone : result.milestones) {
-    if (milestone.kind == properties::Milestone::Kind::promotion) event = milestone.event;
-  }
-  return event;
+  if (!contains(end.environment().status, sim::Status::permanently_down)) return 0;
+  const auto* const promotion = find_last_if(result.milestones, [](const auto& milestone) {
+    return milestone.kind == properties::Milestone::Kind::promotion;
+  });
+  return promotion ? promotion->event : 0;
+}
+
+// Returns the position at which a reader can first see `damage`, the outcome of `run`.
+std::size_t locate_damage(const Damage& damage, const Classification& run, bool violation_lasts) {
+  if (!violation_lasts) return std::max(run.first_violation, damage.event);
+  // A lasting violation is evidence enough, except that no single state shows an undone failover.
+  return damage.kind == Damage::Kind::undone_failover ? std::max(run.onset, damage.event)
+                                                      : run.onset;
 }
 
 }  // namespace
@@ -146,15 +153,14 @@ std::optional<Damage> Classifier::select_damage(const sim::Property& property,
   };
   // A master crashes, and both its slot and an unreplicated key are lost. A property about keys
   // then reports the key, provided that another property of the scenario reports the rest.
-  if (is_data_property(property) &&
-      std::ranges::count(list, Damage::Kind::documented_data, &Damage::kind) > 0) {
+  if (is_data_property(property) && contains(list, Damage::Kind::documented_data, &Damage::kind)) {
     if (checks_property(target_, properties::kSlotHasOwner)) ignore(Damage::Kind::unowned_slot);
     if (checks_property(target_, properties::kViewsAgree)) ignore(Damage::Kind::views);
   }
   // Views need heartbeats to converge.
   if (!target_.scenario->network.suppressed_heartbeats.empty()) ignore(Damage::Kind::views);
   std::erase_if(list, [&](const Damage& damage) {
-    return std::ranges::count(initial_damage_, damage.violation, &Damage::violation) > 0;
+    return contains(initial_damage_, damage.violation, &Damage::violation);
   });
   return list.empty() ? std::nullopt : std::optional(list.front());
 }
@@ -165,24 +171,20 @@ void Classifier::set_outcome(const sim::Property& property,
                              Classification& result) const {
   const auto lasting = find_lasting_violation(property, *target_.roles, result, end);
   const auto damage = select_damage(property, monitor.list_damage(end));
-  // A counterexample must go at least as far as the violation that lasts, or else the first one.
-  result.shown_at = lasting ? result.onset : result.first_violation;
-  if (!lasting && !damage) {
-    result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
-    result.outcome.set_rating(properties::classify({.has_recovered = true}));
-    return;
-  }
+  const std::size_t promotion = find_last_promotion(result, end);
   if (damage && (!lasting || supersedes_violation(*damage, property))) {
     result.outcome = damage->violation;
     result.damage = damage->kind;
-    // A lasting violation is evidence enough, except that no single state shows an undone failover.
-    const bool must_show_damage = !lasting || damage->kind == Damage::Kind::undone_failover;
-    if (must_show_damage) result.shown_at = std::max(result.shown_at, damage->event);
-  } else {
+    result.shown_at = std::max(locate_damage(*damage, result, lasting.has_value()), promotion);
+  } else if (lasting) {
     result.outcome = *lasting;
     result.outcome.set_rating(rate_lasting(*lasting, property, monitor, end));
+    result.shown_at = std::max(result.onset, promotion);
+  } else {
+    result.outcome = {.property = property.name, .kind = Violation::Kind::recovered};
+    result.outcome.set_rating(properties::classify({.has_recovered = true}));
+    result.shown_at = result.first_violation;
   }
-  result.shown_at = std::max(result.shown_at, find_last_promotion(result, end));
 }
 
 Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {

@@ -9,6 +9,7 @@
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "models/scenario/involvement.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab {
@@ -28,14 +29,14 @@ bool sends_any(const scenario::Scenario& scenario, const auto& matches) {
 bool is_used_by_operator(const scenario::Scenario& scenario, const std::string& key) {
   return sends_any(scenario, [&](const oper::Command& command) {
     if (equals_ignore_case(command.args[0].text, "MIGRATE")) return false;
-    return std::ranges::count(command.args, key, &oper::CommandArg::text) > 0;
+    return contains(command.args, key, &oper::CommandArg::text);
   });
 }
 
 bool is_actor_name(const scenario::Scenario& scenario, const Sourced<std::string>& name) {
   return scenario.node(name.value) != nullptr ||
-         std::ranges::count(scenario.clients.sessions, name, &scenario::SessionSpec::name) > 0 ||
-         std::ranges::count(scenario.operators, name, &scenario::OperatorSpec::name) > 0;
+         contains(scenario.clients.sessions, name, &scenario::SessionSpec::name) ||
+         contains(scenario.operators, name, &scenario::OperatorSpec::name);
 }
 
 bool can_affect_every_slot(const oper::Command& command) {  // such as FLUSHALL
@@ -80,9 +81,7 @@ std::vector<client::Args> list_writes_to_moving_slots(const scenario::Scenario& 
   if (slots.empty()) {
     for (const auto& node : list_involved_owners(scenario)) slots.insert(node.slots[0].value.first);
   }
-  std::vector<client::Args> writes;
-  for (const protocol::Slot slot : slots) writes.push_back(make_new_key_write(slot));
-  return writes;
+  return map_to_vector(slots, make_new_key_write);
 }
 
 std::vector<client::Args> list_probe_commands(const scenario::Scenario& scenario) {

@@ -1,8 +1,5 @@
 #include "tools/analysis/check/continuation.h"
 
-#include <algorithm>
-#include <functional>
-
 namespace slotlab {
 namespace {
 
@@ -50,19 +47,22 @@ void Continuation::restart() {
 std::optional<sim::Action> Continuation::choose_action(bool is_fair_only) {
   scheduler_.list_choices(state_, /*max_delays=*/0, choices_);
   const std::size_t earlier_visits = visits_[state_.fingerprint]++;
-  // The first visit of a state takes the default action, whether or not fairness requires it.
-  const bool has_default = !choices_.empty() && find_turn(choices_[0]) == Turn::scheduler_default;
-  if (earlier_visits == 0 && has_default) return choices_[0].action;
   const auto is_allowed = [&](const sim::Choice& choice) {
-    if (choice.is_fair) return true;  // Fairness requires it.
+    if (choice.is_fair) return true;  // This includes the scheduler's default action.
     // Of the optional steps, only those of operators and clients may be taken.
-    const bool is_by_node = std::ranges::count(nodes_, choice.action->actor()) > 0;
-    return !is_fair_only && !sim::is_fault(choice.action->kind()) && !is_by_node;
+    if (is_fair_only || sim::is_fault(choice.action->kind())) return false;
+    return !contains(nodes_, choice.action->actor());
   };
-  std::erase_if(choices_, std::not_fn(is_allowed));
-  std::ranges::stable_sort(choices_, {}, find_turn);
-  // A state that recurs gets its next choice, so that a busy actor cannot starve the others.
-  return earlier_visits < choices_.size() ? choices_[earlier_visits].action : std::nullopt;
+  // The Nth visit of a state takes its Nth choice, so that a busy actor cannot starve the others.
+  using enum Turn;
+  std::size_t position = 0;
+  for (const Turn turn : {scheduler_default, recovery, fair_step, optional_step}) {
+    for (const sim::Choice& choice : choices_) {
+      if (find_turn(choice) != turn || !is_allowed(choice)) continue;
+      if (position++ == earlier_visits) return choice.action;
+    }
+  }
+  return std::nullopt;
 }
 
 bool Continuation::finish(bool is_fair_only, const std::function<void(sim::Action)>& observe) {

@@ -82,7 +82,7 @@ void use_atomic_migration(scenario::Scenario& scenario) {
     oper::Plan part = make_atomic_plan(is_redis, nodes.first, nodes.second, slots);
     // In the handover proposal (slot_records) a migration may time out, so the poll must give up.
     if (dialect.has(protocol::Rule::slot_records)) part.back().error_policy.max_retries = 1;
-    steps.insert(steps.end(), part.begin(), part.end());
+    append_range(steps, part);
   }
   oper::number_steps(steps);
   scenario.title += ", by atomic migration";

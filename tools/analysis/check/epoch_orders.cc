@@ -7,6 +7,7 @@
 
 #include "models/scenario/build.h"
 #include "models/scenario/involvement.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab {
 namespace {
@@ -22,7 +23,7 @@ NodeEpochs assign_epochs(const scenario::Scenario& scenario, const NodeIndices& 
   }
   protocol::Epoch next = 1;
   for (const std::size_t i : masters) {
-    while (std::ranges::count(epochs, next) > 0) ++next;  // Skip the epochs that are taken.
+    while (contains(epochs, next)) ++next;  // Skip the epochs that are taken.
     if (!scenario.nodes[i].epoch) epochs[i] = next;
     next = std::max(next, epochs[i]);
   }

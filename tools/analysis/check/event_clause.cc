@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab {
@@ -58,8 +59,7 @@ std::string make_sentence(std::string clause) {
 
 std::string abbreviate_command(const std::vector<std::string>& args) {
   static const std::set<std::string_view> kWithSubcommand = {"FAILOVER", "MIGRATION", "SETSLOT"};
-  std::vector<std::string> words;
-  for (const std::string& arg : args) words.push_back(to_upper(arg));
+  std::vector<std::string> words = map_to_vector(args, to_upper);
   const bool is_cluster_command = words.size() > 1 && words[0] == "CLUSTER";
   if (is_cluster_command) words.erase(words.begin());
   if (words.empty()) return {};

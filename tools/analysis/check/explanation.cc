@@ -26,9 +26,7 @@ std::vector<std::uint32_t> run_to_edges(const sim::EventGraph& graph, const sim:
 }
 
 sim::Run edges_to_run(const sim::EventGraph& graph, const std::vector<std::uint32_t>& edges) {
-  sim::Run run;
-  for (const std::uint32_t edge : edges) run.actions.push_back(graph.action[edge]);
-  return run;
+  return {.actions = map_to_vector(edges, [&](std::uint32_t edge) { return graph.action[edge]; })};
 }
 
 // Returns why the search leaves open whether there is a violation to explain, or "" if it does not.

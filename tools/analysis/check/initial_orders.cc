@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <set>
 
 #include "models/protocol/id_comparisons.h"
@@ -13,7 +12,6 @@
 #include "sim/parallel/batch.h"
 #include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/epoch_orders.h"
-#include "tools/analysis/check/procedure_goals.h"
 
 namespace slotlab {
 namespace {
@@ -33,16 +31,11 @@ std::vector<IdPair> unite_across_ranks(const std::vector<IdPair>& own, sim::Comm
   return {all.begin(), all.end()};
 }
 
-void add_procedure_goals(const CheckTarget& original, CheckTarget& variant) {
-  std::vector<sim::Property> checked = variant.properties;
-  std::ranges::move(make_procedure_goals(original, variant), std::back_inserter(checked));
-  if (checked.size() > variant.properties.size()) set_properties(std::move(checked), variant);
-}
-
 }  // namespace
 
 InitialOrders::InitialOrders(const CheckTarget& target)
     : original_(target), scenario_(target.scenario.value()), id_chooser_(target) {
+  if (has_default_checks(target) && !scenario_.operators.empty()) goals_.emplace(target);
   const std::vector<std::string>& ids = id_chooser_.default_ids();
   orders_.push_back({scenario::list_initial_epochs(scenario_.nodes), ids});
   const auto has_open_epoch = [](const auto& node) { return !node.replica_of && !node.epoch; };
@@ -58,71 +51,82 @@ InitialOrders::InitialOrders(const CheckTarget& target)
 
 const std::shared_ptr<CheckTarget>& InitialOrders::target(std::size_t index) {
   Order& order = orders_.at(index);
-  if (!order.target) order.target = compile(order);
+  if (!order.target) order.target = std::make_shared<CheckTarget>(compile(index));
   return order.target;
 }
 
-std::shared_ptr<CheckTarget> InitialOrders::compile(const Order& order) const {
-  scenario::Scenario ordered = scenario_;  // States only what differs from the order of the file.
+CheckTarget InitialOrders::compile(std::size_t index) const {
+  // Traces embed the scenario, so it states the IDs and epochs only if they are not the defaults.
+  const Order& order = orders_[index];
+  const bool has_other_ids = order.ids != orders_.front().ids;
+  const bool has_other_epochs = order.epochs != orders_.front().epochs;
+  scenario::Scenario ordered = scenario_;
   for (std::size_t i = 0; i < ordered.nodes.size(); ++i) {
     scenario::NodeSpec& node = ordered.nodes[i];
-    if (order.ids != orders_.front().ids) node.id = {.value = order.ids[i], .at = node.name.at};
-    if (order.epochs == orders_.front().epochs || node.replica_of) continue;
-    node.epoch = {.value = order.epochs[i], .at = node.name.at};
+    if (has_other_ids) node.id = {.value = order.ids[i], .at = node.name.at};
+    if (has_other_epochs && !node.replica_of)
+      node.epoch = {.value = order.epochs[i], .at = node.name.at};
   }
   CheckTarget target = make_pruned_like(original_, ordered, original_.search);
   target.name = original_.name;
-  const bool is_as_written = &order == &orders_.front();
-  if (is_as_written) target.scenario_text = original_.scenario_text;
+  if (index == 0) target.scenario_text = original_.scenario_text;  // as the user has written it
+  // Properties that are not in the scenario, such as that of --goal, must be copied.
   if (original_.has_replaced_properties) set_properties(original_.properties, target);
-  add_procedure_goals(original_, target);
-  if (target.pruned) add_procedure_goals(original_, *target.pruned);
-  return std::make_shared<CheckTarget>(std::move(target));
+  if (goals_) goals_->add_to(target);
+  return target;
 }
 
-// Returns the pairs of nodes whose IDs the runs of order.target have compared, on any MPI rank.
+// Returns, sorted, the pairs of nodes whose IDs any run of `searched` has compared so far.
 std::vector<IdPair> InitialOrders::list_compared_ids(const Order& order,
-                                                     sim::Communicator* ranks) const {
-  const protocol::Directory& searched = order.target->after_pruning().roles->directory;
+                                                     const CheckTarget& searched) const {
+  const protocol::Directory& directory = searched.roles->directory;
   const auto find_node = [&](protocol::NodeId id) {  // Returns its index in the full cluster.
-    return protocol::index(original_.roles->directory.by_name(searched[id].name));
+    return protocol::index(original_.roles->directory.by_name(directory[id].name));
   };
-  std::vector<IdPair> pairs;
-  for (const auto& [first, second] : searched.comparisons->pairs()) {
+  std::set<IdPair> pairs;
+  for (const auto& [first, second] : directory.comparisons->pairs()) {
     const std::size_t a = find_node(first), b = find_node(second);
     // An index beyond the nodes stands for the new ID after CLUSTER RESET HARD.
     if (a == b || std::max(a, b) >= order.ids.size()) continue;
-    pairs.push_back(order.ids[a] < order.ids[b] ? IdPair{a, b} : IdPair{b, a});
+    pairs.insert(order.ids[a] < order.ids[b] ? IdPair{a, b} : IdPair{b, a});
   }
-  return unite_across_ranks(pairs, ranks);
+  return {pairs.begin(), pairs.end()};
 }
 
-// Branches on each comparison. If the search has used A < B and C < D, this appends one order with
-// B < A, and one with A < B and D < C. `chosen` keeps later calls from reversing these pairs again.
+// Branches on each comparison. If the search has used A < B and C < D, the fixed pairs become:
+//   this order           A < B, C < D
+//   a first new order    B < A
+//   a second new order   A < B, D < C
 void InitialOrders::add_id_orders(std::size_t index, sim::Communicator* ranks) {
   Order& order = orders_.at(index);
-  for (const IdPair pair : list_compared_ids(order, ranks)) {
-    std::vector<IdPair> reversed = order.chosen;
-    reversed.push_back({pair.greater, pair.smaller});
-    auto ids = id_chooser_.choose_ids(reversed);
-    if (!ids) continue;  // The scenario or the earlier choices imply this pair.
-    order.chosen.push_back(pair);
-    orders_.push_back({order.epochs, std::move(*ids), std::move(reversed)});
+  const std::vector<IdPair> compared = list_compared_ids(order, searched_target(index));
+  for (const IdPair pair : unite_across_ranks(compared, ranks)) {
+    std::vector<IdPair> branch = order.fixed_pairs;
+    branch.push_back({.smaller = pair.greater, .greater = pair.smaller});
+    const auto ids = id_chooser_.choose_ids(branch);
+    if (!ids) continue;  // The scenario or the fixed pairs rule out the reverse of this pair.
+    orders_.push_back({.epochs = order.epochs, .ids = *ids, .fixed_pairs = branch});
+    order.fixed_pairs.push_back(pair);
   }
+}
+
+// Executes `run` to quiescence on a fresh target, which then has only its comparisons on record.
+std::vector<IdPair> InitialOrders::list_ids_compared_in(std::size_t index,
+                                                        const sim::Run& run) const {
+  const CheckTarget fresh = compile(index);
+  Continuation replay(fresh.after_pruning());
+  for (const sim::Action action : run.actions) replay.take(action);
+  replay.finish(/*is_fair_only=*/false, [](sim::Action) {});
+  return list_compared_ids(orders_[index], fresh.after_pruning());
 }
 
 std::string InitialOrders::describe(std::size_t index, const sim::Run& run) const {
-  Order order = orders_.at(index);
+  const Order& order = orders_.at(index);
+  const bool has_branched_on_ids = !order.fixed_pairs.empty();
   std::vector<IdPair> compared;
-  if (!order.chosen.empty()) {      // Otherwise no other order of the IDs was tried.
-    order.target = compile(order);  // A fresh target records only the comparisons of this run.
-    Continuation replay(order.target->after_pruning());
-    for (const sim::Action action : run.actions) replay.take(action);
-    replay.finish(/*is_fair_only=*/false, [](sim::Action) {});
-    compared = list_compared_ids(order, nullptr);
-    // "C1 < D1" tells the user nothing if D1 is just one more replica like C1.
-    std::erase_if(compared, [&](IdPair pair) { return id_chooser_.is_redundant(pair.greater); });
-  }
+  if (has_branched_on_ids) compared = list_ids_compared_in(index, run);
+  // "C1 < D1" tells the user nothing if D1 is just one more replica like C1.
+  std::erase_if(compared, [&](IdPair pair) { return id_chooser_.is_redundant(pair.greater); });
   const auto name = [&](std::size_t node) { return scenario_.nodes[node].name.value; };
   std::vector<std::string> epochs, ids, parts;
   for (const std::size_t i : sort_masters(scenario_, order.epochs)) {

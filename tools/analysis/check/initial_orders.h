@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "tools/analysis/check/node_id_chooser.h"
-#include "tools/analysis/check/target.h"
+#include "tools/analysis/check/procedure_goals.h"
 
 namespace slotlab {
 
@@ -27,9 +27,12 @@ class InitialOrders {
   bool is_truncated() const { return is_truncated_; }  // Too many orders of epochs to list.
   bool varies_epochs() const { return varies_epochs_; }
   bool varies_ids() const { return id_chooser_.has_open_id(); }
+  bool has_unchecked_effects() const { return goals_ && goals_->is_truncated(); }
 
-  // Returns the target in that order, pruned like the original. Compiles it on first use.
+  // Returns the target in that order. Compiles it on first use.
   const std::shared_ptr<CheckTarget>& target(std::size_t index);
+  // The same as it is searched: "pruned" of most uninvolved nodes, if the original target is.
+  const CheckTarget& searched_target(std::size_t index) { return target(index)->after_pruning(); }
   // Call it after each search of target(index). Under MPI, all `ranks` must call it together.
   void add_id_orders(std::size_t index, sim::Communicator* ranks);
   // For example "config epochs B 1, A 2; node IDs A1 < B", or "" if the scenario states them all.
@@ -38,18 +41,20 @@ class InitialOrders {
 
  private:
   struct Order {
-    std::vector<protocol::Epoch> epochs;  // by node; unused for a replica
-    std::vector<std::string> ids;         // by node
-    std::vector<IdPair> chosen = {};      // fixed in this order; see add_id_orders()
+    std::vector<protocol::Epoch> epochs;   // by node; unused for a replica
+    std::vector<std::string> ids;          // by node
+    std::vector<IdPair> fixed_pairs = {};  // Other orders cover the reverse of each.
     std::shared_ptr<CheckTarget> target = {};
   };
 
-  std::shared_ptr<CheckTarget> compile(const Order& order) const;
-  std::vector<IdPair> list_compared_ids(const Order& order, sim::Communicator* ranks) const;
+  CheckTarget compile(std::size_t index) const;
+  std::vector<IdPair> list_compared_ids(const Order& order, const CheckTarget& searched) const;
+  std::vector<IdPair> list_ids_compared_in(std::size_t index, const sim::Run& run) const;
 
   const CheckTarget& original_;
   const scenario::Scenario& scenario_;
   const NodeIdChooser id_chooser_;
+  std::optional<ProcedureGoals> goals_;
   std::deque<Order> orders_;
   std::size_t epoch_order_count_ = 0;
   bool is_truncated_ = false;

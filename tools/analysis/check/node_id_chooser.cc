@@ -1,6 +1,5 @@
 #include "tools/analysis/check/node_id_chooser.h"
 
-#include <algorithm>
 #include <map>
 
 #include "models/scenario/involvement.h"
@@ -10,7 +9,7 @@ namespace {
 
 bool sends_literal_id(const scenario::Scenario& scenario, const std::string& id) {
   const auto has_id = [&](const oper::Step& step) {
-    return step.send && std::ranges::count(step.send->args, id, &oper::CommandArg::text) > 0;
+    return step.send && contains(step.send->args, id, &oper::CommandArg::text);
   };
   return std::ranges::any_of(scenario.operators,
                              [&](const auto& op) { return std::ranges::any_of(op.steps, has_id); });
@@ -59,20 +58,16 @@ void NodeIdChooser::find_interchangeable_replicas(const CheckTarget& target) {
   }
 }
 
-bool NodeIdChooser::is_redundant(std::size_t node) const {
-  return std::ranges::count(interchangeable_, node, &IdPair::greater) > 0;
-}
-
 std::optional<std::vector<std::string>> NodeIdChooser::choose_ids(std::vector<IdPair> pairs) const {
-  pairs.insert(pairs.end(), interchangeable_.begin(), interchangeable_.end());
+  append_range(pairs, interchangeable_);
   std::vector<std::string> ids = default_ids_;
   const auto find_unused_above = [&](std::string id) {
     do id = increment_id(id);
-    while (std::ranges::count(ids, id) > 0);
+    while (contains(ids, id));
     return id;
   };
   // The passes below only raise IDs, so start the open ones low enough to precede a stated one.
-  const bool has_any_stated = std::ranges::count(has_stated_id_, true) > 0;
+  const bool has_any_stated = contains(has_stated_id_, true);
   for (std::size_t i = 0; has_any_stated && i < ids.size(); ++i) {
     if (!has_stated_id_[i]) ids[i] = find_unused_above(std::string(ids[i].size(), '0'));
   }

@@ -16,9 +16,11 @@ class NodeIdChooser {
   explicit NodeIdChooser(const CheckTarget& target);  // REQUIRES: `target` is a scenario.
 
   const std::vector<std::string>& default_ids() const { return default_ids_; }  // by node
-  bool has_open_id() const { return std::ranges::count(has_stated_id_, false) > 0; }
+  bool has_open_id() const { return contains(has_stated_id_, false); }
   // Whether the node is a replica that is interchangeable with an earlier one.
-  bool is_redundant(std::size_t node) const;
+  bool is_redundant(std::size_t node) const {
+    return contains(interchangeable_, node, &IdPair::greater);
+  }
   // Returns IDs, by node, that agree with `pairs` and the stated IDs, or nullopt if there are none.
   std::optional<std::vector<std::string>> choose_ids(std::vector<IdPair> pairs) const;
 

@@ -1,31 +1,16 @@
-// A "gap" is a sentence that says why a search may have missed a violation of a property.
-// A target's after_pruning() is its cluster without most nodes that no step or fault involves.
+// Only explore_order() and search_order() run a search. They record its runs and "gaps" (reasons
+// why it may have missed a violation) at once, since one order suffices for those. A verdict
+// without a run is recorded only when the exhaustive search or a level is complete in all orders.
 // Each search of an order can append further orders, so the loops do not cache orders_.size().
 #include "tools/analysis/check/order_search.h"
 
 #include <fmt/format.h>
-
-#include <algorithm>
 
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/stages.h"
 
 namespace slotlab {
 namespace {
-
-using VerdictList = std::vector<std::optional<sim::PropertyResult>>;  // by property
-
-void add_statistics(sim::ExploreResult& total, const sim::ExploreResult& other) {
-  if (total.states == 0) {  // The first search also supplies the members that are not counts.
-    total = other;
-    return;
-  }
-  total.states += other.states;
-  total.transitions += other.transitions;
-  total.depth = std::max(total.depth, other.depth);
-  total.collision_probability += other.collision_probability;
-  total.frontier_size += other.frontier_size;
-}
 
 // A breadth-first search is likely to end soon if less than a third of its states await expansion.
 bool is_nearly_complete(const sim::ExploreResult& found) {
@@ -42,6 +27,7 @@ OrderSearch::OrderSearch(const CheckTarget& target, const SearchOptions& options
       settings_(settings),
       exhaustive_options_(make_exhaustive_options(target, options, context)),
       orders_(target) {
+  progress_.required_level = requested_delays().value_or(kRequiredDelays);
   // An operator that may idle forever violates a liveness property without any fault. That trivial
   // run must not replace a counterexample that has a fault.
   const bool may_idle =
@@ -59,20 +45,17 @@ OrderSearch::Completion OrderSearch::search_exhaustively(std::uint64_t max_state
   if (progress_.has_explored_all_states) return Completion::complete;
   const bool was_already_tried = max_states <= progress_.exhaustive_state_limit;
   if (was_already_tried) return Completion::incomplete;
-  progress_.exhaustive_state_limit = max_states;
-  progress_.exhaustive_counts = {};
-  VerdictList verdicts(evidence_.size());
+  progress_.begin_exhaustive_search(max_states);
+  std::vector<sim::PropertyResult> verdicts;  // by property
   for (std::size_t order = 0; order < orders_.size(); ++order) {
     const sim::ExploreResult found = explore_order(order, max_states);
-    add_statistics(progress_.exhaustive_counts, found);
-    if (!found.complete) {
-      progress_.limited_by = *found.stopped_by;
-      return is_nearly_complete(found) ? Completion::nearly_complete : Completion::incomplete;
-    }
-    // Counterexamples are already recorded. Of the other verdicts, an inconclusive one prevails.
-    for (std::size_t p = 0; p < verdicts.size(); ++p) {
-      const bool is_inconclusive = found.properties[p].verdict == sim::Verdict::inconclusive;
-      if (!verdicts[p] || is_inconclusive) verdicts[p] = found.properties[p];
+    progress_.add_exhaustive_part(found);
+    if (is_nearly_complete(found)) return Completion::nearly_complete;
+    if (!found.complete) return Completion::incomplete;
+    if (order == 0) verdicts = found.properties;
+    for (std::size_t p = 0; p < verdicts.size(); ++p) {  // An inconclusive verdict prevails.
+      const sim::PropertyResult& result = found.properties[p];
+      if (result.verdict == sim::Verdict::inconclusive) verdicts[p] = result;
     }
   }
   if (orders_.is_truncated()) return Completion::incomplete;  // There are too many orders.
@@ -82,18 +65,22 @@ OrderSearch::Completion OrderSearch::search_exhaustively(std::uint64_t max_state
 }
 
 sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t max_states) {
-  const CheckTarget& searched = orders_.target(order)->after_pruning();
+  const CheckTarget& searched = orders_.searched_target(order);
   // A step need not be reached in every order, so the caller checks the merged coverage instead.
   ExhaustiveSearch request{.options = exhaustive_options_, .requires_coverage = false};
   request.options.max_states = max_states;
   CheckResult found = search(searched, request);
   for (std::size_t p = 0; p < evidence_.size(); ++p) {
-    sim::PropertyResult& property = found.search.properties[p];
-    if (property.run && property.verdict == sim::Verdict::violated)
-      property.severity = Classifier(searched).evaluate(p, *property.run).severity;
-    record_result(p, property, found.gaps[p], order, /*exact_delays=*/std::nullopt);
+    evidence_[p].add_gap(found.gaps[p]);
+    sim::PropertyResult& result = found.search.properties[p];
+    if (!result.run) continue;
+    if (result.verdict == sim::Verdict::violated)
+      result.severity = Classifier(searched).evaluate(p, *result.run).severity;
+    // A run that the complete levels have not found needs more delays than they allow.
+    evidence_[p].add_run({.result = result, .order = order, .min_delays = progress_.next_level()});
   }
-  record_search(order, found);
+  orders_.add_id_orders(order, context_.communicator);
+  progress_.add_search(found);
   // A search for the first failure should be quick, so this too is charged to its budget of work.
   if (settings_.ends_at_first_failure) progress_.summary.work += found.search.transitions;
   // Only --explain reads the explored states again. Dropping them frees their memory, and makes a
@@ -111,8 +98,10 @@ void OrderSearch::search_levels_up_to(std::uint32_t last, std::uint64_t work_lim
 // Returns whether the level is complete in every order.
 bool OrderSearch::search_next_level(std::uint64_t work_limit) {
   const std::uint64_t work_before = progress_.work();
-  VerdictList verdicts(evidence_.size());
-  progress_.level_counts.emplace();
+  progress_.begin_level();
+  // The verdicts of the first order stand for all, since a level reports each doubt as a gap.
+  const std::vector<std::size_t> undecided = list_undecided();
+  std::vector<sim::PropertyResult> verdicts;  // one for each of `undecided`
   for (std::size_t order = 0; order < orders_.size(); ++order) {
     if (!should_continue()) return false;
     BoundedSearch request = make_request();
@@ -125,20 +114,14 @@ bool OrderSearch::search_next_level(std::uint64_t work_limit) {
     const std::size_t orders_left = orders_.size() - order;
     request.options.max_level_work = progress_.remaining_work(work_limit) / ((orders_left + 1) / 2);
     const sim::ExploreResult found = search_order(order, request);
-    add_statistics(*progress_.level_counts, found);
-    if (!has_completed_levels(found)) {
-      progress_.limited_by = *found.stopped_by;
-      return false;
-    }
-    if (order > 0) continue;  // Runs and gaps are already recorded. Nothing else differs by order.
-    for (std::size_t i = 0; i < request.properties.size(); ++i) {
-      verdicts[request.properties[i]] = found.properties[i];
-    }
+    progress_.add_level_part(found);
+    if (!has_completed_levels(found)) return false;
+    if (order == 0) verdicts = found.properties;
   }
   if (orders_.is_truncated()) return false;
-  for (std::size_t p = 0; p < verdicts.size(); ++p) evidence_[p].bounded_verdict = verdicts[p];
-  progress_.summary.level_states.push_back(progress_.level_counts->states);
-  progress_.last_level_work = progress_.work() - work_before;
+  progress_.complete_level(progress_.work() - work_before);
+  for (std::size_t i = 0; i < undecided.size(); ++i)
+    evidence_[undecided[i]].bounded_verdict = verdicts[i];
   return true;
 }
 
@@ -154,6 +137,12 @@ void OrderSearch::walk(std::size_t order_count, std::uint64_t seed, std::uint64_
   }
 }
 
+// Returns the indices in `evidence_` of the properties that a further run can change.
+std::vector<std::size_t> OrderSearch::list_undecided() const {
+  return filter_to_vector(std::views::iota(std::size_t{0}, evidence_.size()),
+                          [&](std::size_t p) { return !evidence_[p].is_final(); });
+}
+
 BoundedSearch OrderSearch::make_request() const {
   BoundedSearch request{.options = {.max_faults = settings_.max_faults,
                                     .max_depth = exhaustive_options_.max_depth,
@@ -161,11 +150,9 @@ BoundedSearch OrderSearch::make_request() const {
                                     .threads = exhaustive_options_.threads,
                                     .budget = options_.budget,
                                     .communicator = context_.communicator},
+                        .properties = list_undecided(),
                         .requires_coverage = false};
   if (settings_.ends_at_first_failure) request.options.stop_at = sim::Severity::permanent;
-  for (std::size_t p = 0; p < evidence_.size(); ++p) {
-    if (!evidence_[p].is_final()) request.properties.push_back(p);
-  }
   return request;
 }
 
@@ -174,43 +161,20 @@ sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch re
   request.options.progress = [&](const std::string& text) {
     context_.on_progress(fmt::format("order {} of {}, {}", order + 1, orders_.size(), text));
   };
-  CheckResult found = search(orders_.target(order)->after_pruning(), request);
-  progress_.summary.work += found.bounded->work;
-  progress_.summary.walks += found.bounded->walks;
+  CheckResult found = search(orders_.searched_target(order), request);
   for (std::size_t i = 0; i < request.properties.size(); ++i) {
-    const sim::PropertyResult& property = found.search.properties[i];
-    std::optional<std::uint32_t> exact_delays;  // A walk does not count its delays.
-    if (property.found_by == sim::SearchStage::level) exact_delays = request.options.max_delays;
-    record_result(request.properties[i], property, found.gaps[i], order, exact_delays);
+    PropertyEvidence& evidence = evidence_[request.properties[i]];
+    evidence.add_gap(found.gaps[i]);
+    const sim::PropertyResult& result = found.search.properties[i];
+    if (!result.run) continue;
+    const bool is_exact = result.found_by == sim::SearchStage::level;  // A walk counts no delays.
+    const std::uint32_t delays = is_exact ? request.options.max_delays : progress_.next_level();
+    evidence.add_run(
+        {.result = result, .order = order, .min_delays = delays, .has_exact_delays = is_exact});
   }
-  record_search(order, found);
-  return std::move(found.search);
-}
-
-void OrderSearch::record_result(std::size_t property, const sim::PropertyResult& found,
-                                const std::string& gap, std::size_t order,
-                                std::optional<std::uint32_t> exact_delays) {
-  if (evidence_[property].gap.empty()) evidence_[property].gap = gap;
-  if (!found.run) return;
-  // A run that the complete levels have not found needs more delays than they allow.
-  const std::uint32_t min_delays = exact_delays.value_or(progress_.next_level());
-  evidence_[property].add_run({found, order, min_delays, exact_delays.has_value()});
-}
-
-void OrderSearch::record_search(std::size_t order, const CheckResult& found) {
-  // If nodes have compared two IDs, as in an epoch collision, the reverse order needs a search too.
   orders_.add_id_orders(order, context_.communicator);
-  progress_.coverage.add(found.coverage);
-  ignored_input_ = found.ignored_input;
-  omitted_rule_ = std::max(omitted_rule_, found.search.omission);  // Any nonempty one will do.
-  if (bounds_.empty()) bounds_ = found.search.bounds;
-  for (std::size_t i = 0; i < found.search.bounds.size(); ++i) {
-    // Once all states are explored, it is settled which bounds are hit.
-    if (found.search.bounds[i].hit && !progress_.has_explored_all_states) bounds_.at(i).hit = true;
-  }
-  using enum sim::StopCause;
-  const std::optional<sim::StopCause> cause = found.search.stopped_by;
-  if (cause == interrupt || cause == time || cause == memory) progress_.cancelled_by = cause;
+  progress_.add_search(found);
+  return std::move(found.search);
 }
 
 // Tells the user of new violations if the search goes on, and its length is not yet known.
@@ -234,9 +198,8 @@ std::span<const PropertyEvidence> OrderSearch::procedure_goals() const {
 }
 
 bool OrderSearch::has_failure() const {
-  return std::ranges::any_of(properties(), [](const PropertyEvidence& each) {
-    return each.severity() == sim::Severity::permanent;
-  });
+  return contains(properties(), std::optional(sim::Severity::permanent),
+                  &PropertyEvidence::severity);
 }
 
 bool OrderSearch::is_final() const {
@@ -244,62 +207,30 @@ bool OrderSearch::is_final() const {
   return std::ranges::all_of(properties(), &PropertyEvidence::is_final);
 }
 
-bool OrderSearch::has_finished_required_levels() const {
-  const std::uint32_t last_required = requested_delays().value_or(kRequiredDelays);
-  return !is_cancelled() && progress_.has_completed_level(last_required);
-}
-
-std::string OrderSearch::describe_unfinished() const {
-  if (has_finished_required_levels()) return {};
-  if (is_cancelled()) return "the search stopped early";
-  return fmt::format("level {} is incomplete", progress_.next_level());
-}
-
-// Returns why not all runs were searched, or nullopt if they were.
-std::optional<sim::StopCause> OrderSearch::find_stop_cause() const {
-  if (progress_.has_explored_all_states) return std::nullopt;
-  if (has_finished_required_levels()) return sim::StopCause::delays;
-  const bool must_visit_all_states = target_.search == SearchKind::full;
-  if (is_final() && !must_visit_all_states) return sim::StopCause::decided;
-  return progress_.cancelled_by.value_or(progress_.limited_by);
-}
-
-// Returns the counts of the exhaustive search, or those of the latest level, complete or not.
-const sim::ExploreResult& OrderSearch::select_reported_counts() const {
-  if (progress_.has_explored_all_states) return progress_.exhaustive_counts;
-  if (progress_.has_completed_level(0)) return *progress_.level_counts;
-  // No search has finished, so report one that was at least begun.
-  const bool has_begun_exhaustive_search = progress_.exhaustive_state_limit > 0;
-  if (has_begun_exhaustive_search || !progress_.level_counts) return progress_.exhaustive_counts;
-  return *progress_.level_counts;
-}
-
 RunOrigin OrderSearch::describe_origin(const PropertyEvidence& evidence) {
   if (!evidence.has_run()) return {.target = orders_.target(0)};
   const FoundRun& run = *evidence.kept_run;
-  return {orders_.target(run.order), orders_.describe(run.order, *run.result.run), run.min_delays,
-          run.has_exact_delays};
+  return {.target = orders_.target(run.order),
+          .order = orders_.describe(run.order, *run.result.run),
+          .delays = run.min_delays,
+          .has_exact_delays = run.has_exact_delays};
 }
 
 CheckResult OrderSearch::make_result() {
   CheckResult result;
-  result.search = select_reported_counts();
-  result.search.complete = progress_.has_explored_all_states;
-  result.search.bounds = bounds_;
-  result.search.omission = omitted_rule_;
+  const bool must_visit_all_states = target_.search == SearchKind::full;
+  result.search = progress_.summarize(/*is_decided=*/is_final() && !must_visit_all_states);
   result.search.seconds = stopwatch_.seconds();
   result.search.cpu_seconds = stopwatch_.cpu_seconds();
   result.search.peak_memory_bytes = os::peak_memory_bytes();
-  result.search.stopped_by = find_stop_cause();
   if (progress_.level_counts) result.bounded = progress_.summary;
   result.max_delays = requested_delays();
   result.coverage = progress_.coverage;
-  result.ignored_input = ignored_input_;
+  result.ignored_input = progress_.ignored_input;
   result.varies_epochs = orders_.varies_epochs();
   result.varies_ids = orders_.varies_ids();
 
-  result.search.properties.clear();  // The counts came with the verdicts of only one order.
-  const std::string unfinished = describe_unfinished();
+  const std::string unfinished = progress_.describe_unfinished();
   for (PropertyEvidence evidence : properties()) {
     // If the model lacks a part of the scenario or a server rule, that is a gap in every property.
     if (!result.describe_unmodelled().empty()) evidence.gap = result.describe_unmodelled();

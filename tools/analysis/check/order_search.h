@@ -56,12 +56,9 @@ class OrderSearch {
   const StageProgress& progress() const { return progress_; }
   bool is_cancelled() const { return progress_.cancelled_by.has_value(); }
   bool should_continue() const { return !is_cancelled() && !is_final(); }
-  // Whether the levels that a verdict needs are complete, and nothing was cancelled.
-  bool has_finished_required_levels() const;
-  // Returns the reason if that is false, such as "level 1 is incomplete", and otherwise "".
-  std::string describe_unfinished() const;
 
   const CheckTarget& target() const { return target_; }
+  const SearchOptions& options() const { return options_; }
   const Settings& settings() const { return settings_; }
   InitialOrders& orders() { return orders_; }
   // The delay bound of the command line or the scenario, if there is one.
@@ -73,13 +70,9 @@ class OrderSearch {
   bool is_final() const;  // Whether no further run can change the result.
   sim::ExploreResult explore_order(std::size_t order, std::uint64_t max_states);
   bool search_next_level(std::uint64_t work_limit);
-  void record_result(std::size_t property, const sim::PropertyResult& found, const std::string& gap,
-                     std::size_t order, std::optional<std::uint32_t> exact_delays);
-  void record_search(std::size_t order, const CheckResult& found);
+  std::vector<std::size_t> list_undecided() const;
   void announce_violations();
-  const sim::ExploreResult& select_reported_counts() const;
   RunOrigin describe_origin(const PropertyEvidence& evidence);
-  std::optional<sim::StopCause> find_stop_cause() const;
 
   const CheckTarget& target_;
   const SearchOptions& options_;
@@ -90,9 +83,6 @@ class OrderSearch {
   InitialOrders orders_;
   StageProgress progress_;
   std::vector<PropertyEvidence> evidence_;  // properties(), then procedure_goals()
-  std::vector<sim::Bound> bounds_;  // Limits such as "1 crash of B", and whether they were hit.
-  std::string ignored_input_;       // A part of the scenario that the model ignores, if any.
-  std::string omitted_rule_;  // A server rule that a run has needed, but the model lacks, if any.
 };
 
 // Spends a small part of `budget`, in work, on simpler runs for the most severe counterexamples.

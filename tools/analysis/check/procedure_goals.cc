@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <array>
-#include <ranges>
 #include <set>
 
 #include "models/properties/names.h"
@@ -15,18 +13,6 @@
 namespace slotlab {
 namespace {
 
-// Something that a step is meant to do, but may silently fail to do.
-struct StepEffect {
-  enum class Kind : std::uint8_t {
-    succeeds,     // The procedure ignores an error of the step.
-    joins_nodes,  // CLUSTER MEET replies before its handshake.
-    moves_slot,   // An `if` may skip the step.
-  };
-  Kind kind;
-  std::size_t operator_index;
-  const oper::Step* step;
-};
-
 std::vector<StepEffect> list_step_effects(const scenario::Scenario& scenario) {
   using enum StepEffect::Kind;
   std::vector<StepEffect> effects;
@@ -37,128 +23,120 @@ std::vector<StepEffect> list_step_effects(const scenario::Scenario& scenario) {
         return other.only_if && other.only_if->step == step.label;  // An `if` may expect the error.
       });
       if (step.error_policy.on_error == oper::OnError::proceed && !is_reply_used)
-        effects.push_back({succeeds, i, &step});
+        effects.push_back({succeeds, i, step});
       if (step.send && scenario::find_command_action(*step.send) == "MEET")
-        effects.push_back({joins_nodes, i, &step});
-      if (!find_conditional_destination(step).empty()) effects.push_back({moves_slot, i, &step});
+        effects.push_back({joins_nodes, i, step});
+      if (!find_conditional_destination(step).empty()) effects.push_back({moves_slot, i, step});
     }
   }
   return effects;
 }
 
-// The predicate is true if a node of the initial shard of `name` has a matching configuration.
-sim::Predicate make_shard_predicate(const CheckTarget& target, const std::string& name,
-                                    std::function<bool(const node::DurableState&)> matches) {
-  const std::string master = scenario::find_initial_shard(*target.scenario, name);
-  std::vector<sim::ActorId> shard;
-  for (const sim::ActorId id : target.roles->nodes) {
-    if (scenario::find_initial_shard(*target.scenario, target.system->name(id)) == master)
-      shard.push_back(id);
-  }
-  return [=](const sim::SystemView& view) {
-    return std::ranges::any_of(
-        shard, [&](sim::ActorId id) { return matches(properties::node_state(view, id).config); });
-  };
-}
-
-// Returns the index of the step, or nullopt if it was removed together with an uninvolved node.
-std::optional<std::size_t> find_step_index(const oper::Operator& op, const std::string& label) {
-  for (std::size_t i = 0; i < op.plan().size(); ++i) {
-    if (op.plan()[i].label.value == label) return i;
-  }
-  return std::nullopt;
-}
-
-// Whether the node has completed a handshake with the address in `CLUSTER MEET host port`.
-bool knows_met_node(const protocol::Directory& directory, const std::vector<std::string>& meet,
-                    const node::DurableState& config) {
-  return meet.size() > 3 && std::ranges::any_of(config.nodes, [&](const auto& entry) {
-           const protocol::Identity& peer = directory[entry.first];
-           return !entry.second.handshake && peer.ip == meet[2] &&
-                  std::to_string(peer.port) == meet[3];
-         });
-}
-
-// Returns whether the effect is present in a state. REQUIRES: the operator has passed the step.
-sim::Predicate make_effect_predicate(const StepEffect& effect, const CheckTarget& target) {
-  const oper::Step& step = *effect.step;
-  if (effect.kind == StepEffect::Kind::succeeds) {
-    const sim::ActorId id = target.roles->operators[effect.operator_index];
-    return [id, label = step.label.value](const sim::SystemView& view) {
-      const oper::Operator& op = properties::get_operator(view, id);
-      // The operator remembers only its latest step. That suffices, as a goal needs only one state.
-      return op.state().succeeded_step == find_step_index(op, label);
-    };
-  }
-  if (effect.kind == StepEffect::Kind::joins_nodes) {
-    const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
-    const auto meet = binding.resolve(step.send->args);  // with addresses in place of node names
-    const auto knows = std::bind_front(knows_met_node, binding.nodes, meet);
-    return make_shard_predicate(target, step.to.value, knows);
-  }
-  // The kind is moves_slot. The model represents slots that behave alike by one class.
-  const auto slot = target.roles->slots.find_class(step.send->slots.front().first);
-  const auto owns = [slot](auto& config) { return slot && properties::claims(config, *slot); };
-  return make_shard_predicate(target, find_conditional_destination(step), owns);
-}
-
-sim::Property make_effect_goal(const StepEffect& effect, const CheckTarget& target) {
-  constexpr std::array kFailureByKind = {"fails in every run, and the procedure ignores the error",
-                                         "joins the nodes in no run", "moves the slot in no run"};
-  const oper::Step& step = *effect.step;
-  const std::string label = step.label.value;
-  const sim::ActorId id = target.roles->operators[effect.operator_index];
-  const sim::Predicate has_effect = make_effect_predicate(effect, target);
-  const auto is_reached = [=](const sim::SystemView& view) {
-    const oper::Operator& op = properties::get_operator(view, id);
-    const std::optional<std::size_t> index = find_step_index(op, label);
-    if (!index) return true;  // A step on a removed node must not make the check inconclusive.
-    const std::size_t completed_steps = op.phase();
-    return completed_steps > *index && has_effect(view);
-  };
+std::string describe_missing_effect(const StepEffect& effect) {
+  const oper::Step& step = effect.step;
   const std::string command = step.send ? printable(step.send->command_text.value) : "MIGRATE";
-  const char* const failure = kFailureByKind[static_cast<std::size_t>(effect.kind)];
-  return {fmt::format("step {} ({}) {}", label, command, failure), sim::Modality::sometimes,
-          is_reached, nullptr};
+  const std::string subject = fmt::format("step {} ({})", step.label.value, command);
+  if (effect.kind == StepEffect::Kind::joins_nodes) return subject + " joins the nodes in no run";
+  if (effect.kind == StepEffect::Kind::moves_slot) return subject + " moves the slot in no run";
+  return subject + " fails in every run, and the procedure ignores the error";
 }
 
-// Returns the effects that do not occur in a run without faults and delays. Only these need a goal
-// in the search. The steps are the user's, but the trial run omits the uninvolved nodes.
-std::vector<StepEffect> list_doubtful_effects(const CheckTarget& target) {
-  const CheckTarget& pruned = target.after_pruning();
-  std::vector<std::pair<StepEffect, sim::Property>> unseen;
-  for (const StepEffect& effect : list_step_effects(*target.scenario))
-    unseen.emplace_back(effect, make_effect_goal(effect, pruned));
+// Returns the master and the replicas of the shard in which the node `name` starts.
+std::vector<sim::ActorId> list_initial_shard(const CheckTarget& target, const std::string& name) {
+  const std::string master = scenario::find_initial_shard(*target.scenario, name);
+  return filter_to_vector(target.roles->nodes, [&](sim::ActorId id) {
+    return scenario::find_initial_shard(*target.scenario, target.system->name(id)) == master;
+  });
+}
+
+// Tests whether a state of `target` shows an effect. `target` may lack the uninvolved nodes of the
+// user's scenario, together with their steps.
+class EffectPredicate {
+ public:
+  EffectPredicate(const StepEffect& effect, const CheckTarget& target)
+      : effect_(effect), roles_(target.roles) {
+    if (effect.kind == StepEffect::Kind::joins_nodes) {
+      const oper::Binding binding{.nodes = roles_->directory, .dependencies = {}};
+      meet_ = binding.resolve(effect.step.send->args);
+      shard_ = list_initial_shard(target, effect.step.to.value);
+    } else if (effect.kind == StepEffect::Kind::moves_slot) {
+      shard_ = list_initial_shard(target, find_conditional_destination(effect.step));
+    }
+  }
+
+  bool operator()(const sim::SystemView& view) const {
+    const auto& op = properties::get_operator(view, roles_->operators[effect_.operator_index]);
+    const auto step_index = find_index(op.plan(), effect_.step.label, &oper::Step::label);
+    if (!step_index) return true;  // A step on a removed node must not make the check inconclusive.
+    const std::size_t completed_steps = op.phase();
+    if (completed_steps <= *step_index) return false;
+    // The operator remembers only its latest step. That suffices, as a goal needs only one state.
+    if (effect_.kind == StepEffect::Kind::succeeds) return op.state().succeeded_step == step_index;
+    return std::ranges::any_of(shard_, [&](sim::ActorId id) {
+      const node::DurableState& config = properties::node_state(view, id).config;
+      return effect_.kind == StepEffect::Kind::joins_nodes ? has_met(config) : owns_slot(config);
+    });
+  }
+
+ private:
+  // Whether the node has completed a handshake with the address in `meet_`.
+  bool has_met(const node::DurableState& config) const {
+    if (meet_.size() < 4) return false;
+    return std::ranges::any_of(config.nodes, [&](const auto& entry) {
+      const protocol::Identity& peer = roles_->directory[entry.first];
+      return !entry.second.handshake && peer.ip == meet_[2] &&
+             std::to_string(peer.port) == meet_[3];
+    });
+  }
+
+  bool owns_slot(const node::DurableState& config) const {
+    // The model represents slots that behave alike by one class.
+    const auto slot_class = roles_->slots.find_class(effect_.step.send->slots.front().first);
+    return slot_class && properties::claims(config, *slot_class);
+  }
+
+  StepEffect effect_;
+  properties::ActorRolesPtr roles_;
+  std::vector<sim::ActorId> shard_;  // One of these nodes must meet the peer, or get the slot.
+  std::vector<std::string> meet_;    // CLUSTER MEET host port
+};
+
+// Returns the effects that a trial run without faults and delays does not show.
+std::vector<StepEffect> list_doubtful_effects(const CheckTarget& original) {
+  std::vector<StepEffect> unseen = list_step_effects(*original.scenario);
   if (unseen.empty()) return {};
+  const CheckTarget& trial = original.after_pruning();  // without most uninvolved nodes
   const auto erase_seen = [&](const sim::SystemView& view) {
-    std::erase_if(unseen, [&](const auto& each) { return each.second.holds(view); });
+    std::erase_if(unseen, [&](const auto& effect) { return EffectPredicate(effect, trial)(view); });
   };
   // Run from the initial state to the end, including optional steps, and inspect each new state.
-  Continuation run(pruned);
+  Continuation run(trial);
   run.finish(/*is_fair_only=*/false, [&](sim::Action) { run.visit(erase_seen); });
-  const auto effects = std::views::keys(unseen);
-  return {effects.begin(), effects.end()};
+  return unseen;
 }
 
 }  // namespace
 
-std::vector<sim::Property> make_procedure_goals(const CheckTarget& original,
-                                                const CheckTarget& variant) {
-  if (!has_default_checks(original) || original.scenario->operators.empty()) return {};
-  std::vector<sim::Property> goals;
+ProcedureGoals::ProcedureGoals(const CheckTarget& original)
+    : effects_(list_doubtful_effects(original)) {
+  const std::size_t other_properties = original.properties.size() + kFirstEffectGoal;
+  SIM_ASSERT(other_properties < sim::kMaxProperties);
+  is_truncated_ = other_properties + effects_.size() > sim::kMaxProperties;
+  if (is_truncated_) effects_.resize(sim::kMaxProperties - other_properties);
+}
+
+void ProcedureGoals::add_to(CheckTarget& variant) const {
+  std::vector<sim::Property> checked = variant.properties;
   for (const char* name : {properties::kCommandRefused, properties::kProcedureDone})
-    goals.push_back(properties::make_property(name, sim::Modality::sometimes, variant.roles));
-  for (const StepEffect& effect : list_doubtful_effects(original))
-    goals.push_back(make_effect_goal(effect, variant));
-  const std::size_t room = sim::kMaxProperties - original.properties.size();
-  if (goals.size() > room) {
-    SIM_ASSERT(room > kFirstEffectGoal);
-    // Some goals go unchecked. Make the last one unreachable, so that the check is inconclusive.
-    goals.resize(room);
-    goals.back().name = "in a run without faults and delays, too many steps have no effect";
-    goals.back().holds = [](const sim::SystemView&) { return false; };
+    checked.push_back(properties::make_property(name, sim::Modality::sometimes, variant.roles));
+  for (const StepEffect& effect : effects_) {
+    checked.push_back({.name = describe_missing_effect(effect),
+                       .modality = sim::Modality::sometimes,
+                       .holds = EffectPredicate(effect, variant),
+                       .then = nullptr});
   }
-  return goals;
+  set_properties(std::move(checked), variant);
+  if (variant.pruned) add_to(*variant.pruned);
 }
 
 std::string find_conditional_destination(const oper::Step& step) {
@@ -166,8 +144,8 @@ std::string find_conditional_destination(const oper::Step& step) {
   const std::string action = scenario::find_command_action(*step.send);
   if (action != "NODE" && action != "IMPORT" && action != "MIGRATESLOTS") return "";
   // SETSLOT NODE and MIGRATESLOTS name the destination; MIGRATION IMPORT is sent to it.
-  const auto named = std::ranges::find_if(step.send->args, &oper::CommandArg::is_node);
-  return named == step.send->args.end() ? step.to.value : named->text;
+  const auto* const named = find_first_if(step.send->args, &oper::CommandArg::is_node);
+  return named ? named->text : step.to.value;
 }
 
 std::string describe_untracked_write(const scenario::Scenario& scenario) {

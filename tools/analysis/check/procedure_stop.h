@@ -7,10 +7,9 @@
 namespace slotlab {
 
 // Returns the stop to report, for a check of the default properties. It may run further searches.
-std::optional<ProcedureStop> find_procedure_stop(OrderSearch& search);
+std::optional<ProcedureStop> find_procedure_stop(OrderSearch& main);
 
 // Returns why the absence of a failure does not show that the procedure works, or "".
-std::string describe_procedure_gap(const OrderSearch& search,
-                                   const std::optional<ProcedureStop>& stop);
+std::string describe_procedure_gap(OrderSearch& main, const std::optional<ProcedureStop>& stop);
 
 }  // namespace slotlab

@@ -14,10 +14,12 @@ void PropertyEvidence::add_run(const FoundRun& found) {
     kept_run = found;
     return;
   }
-  // A run of equal rank is of use only if it supplies the exact number of delays.
-  if (rank(found) < rank(*kept_run) || kept_run->has_exact_delays || !found.has_exact_delays)
-    return;
-  if (kept_run->result.found_by == sim::SearchStage::exhaustive) {  // Keep the run, a shortest one.
+  const bool makes_delays_exact =
+      rank(found) == rank(*kept_run) && found.has_exact_delays && !kept_run->has_exact_delays;
+  if (!makes_delays_exact) return;
+  // A report states the delays that such a violation needs, and shows one example. A run of the
+  // exhaustive search remains the better example, because it is a shortest one.
+  if (kept_run->result.found_by == sim::SearchStage::exhaustive) {
     kept_run->min_delays = found.min_delays;
     kept_run->has_exact_delays = true;
   } else {
@@ -29,24 +31,27 @@ std::optional<sim::Severity> PropertyEvidence::severity() const {
   return kept_run ? kept_run->result.severity : std::nullopt;
 }
 
+bool PropertyEvidence::is_proved() const {
+  return !kept_run && exhaustive_verdict &&
+         exhaustive_verdict->verdict != sim::Verdict::inconclusive;
+}
+
 bool PropertyEvidence::is_final() const {
   const bool has_witness = kept_run && !severity();
-  if (kept_run) return has_witness || severity() == sim::Severity::permanent;
-  return exhaustive_verdict && exhaustive_verdict->verdict != sim::Verdict::inconclusive;
+  return is_proved() || has_witness || severity() == sim::Severity::permanent;
 }
 
 sim::PropertyResult PropertyEvidence::decide(const std::string& unfinished) const {
   if (kept_run) return kept_run->result;
-  if (is_final()) return *exhaustive_verdict;
-  const auto unknown = make_property_result(name, modality, sim::Verdict::inconclusive, "");
-  sim::PropertyResult result = bounded_verdict.value_or(exhaustive_verdict.value_or(unknown));
-  if (!gap.empty() || !unfinished.empty()) result.verdict = sim::Verdict::inconclusive;
-  if (!gap.empty()) {
-    result.explanation = gap;
-  } else if (bounded_verdict && !unfinished.empty()) {
-    result.explanation += ", but " + unfinished;  // It says how far the finished search went.
+  if (is_proved()) return *exhaustive_verdict;
+  if (bounded_verdict) {  // Its explanation is like "no violation with up to 1 delay".
+    if (!gap.empty()) return withdraw_verdict(*bounded_verdict, gap);
+    if (unfinished.empty()) return *bounded_verdict;
+    return withdraw_verdict(*bounded_verdict, bounded_verdict->explanation + ", but " + unfinished);
   }
-  return result;
+  if (exhaustive_verdict)  // It is inconclusive, and has a reason of its own.
+    return gap.empty() ? *exhaustive_verdict : withdraw_verdict(*exhaustive_verdict, gap);
+  return {.name = name, .modality = modality, .explanation = gap};  // inconclusive
 }
 
 }  // namespace slotlab

@@ -30,9 +30,14 @@ struct PropertyEvidence {
 
   // Keeps `found` if it is the first run, or more severe.
   void add_run(const FoundRun& found);
+  void add_gap(const std::string& reason) {
+    if (gap.empty()) gap = reason;
+  }
   bool has_run() const { return kept_run.has_value(); }
   // Returns nullopt if no counterexample is known.
   std::optional<sim::Severity> severity() const;
+  // Whether the exhaustive search has shown that there is no counterexample or witness.
+  bool is_proved() const;
   // Whether no further run can change the verdict or the severity.
   bool is_final() const;
   // Returns the overall verdict. `unfinished` says why a required search has not finished, such as

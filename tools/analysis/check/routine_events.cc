@@ -13,7 +13,7 @@ namespace {
 
 // If a node changes its role, hides the implied changes of its election and replication state.
 void hide_role_details(TimelineEvent& event) {
-  if (std::ranges::count(event.gained, "role", &sim::Fact::subject) == 0) return;
+  if (!contains(event.gained, "role", &sim::Fact::subject)) return;
   for (std::vector<sim::Fact>* const facts : {&event.gained, &event.lost}) {
     for (sim::Fact& fact : *facts) {
       if (fact.subject == "election" || fact.subject == "replication") fact.routine = true;

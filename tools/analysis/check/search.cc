@@ -4,9 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <utility>
-
 #include "models/node/node.h"
 #include "models/properties/names.h"
 #include "models/scenario/involvement.h"
@@ -59,11 +56,6 @@ sim::SearchCoverage compute_coverage(const sim::SystemSpace& space) {
   return coverage;
 }
 
-void withdraw_verdict(sim::PropertyResult& property, const std::string& reason) {
-  property.verdict = sim::Verdict::inconclusive;
-  property.explanation = reason;
-}
-
 // TCP does not drop messages, so a counterexample that overflows a link may be spurious.
 void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
   if (target.is_textbook()) return;
@@ -76,7 +68,7 @@ void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
     sim::execute_actions(world, std::span(property.run->actions).first(stem));
     if (!world.capacity_hit()) continue;
     result.gaps[i] = "the counterexample overflows a link; raise 'max-messages-in-flight'";
-    withdraw_verdict(property, result.gaps[i]);
+    property = withdraw_verdict(property, result.gaps[i]);
     property.run.reset();
     property.depth.reset();
   }
@@ -91,12 +83,10 @@ std::string find_coverage_gap(const CheckTarget& target, const CheckResult& resu
     if (result.coverage.injected[rule] > 0) continue;
     return fmt::format("no run reaches the fault '{}'", faults[rule].name);
   }
-  const auto reports_progress = [](const sim::PropertyResult& property) {
-    return property.name == properties::kProcedureDone ||
-           property.name == properties::kCommandRefused;
-  };
   // These two properties report an unfinished procedure themselves.
-  if (std::ranges::any_of(result.search.properties, reports_progress)) return {};
+  for (const char* name : {properties::kProcedureDone, properties::kCommandRefused}) {
+    if (contains(result.search.properties, name, &sim::PropertyResult::name)) return {};
+  }
   if (!unreached_step.empty()) return unreached_step;
   // A tool such as `--cluster fix` has no fixed steps to name, but may still never finish.
   const bool is_known_never_to_finish = result.stop && result.stop->is_in_every_run;
@@ -110,7 +100,7 @@ CheckResult reject_unsound_verdicts(const CheckTarget& target, bool requires_cov
   // scenario, or a server rule that some run has needed.
   const std::string& unmodelled = result.describe_unmodelled();
   for (sim::PropertyResult& property : result.search.properties) {
-    if (!unmodelled.empty() && !property.run) withdraw_verdict(property, unmodelled);
+    if (!unmodelled.empty() && !property.run) property = withdraw_verdict(property, unmodelled);
   }
   if (requires_coverage) require_coverage(target, result);
   reject_overflowing_runs(target, result);
@@ -136,7 +126,7 @@ CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
   sim::BoundedModel model = make_bounded_model(target);
   if (!request.properties.empty()) model.properties.clear();
   for (const std::size_t i : request.properties) model.properties.push_back(target.properties[i]);
-  if (std::ranges::count(model.properties, kLearnLevelGoal, &sim::Property::name) > 0) {
+  if (contains(model.properties, kLearnLevelGoal, &sim::Property::name)) {
     model.make_classifier = nullptr;  // A classifier computes severities, and this goal has none.
   }
   sim::BoundedResult bounded = sim::search_bounded(model, request.options);
@@ -182,10 +172,10 @@ void require_coverage(const CheckTarget& target, CheckResult& result) {
   if (!gap.empty()) mark_inconclusive(gap + scope, result);
 }
 
-sim::PropertyResult make_property_result(std::string name, sim::Modality modality,
-                                         sim::Verdict verdict, std::string explanation) {
-  return {std::move(name),       modality, verdict, /*states=*/0, /*depth=*/{}, /*run=*/{},
-          std::move(explanation)};
+sim::PropertyResult withdraw_verdict(sim::PropertyResult property, const std::string& reason) {
+  property.verdict = sim::Verdict::inconclusive;
+  property.explanation = reason;
+  return property;
 }
 
 void mark_inconclusive(const std::string& gap, CheckResult& result) {
@@ -193,7 +183,7 @@ void mark_inconclusive(const std::string& gap, CheckResult& result) {
     sim::PropertyResult& property = result.search.properties[i];
     result.gaps[i] = gap;  // Even if there is a counterexample, a worse one may have been missed.
     if (property.run || property.verdict == sim::Verdict::inconclusive) continue;
-    withdraw_verdict(property, gap);
+    property = withdraw_verdict(property, gap);
   }
 }
 

@@ -48,8 +48,8 @@ void require_coverage(const CheckTarget& target, CheckResult& result);
 // Makes each verdict without a counterexample or witness inconclusive. `gap` is the reason. It
 // replaces all earlier entries of result.gaps, since a report gives only one reason.
 void mark_inconclusive(const std::string& gap, CheckResult& result);
-sim::PropertyResult make_property_result(std::string name, sim::Modality modality,
-                                         sim::Verdict verdict, std::string explanation);
+// Returns `property` with an inconclusive verdict.
+sim::PropertyResult withdraw_verdict(sim::PropertyResult property, const std::string& reason);
 
 // Describes a scenario to sim::search_bounded().
 // REQUIRES: `target` is a scenario and outlives the model.

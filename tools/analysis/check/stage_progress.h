@@ -3,7 +3,7 @@
 // is measured as work, about one unit per transition, which is the same on every machine.
 #pragma once
 
-#include "sim/bounded/bounded_search.h"
+#include "tools/analysis/check/search_findings.h"
 
 namespace slotlab {
 
@@ -11,17 +11,42 @@ inline constexpr std::uint32_t kMaxDefaultDelays = 2;  // The last level, unless
 inline constexpr std::uint64_t kMinUsefulWork = 20'000;  // A shorter search finds too little.
 
 struct StageProgress {
-  bool has_explored_all_states = false;      // Whether an exhaustive search has finished.
-  std::uint64_t exhaustive_state_limit = 0;  // Of the latest exhaustive search; 0 before the first.
-  sim::ExploreResult exhaustive_counts;      // The states and transitions of that search.
+  std::uint32_t required_level = 0;            // A verdict needs this level, or else all states.
+  std::optional<sim::StopCause> cancelled_by;  // An interrupt, or the limit on time or memory.
+  sim::StopCause limited_by = sim::StopCause::states;  // Why the latest incomplete search ended.
 
-  std::optional<sim::ExploreResult> level_counts;  // The same for the latest level that was begun.
+  // The latest exhaustive search. Its counts are unset before the first one.
+  std::optional<sim::ExploreResult> exhaustive_counts;
+  std::uint64_t exhaustive_state_limit = 0;
+  bool has_explored_all_states = false;
+
+  std::optional<sim::ExploreResult> level_counts;  // Of the latest level that was begun.
   std::uint64_t last_level_work = 0;               // What the highest complete level has cost.
   sim::BoundedSummary summary;  // The size of each complete level, and the work so far.
 
-  sim::SearchCoverage coverage;  // The steps and faults that some run has reached.
-  sim::StopCause limited_by = sim::StopCause::states;  // Why the latest incomplete search ended.
-  std::optional<sim::StopCause> cancelled_by;  // An interrupt, or the limit on time or memory.
+  // What the runs of all searches have reached.
+  sim::SearchCoverage coverage;    // The steps and faults.
+  std::vector<sim::Bound> bounds;  // Limits such as "1 crash of B", and whether they were hit.
+  std::string ignored_input;       // A part of the scenario that the model ignores, if any.
+  std::string omitted_rule;  // A server rule that a run has needed, but the model lacks, if any.
+
+  // Records the work of any search, what its runs have reached, and whether it was cancelled.
+  void add_search(const SearchFindings& found);
+  // An exhaustive search or a level has one part for each order of the initial epochs and IDs.
+  void begin_exhaustive_search(std::uint64_t max_states);
+  void add_exhaustive_part(const sim::ExploreResult& part);
+  void begin_level() { level_counts.emplace(); }
+  void add_level_part(const sim::ExploreResult& part);
+  void complete_level(std::uint64_t level_work);
+
+  // Returns the counts, bounds and stop cause of all searches together, without properties.
+  // `is_decided` says that no further search was needed.
+  sim::ExploreResult summarize(bool is_decided) const;
+  bool has_finished_required_levels() const {
+    return !cancelled_by && has_completed_level(required_level);
+  }
+  // Returns the reason if that is false, such as "level 1 is incomplete", and otherwise "".
+  std::string describe_unfinished() const;
 
   std::uint32_t next_level() const {
     return static_cast<std::uint32_t>(summary.level_states.size());

@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
 #include "models/node/node.h"
 #include "models/operator/binding.h"
 #include "models/protocol/command.h"
@@ -44,8 +42,8 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
       protocol::Command command;
       command.args = binding.resolve(step.send->args);  // Node names become IDs and addresses.
       // A command with a key is tried on all nodes, since only the slot's owner executes it.
-      const bool is_routed = std::ranges::count(step.send->args, oper::CommandArg::Kind::key,
-                                                &oper::CommandArg::kind) > 0;
+      const bool is_routed =
+          contains(step.send->args, oper::CommandArg::Kind::key, &oper::CommandArg::kind);
       for (const sim::ActorId node : target.roles->nodes) {
         if (!is_routed && node != binding.find_node(step.to.value).actor) continue;
         if (!is_unmodelled_on(world.actor(node), target.roles->operators[i], command)) continue;

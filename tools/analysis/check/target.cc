@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <filesystem>
 
 #include "models/properties/goal.h"
@@ -33,9 +32,6 @@ sim::Verdict expected_verdict(scenario::Expectation expectation) {
 // an empty string if there is none, or if `dialect` is a release with rules switched on or off.
 std::string find_closest_release(const scenario::Scenario& scenario, const std::string& dialect) {
   const std::vector<std::string> releases = protocol::version_names();
-  const auto is_release = [&](const protocol::Dialect& each) {
-    return std::ranges::count(releases, each.name) > 0;
-  };
   const protocol::Dialect wanted = *protocol::find_dialect(dialect);
   std::string closest;
   std::size_t fewest = SIZE_MAX;
@@ -45,7 +41,8 @@ std::string find_closest_release(const scenario::Scenario& scenario, const std::
     for (std::size_t i = 0; i < wanted.rules.size(); ++i) {
       if (listed.rules[i] != wanted.rules[i]) ++differences;
     }
-    if (is_release(wanted) && is_release(listed) && differences < fewest) {
+    if (contains(releases, wanted.name) && contains(releases, listed.name) &&
+        differences < fewest) {
       closest = name.value;
       fewest = differences;
     }
@@ -249,10 +246,8 @@ CheckTarget load_target(const std::string& path, const std::optional<std::string
 }
 
 std::vector<std::string> read_scenario_dialects(const std::string& file) {
-  std::vector<std::string> names;
   const scenario::Scenario scenario = scenario::load_text(read_scenario_text(file), file);
-  for (const auto& dialect : scenario.dialects) names.push_back(dialect.value);
-  return names;
+  return map_to_vector(scenario.dialects, &Sourced<std::string>::value);
 }
 
 }  // namespace slotlab

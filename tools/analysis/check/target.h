@@ -10,6 +10,7 @@
 
 #include "models/properties/registry.h"
 #include "models/scenario/assumptions.h"
+#include "sim/base/ranges.h"
 #include "sim/explorer.h"
 #include "sim/system/system.h"
 #include "tools/analysis/check/options.h"
@@ -83,7 +84,8 @@ CheckTarget make_pruned_like(const CheckTarget& original, const scenario::Scenar
 // Frees the transitions that a scenario's `space` has cached.
 void reset_space(const CheckTarget& target);
 
-// Replaces a scenario's properties, and rebuilds `space`.
+// Replaces a scenario's properties, and rebuilds `space`. It changes neither `pruned` nor the
+// expectations, so a caller that uses those must update them too.
 void set_properties(std::vector<sim::Property> properties, CheckTarget& target);
 
 // Replaces a scenario's properties and expectations with a `sometimes` property that is named

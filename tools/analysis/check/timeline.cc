@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <span>
 
+#include "sim/base/ranges.h"
 #include "sim/search/run_path.h"
 
 namespace slotlab {
@@ -44,10 +45,8 @@ std::size_t find_fold_end(const Timeline& timeline, std::size_t first) {
 
 std::string format_fold(const Timeline& timeline, std::size_t first, std::size_t end) {
   std::vector<std::string> activities;
-  for (std::size_t i = first; i < end; ++i) {
-    const std::string& activity = timeline.events[i].routine_activity;
-    if (std::ranges::count(activities, activity) == 0) activities.push_back(activity);
-  }
+  for (std::size_t i = first; i < end; ++i)
+    append_if_absent(activities, timeline.events[i].routine_activity);
   return fmt::format("     (events {} to {}: {})\n", first + 1, end, fmt::join(activities, ", "));
 }
 
@@ -144,15 +143,11 @@ std::string format_timeline_reply(const TimelineEvent::Reply& reply) {
 }
 
 std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& event) {
-  std::vector<TimelineEvent::Reply> replies = event.replies;
-  std::erase_if(replies, [](const TimelineEvent::Reply& reply) { return reply.routine; });
-  return replies;
+  return filter_to_vector(event.replies, [](const auto& reply) { return !reply.routine; });
 }
 
 std::vector<std::string> format_event_labels(const Timeline& timeline) {
-  std::vector<std::string> lines;
-  for (const TimelineEvent& event : timeline.events) lines.push_back(event.label.text());
-  return lines;
+  return map_to_vector(timeline.events, [](const auto& event) { return event.label.text(); });
 }
 
 std::string format_timeline(const Timeline& timeline) {

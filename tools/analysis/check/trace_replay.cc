@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <fstream>
 
 #include "sim/base/input_error.h"
@@ -53,7 +52,7 @@ bool is_trace_file(const std::string& path) {
 
 sim::Trace read_trace_file(const std::string& path) {
   sim::Trace trace = sim::read_trace(path);
-  if (std::ranges::count(kTraceDrivers, trace.driver) == 0) {
+  if (!contains(kTraceDrivers, trace.driver)) {
     throw InputError(fmt::format("{}: unknown driver {}{}", path, quote_input(trace.driver),
                                  format_name_hint(trace.driver, kTraceDrivers)));
   }

@@ -1,11 +1,8 @@
 #include "tools/analysis/check/validation.h"
 
-#include <algorithm>
-
 #include "models/protocol/packet.h"
 #include "sim/base/encoder.h"
 #include "sim/drive/replay.h"
-#include "sim/system/world.h"
 
 namespace slotlab {
 namespace {
@@ -68,9 +65,7 @@ class CounterexampleValidator {
     return true;
   }
 
-  bool is_pruned(const std::string& name) const {
-    return std::ranges::count(target_.pruned_nodes, name) > 0;
-  }
+  bool is_pruned(const std::string& name) const { return contains(target_.pruned_nodes, name); }
 
   // Whether the action is an operator's command to a pruned node, or a delivery to or from one
   // outside the cluster bus.
@@ -82,7 +77,7 @@ class CounterexampleValidator {
       return !is_bus && (is_pruned(system.name(link.from)) || is_pruned(system.name(link.to)));
     }
     if (action.kind() != sim::ActionKind::step) return false;
-    const bool is_operator = std::ranges::count(target_.roles->operators, action.actor()) > 0;
+    const bool is_operator = contains(target_.roles->operators, action.actor());
     return is_operator && is_pruned(world_.identify(action).peer);
   }
 

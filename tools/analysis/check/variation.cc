@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/protocol/dialect.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
@@ -28,11 +26,11 @@ std::vector<std::string> split_option(const char* option, const std::string& lis
   std::vector<std::string> names;
   for (const std::string_view part : split(list, ',')) {
     const std::string name(part);
-    if (std::ranges::count(known, name) == 0) {
+    if (!contains(known, name)) {
       reject_option(option, fmt::format("unknown {} {}; expected {}", noun, quote_input(name),
                                         format_alternatives(known)));
     }
-    if (std::ranges::count(names, name) > 0) {
+    if (contains(names, name)) {
       reject_option(option, quote_input(name) + " is given twice");
     }
     names.push_back(name);
@@ -100,8 +98,8 @@ void add_replicas(std::uint32_t wanted, scenario::Scenario& scenario) {
   const std::vector<scenario::NodeSpec> original_nodes = scenario.nodes;  // The loop appends.
   for (const scenario::NodeSpec& master : original_nodes) {
     if (master.replica_of || !master.joined) continue;  // not joined: outside the cluster
-    auto count = static_cast<std::uint32_t>(std::ranges::count_if(
-        scenario.nodes, [&](const auto& node) { return node.replica_of == master.name; }));
+    auto count = static_cast<std::uint32_t>(std::ranges::count(
+        scenario.nodes, std::optional(master.name), &scenario::NodeSpec::replica_of));
     if (wanted < count) {
       reject_option("--replicas", fmt::format("{} has {}; edit the file to remove one",
                                               master.name.value, count));
@@ -127,17 +125,13 @@ void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
   oper::Plan& steps = require_steps("--order", scenario).steps;
   const std::vector<oper::Plan> repetitions = scenario::split_repetitions(steps);
   std::vector<std::string> labels;
-  for (const oper::Step& step : steps) {
-    const std::string label = scenario::strip_label(step);  // "4" for "4 (slot 99)"
-    if (std::ranges::count(labels, label) == 0) labels.push_back(label);
-  }
+  for (const oper::Step& step : steps) append_if_absent(labels, scenario::strip_label(step));
   const std::vector<std::string> order = split_option("--order", list, labels, "step");
   steps.clear();
   for (const oper::Plan& repetition : repetitions) {
     for (const std::string& label : order) {
-      std::ranges::copy_if(repetition, std::back_inserter(steps), [&](const oper::Step& step) {
-        return scenario::strip_label(step) == label;
-      });
+      const auto has_label = [&](const auto& step) { return scenario::strip_label(step) == label; };
+      append_range(steps, filter_to_vector(repetition, has_label));
     }
   }
   scenario.title += ", in the order " + list;
@@ -190,10 +184,7 @@ std::pair<std::size_t, std::size_t> find_window_ends(const std::string& list,
   }
   const std::vector<std::string> ends = split_option("--between", list, labels, "step");
   if (ends.size() != 2) reject_option("--between", "expected two steps, such as 4,5");
-  const auto find = [&](const std::string& label) {
-    return static_cast<std::size_t>(std::ranges::find(labels, label) - labels.begin());
-  };
-  return std::minmax({find(ends[0]), find(ends[1])});
+  return std::minmax({*find_index(labels, ends[0]), *find_index(labels, ends[1])});
 }
 
 void restrict_faults(const std::string& list, scenario::Scenario& scenario) {
@@ -222,14 +213,10 @@ void validate_windows(const scenario::Scenario& scenario) {
   for (const scenario::FaultSpec& fault : scenario.faults) {
     if (!fault.window || fault.window->operator_name != scenario.operators.front().name.value)
       continue;
-    const auto find = [&](const auto& label) {
-      return std::ranges::find(steps, *label, &oper::Step::label);
-    };
     const auto &after = fault.window->after, &before = fault.window->before;
-    const auto first = after ? find(after) : steps.begin();
-    const auto last = before ? find(before) : steps.end();
-    const bool is_missing = (after && first == steps.end()) || (before && last == steps.end());
-    if (is_missing || first > last)
+    const auto first = after ? find_index(steps, *after, &oper::Step::label) : std::size_t{0};
+    const auto last = before ? find_index(steps, *before, &oper::Step::label) : steps.size();
+    if (!first || !last || *first > *last)
       reject_option("--order", "a fault of the scenario needs the old order; add --between");
   }
 }

@@ -102,10 +102,8 @@ std::string describe_severity_search(const CheckResult& result) {
 }
 
 bool depends_on_bounded_search(const CheckResult& result) {
-  for (const sim::PropertyResult& property : result.search.properties) {
-    if (property.verdict == sim::Verdict::bounded) return true;
-  }
-  return result.bounded && !result.search.complete;
+  if (result.bounded && !result.search.complete) return true;
+  return contains(result.search.properties, sim::Verdict::bounded, &sim::PropertyResult::verdict);
 }
 
 bool is_shortest_run(const sim::PropertyResult& property) {

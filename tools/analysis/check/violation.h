@@ -11,25 +11,30 @@
 
 namespace slotlab {
 
+// The default properties fail only on permanent damage. Moves each milder violation to
+// result.tolerated, and gives its property the verdict on permanent violations alone.
+void tolerate_mild_violations(const CheckTarget& target, CheckResult& result);
+
 // Extends each counterexample of a scenario until it shows its outcome, shrinks it without changing
 // that outcome, and fills result.violations. If `budget` runs out, shrinking stops early.
-void summarize_violations(const CheckTarget& target, const sim::Budget& budget,
-                          CheckResult& result);
+void shrink_counterexamples(const CheckTarget& target, const sim::Budget& budget,
+                            CheckResult& result);
 
 // Returns the violation to report. For lasting damage, that is the one at the end of the run. A
 // transient violation or documented loss of data is reported as it first appeared.
 // REQUIRES: `classified` is a result of `classifier`, and violates `property`.
-properties::Violation select_outcome(Classifier& classifier, const sim::Property& property,
-                                     const Classification& classified);
+properties::Violation select_reported_violation(Classifier& classifier,
+                                                const sim::Property& property,
+                                                const Classification& classified);
 // The same for a run that is not yet classified. REQUIRES: it violates target.properties[index].
-properties::Violation select_outcome(const CheckTarget& target, std::size_t index,
-                                     const sim::Run& run);
-// Formats a result of select_outcome(), and the reason why a loss is a documented risk: "the key k
-// is lost: B crashed and does not persist k".
-std::string format_headline(const properties::Violation& outcome);
+properties::Violation select_reported_violation(const CheckTarget& target, std::size_t index,
+                                                const sim::Run& run);
+// Formats such a violation, and the reason why a loss is a documented risk: "the key k is lost: B
+// crashed and does not persist k".
+std::string format_headline(const properties::Violation& reported);
 
-// Returns the violation after `events` events of the run. Returns nullopt if the property holds
-// there, or can give no details.
+// Returns the violation after `events` events of the run, for use in a headline. Returns nullopt if
+// the property holds there, or can give no details.
 std::optional<properties::Violation> find_violation_at(Classifier& classifier,
                                                        const sim::Property& property,
                                                        const Classification& classified,

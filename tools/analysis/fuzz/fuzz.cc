@@ -101,7 +101,7 @@ WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked
     if (!property.severity || !property.run) continue;                // no counterexample
     const std::size_t index = options.property.value_or(i);  // a selected one is the only result
     if (property.severity < options.fail_on) {
-      summary.tolerated.push_back(select_outcome(target, index, *property.run));
+      summary.tolerated.push_back(select_reported_violation(target, index, *property.run));
     } else {
       summary.failures.push_back(
           {property.name, index, *property.severity, *property.run, options.seed});
@@ -159,7 +159,7 @@ Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const Ru
   violated.found_by = sim::SearchStage::walk;
   draw_conclusions(target, result);
   const sim::Budget budget{.interrupt = options.budget.interrupt};  // it is quick: no time limit
-  summarize_violations(target, budget, result);
+  shrink_counterexamples(target, budget, result);
   explain_violations(target, budget, result);
   result.timelines[index] = make_timeline(target.system, *result.search.properties[index].run);
   return finding;

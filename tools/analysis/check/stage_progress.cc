@@ -1,0 +1,94 @@
+#include "tools/analysis/check/stage_progress.h"
+
+#include <fmt/format.h>
+
+#include "tools/analysis/check/search.h"
+
+namespace slotlab {
+namespace {
+
+void add_counts(sim::ExploreResult& total, const sim::ExploreResult& other) {
+  if (total.states == 0) {  // The first search also supplies the members that are not counts.
+    total = other;
+    return;
+  }
+  total.states += other.states;
+  total.transitions += other.transitions;
+  total.depth = std::max(total.depth, other.depth);
+  total.collision_probability += other.collision_probability;
+  total.frontier_size += other.frontier_size;
+}
+
+// Prefers the counts of a search that has got far enough to support a verdict.
+sim::ExploreResult select_reported_counts(const StageProgress& progress) {
+  if (progress.has_explored_all_states) return *progress.exhaustive_counts;
+  if (progress.has_completed_level(0)) return *progress.level_counts;
+  if (progress.exhaustive_counts) return *progress.exhaustive_counts;
+  return progress.level_counts.value_or(sim::ExploreResult{});
+}
+
+// Returns why not all runs were searched, or nullopt if they were. A normal end takes precedence.
+std::optional<sim::StopCause> find_stop_cause(const StageProgress& progress, bool is_decided) {
+  if (progress.has_explored_all_states) return std::nullopt;
+  if (progress.has_finished_required_levels()) return sim::StopCause::delays;
+  if (is_decided) return sim::StopCause::decided;
+  return progress.cancelled_by.value_or(progress.limited_by);
+}
+
+}  // namespace
+
+void StageProgress::add_search(const SearchFindings& found) {
+  if (found.bounded) {
+    summary.work += found.bounded->work;
+    summary.walks += found.bounded->walks;
+  }
+  coverage.add(found.coverage);
+  ignored_input = found.ignored_input;
+  omitted_rule = std::max(omitted_rule, found.search.omission);  // Any nonempty one will do.
+  if (bounds.empty()) bounds = found.search.bounds;
+  for (std::size_t i = 0; i < found.search.bounds.size(); ++i) {
+    // Once all states are explored, it is settled which bounds are hit.
+    if (found.search.bounds[i].hit && !has_explored_all_states) bounds.at(i).hit = true;
+  }
+  using enum sim::StopCause;
+  const std::optional<sim::StopCause> cause = found.search.stopped_by;
+  if (cause == interrupt || cause == time || cause == memory) cancelled_by = cause;
+}
+
+void StageProgress::begin_exhaustive_search(std::uint64_t max_states) {
+  exhaustive_counts.emplace();
+  exhaustive_state_limit = max_states;
+}
+
+void StageProgress::add_exhaustive_part(const sim::ExploreResult& part) {
+  add_counts(*exhaustive_counts, part);
+  if (!part.complete) limited_by = *part.stopped_by;
+}
+
+void StageProgress::add_level_part(const sim::ExploreResult& part) {
+  add_counts(*level_counts, part);
+  if (!has_completed_levels(part)) limited_by = *part.stopped_by;
+}
+
+void StageProgress::complete_level(std::uint64_t level_work) {
+  summary.level_states.push_back(level_counts->states);
+  last_level_work = level_work;
+}
+
+sim::ExploreResult StageProgress::summarize(bool is_decided) const {
+  sim::ExploreResult total = select_reported_counts(*this);
+  total.properties.clear();  // They are those of the first part only.
+  total.complete = has_explored_all_states;
+  total.stopped_by = find_stop_cause(*this, is_decided);
+  total.bounds = bounds;
+  total.omission = omitted_rule;
+  return total;
+}
+
+std::string StageProgress::describe_unfinished() const {
+  if (has_finished_required_levels()) return {};
+  if (cancelled_by) return "the search stopped early";
+  return fmt::format("level {} is incomplete", next_level());
+}
+
+}  // namespace slotlab

@@ -48,7 +48,10 @@ std::vector<Condition> list_conditions(const Step& step) {
 }
 
 void number_steps(Plan& plan) {
-  for (std::size_t i = 0; i < plan.size(); ++i) plan[i].label.value = std::to_string(i + 1);
+  for (std::size_t i = 0; i < plan.size(); ++i) {
+    plan[i].label.value = std::to_string(i + 1);
+    plan[i].repeats.reset();
+  }
 }
 
 std::vector<CommandArg> make_getkeys_args(const MigrateKeys& move) {

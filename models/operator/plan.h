@@ -121,6 +121,10 @@ struct Step {
   std::vector<Condition> expect = {};
   // Repeats the step in database 0 and in each database that INFO keyspace lists on node `to`.
   bool each_database = false;
+  // The step that this one repeats for another slot or node: "4" for the label "4 (slot 99)".
+  std::optional<std::string> repeats = {};
+
+  const std::string& base_label() const { return repeats ? *repeats : label.value; }
   bool operator==(const Step&) const = default;
 };
 

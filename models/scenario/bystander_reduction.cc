@@ -180,6 +180,7 @@ class BystanderReducer {
       for (oper::Step step : full_.operators[i].steps) {
         if (step.to.value == name) {
           step.label = step.to = {};
+          step.repeats.reset();
           signature.steps.push_back({.op = i, .after = before, .step = std::move(step)});
         } else if (involved_.contains(find_initial_shard(full_, step.to.value))) {
           ++before;

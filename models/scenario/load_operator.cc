@@ -164,6 +164,8 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
   oper::Step step = send ? read_send(map, *send, nodes) : read_migrate_keys(map, *move, nodes);
   const Value label = map.require("step");
   step.label = {.value = read_label(label), .at = label.at()};
+  const std::size_t suffix = step.label.value.find(" (");  // A file says "step: 4 (slot 99)".
+  if (suffix != std::string::npos) step.repeats = step.label.value.substr(0, suffix);
   step.error_policy = error_policy;
   read_error_policy(map, step.error_policy);
   if (const auto only_if = map.find("if")) step.only_if = read_if(*only_if, earlier);

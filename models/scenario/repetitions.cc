@@ -1,7 +1,6 @@
 #include "models/scenario/repetitions.h"
 
-#include <algorithm>
-#include <optional>
+#include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -12,7 +11,7 @@ using StepLabel = std::optional<Sourced<std::string>>;
 StepLabel find_repeated_step(const oper::Plan& part, const StepLabel& label, bool wants_last) {
   StepLabel found;
   for (const oper::Step& step : part) {
-    if (label && strip_label(step) == label->value && (wants_last || !found)) found = step.label;
+    if (label && step.base_label() == label->value && (wants_last || !found)) found = step.label;
   }
   return found;
 }
@@ -37,16 +36,12 @@ std::vector<WindowSpec> repeat_window(const WindowSpec& window, const oper::Plan
 
 }  // namespace
 
-std::string strip_label(const oper::Step& step) {
-  return step.label.value.substr(0, step.label.value.find(" ("));
-}
-
 std::vector<oper::Plan> split_repetitions(const oper::Plan& steps) {
   std::vector<oper::Plan> parts(1);
   std::vector<std::string> seen;
   for (const oper::Step& step : steps) {
-    const std::string label = strip_label(step);
-    if (std::ranges::count(seen, label) > 0 && seen.back() != label) {
+    const std::string label = step.base_label();
+    if (contains(seen, label) && seen.back() != label) {
       parts.emplace_back();
       seen.clear();
     }

@@ -2,17 +2,13 @@
 // them as repetitions of one step.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "models/scenario/scenario.h"
 
 namespace slotlab::scenario {
 
-// Returns the label without its slot or node: "4" for "4 (slot 99)".
-std::string strip_label(const oper::Step& step);
-
-// Starts a new part wherever a stripped label recurs after another one.
+// Starts a new part wherever a base label recurs after another one.
 std::vector<oper::Plan> split_repetitions(const oper::Plan& steps);
 
 // Opens each window between plain labels for every slot. If the slots move one after the other, the

@@ -137,6 +137,7 @@ void add_documented_steps(const Scenario& scenario, Slot slot, const std::string
     if (!suffix.empty()) detail += (detail.empty() ? "" : ", ") + suffix;
     step.label = {detail.empty() ? std::string(number) : fmt::format("{} ({})", number, detail),
                   at};
+    if (!detail.empty()) step.repeats = number;
     plan.push_back(std::move(step));
   };
   add(oper::make_setslot_step(to, slot, "IMPORTING", from), "1");

@@ -8,7 +8,6 @@
 #include "models/properties/clients.h"
 #include "models/properties/view.h"
 #include "models/protocol/node_names.h"
-#include "models/scenario/repetitions.h"
 #include "tools/analysis/check/event_clause.h"
 
 namespace slotlab {
@@ -182,7 +181,7 @@ void RunHistory::record(const sim::World& world, Event event) {
       state.previous_step = op.plan()[op.phase() - 1].label.value;
     if (op.phase() < op.plan().size()) {
       state.next_step = op.plan()[op.phase()].label.value;
-      state.step_name = scenario::strip_label(op.plan()[op.phase()]);
+      state.step_name = op.plan()[op.phase()].base_label();
     }
     if (op.is_refused()) state.error = op.format_error();
   }

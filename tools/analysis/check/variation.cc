@@ -125,12 +125,12 @@ void reorder_steps(const std::string& list, scenario::Scenario& scenario) {
   oper::Plan& steps = require_steps("--order", scenario).steps;
   const std::vector<oper::Plan> repetitions = scenario::split_repetitions(steps);
   std::vector<std::string> labels;
-  for (const oper::Step& step : steps) append_if_absent(labels, scenario::strip_label(step));
+  for (const oper::Step& step : steps) append_if_absent(labels, step.base_label());
   const std::vector<std::string> order = split_option("--order", list, labels, "step");
   steps.clear();
   for (const oper::Plan& repetition : repetitions) {
     for (const std::string& label : order) {
-      const auto has_label = [&](const auto& step) { return scenario::strip_label(step) == label; };
+      const auto has_label = [&](const auto& step) { return step.base_label() == label; };
       append_range(steps, filter_to_vector(repetition, has_label));
     }
   }

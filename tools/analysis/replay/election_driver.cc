@@ -1,3 +1,7 @@
+// The server schedules its election at one of three points:
+//   on a message     if the model requests votes on that message, as in a manual failover
+//   in a cron step   in which the model schedules it, which is the usual case
+//   after the delay  of the model, if the server might skip that delay and request votes too early
 #include "tools/analysis/replay/election_driver.h"
 
 #include "models/node/failover/cluster_state.h"
@@ -9,63 +13,56 @@ namespace slotlab::replay {
 // retries only when the replay sets this node timeout.
 constexpr Milliseconds kNodeTimeoutForRetry = 1000;
 
-// The model retries when it gets a message or takes a step. The server's retry is pending until
-// allow_retry_on_message() or make_server_schedule(), respectively, sets the timeout above.
-void ElectionDriver::before_activation(const Activation& activation, const Timing& timing) {
-  if (timing.retries_election) is_retry_pending_ = true;
+void ElectionDriver::prepare(const Activation& activation, const Timing& timing) {
+  if (timing.retry != ElectionRetry::none) is_retry_pending_ = true;
   if (!has_requested_votes(activation.after)) {  // The server must not request them either.
     if (has_failed_master(activation.after)) hold();
     return;
   }
-  if (activation.kind == Activation::Kind::receive) allow_retry_on_message(activation);
+  if (is_retry_pending_ && activation.kind == Activation::Kind::receive) {
+    is_retry_pending_ = false;
+    // This applies to the message only, as TimerDriver resets the timeout after every input.
+    if (!is_request_sent(activation)) servers_.set_node_timeout(node_, kNodeTimeoutForRetry);
+  }
   const bool requests_votes_now = !has_requested_votes(activation.before);
   if (requests_votes_now) return release(activation.after);
-  hold_only_if_tick_would_advance(activation.after);
+  hold_or_release(activation.after);
 }
 
-// Shortens the node timeout for the message on which the model retries; the timeout is restored
-// after the activation. In a manual failover, ManualFailoverDriver has just sent CLUSTER FAILOVER
-// FORCE. If that has requested the votes, the server has caught up and must not retry again.
-void ElectionDriver::allow_retry_on_message(const Activation& activation) {
-  const bool is_retry = std::exchange(is_retry_pending_, false);
-  if (is_retry && !has_caught_up(activation))
-    servers_.set_node_timeout(node_, kNodeTimeoutForRetry);
-}
-
-// The model's cron step schedules an election, or advances one, for example by counting its votes.
-// In some versions, the best replica skips the delay and requests votes as soon as it schedules an
-// election. Unless the model requests them now too, such a server schedules only in end_delay().
 void ElectionDriver::run_cron_step(const Activation& activation) {
-  const bool may_skip_delay = activation.has_rule(protocol::Rule::best_replica_skips_delay);
-  const bool must_wait = may_skip_delay && !has_requested_votes(activation.after);
-  if (schedules_election(activation) && !must_wait) make_server_schedule(activation);
+  const bool might_request_early = activation.has_rule(protocol::Rule::best_replica_skips_delay) &&
+                                   !has_requested_votes(activation.after);
+  if (schedules_election(activation) && !might_request_early) schedule_in_tick(activation);
   servers_.tick_until(node_, [&] { return has_caught_up(activation); });
 }
 
 // The model now requests the votes, unless it no longer may, as when its master has recovered.
 void ElectionDriver::end_delay(const Activation& activation, const Timing& timing) {
-  const bool may_skip_delay = activation.has_rule(protocol::Rule::best_replica_skips_delay);
-  if (may_skip_delay && has_requested_votes(activation.after)) {
-    // A server that may skip the delay could not be allowed to schedule its election until now.
-    // It may also turn out to wait, so it schedules with the clock at the start of the delay.
+  const bool is_unscheduled = activation.has_rule(protocol::Rule::best_replica_skips_delay);
+  if (is_unscheduled && has_requested_votes(activation.after)) {
+    // The server may wait after all, so it schedules with the clock at the start of the delay.
     servers_.set_wall_clock(node_, timing.previous_time);
-    make_server_schedule(activation);
+    schedule_in_tick(activation);
     servers_.set_wall_clock(node_, timing.event_time);
   }
   servers_.tick_until(node_, [&] { return has_caught_up(activation); });
 }
 
-void ElectionDriver::make_server_schedule(const Activation& activation) {
+void ElectionDriver::schedule_in_tick(const Activation& activation) {
   release(activation.after);
   const bool is_retry = std::exchange(is_retry_pending_, false);
-  // In a manual failover, CLUSTER FAILOVER FORCE may already have requested the votes.
-  if (has_requested_votes(activation.after) && has_caught_up(activation)) return;
+  if (is_request_sent(activation)) return;
   if (!is_retry) return servers_.tick(node_);
-  // A retry needs one tick with a shorter node timeout, in which no peer may time out.
-  bus_.send_keepalives(node_, activation.before);
+  bus_.send_keepalives(node_, activation.before);  // so that no peer times out in the tick
   servers_.set_node_timeout(node_, kNodeTimeoutForRetry);
   servers_.tick(node_);
   servers_.set_node_timeout(node_, kUsualNodeTimeout);
+}
+
+// Whether the server has already sent the model's request for votes. That happens if the replay has
+// just resumed its manual failover with CLUSTER FAILOVER FORCE.
+bool ElectionDriver::is_request_sent(const Activation& activation) {
+  return has_requested_votes(activation.after) && has_caught_up(activation);
 }
 
 // Compares roles and epochs. A request for votes shows there, as it raises the current epoch.
@@ -73,7 +70,7 @@ bool ElectionDriver::has_caught_up(const Activation& activation) {
   return comparator_.compare_view(node_, activation.after) == std::nullopt;  // no difference
 }
 
-void ElectionDriver::hold_only_if_tick_would_advance(const node::NodeState& state) {
+void ElectionDriver::hold_or_release(const node::NodeState& state) {
   const bool would_request = !has_requested_votes(state);
   const bool would_win = state.memory.election.votes >= node::quorum(state);
   if (has_failed_master(state) && (would_request || would_win)) return hold();

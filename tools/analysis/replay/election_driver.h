@@ -15,15 +15,11 @@ class ElectionDriver {
   ElectionDriver(ActorId node, ServerGroup& servers, BusLinks& bus, Comparator& comparator)
       : node_(node), servers_(servers), bus_(bus), comparator_(comparator) {}
 
-  // Call this first in each activation. It holds the election unless the model requests votes. A
-  // retry takes four node timeouts, so it may shorten that timeout, which the caller restores.
-  void before_activation(const Activation& activation, const Timing& timing);
-  // Then call this if the activation is the model's cron, which schedules or advances an election.
-  void run_cron_step(const Activation& activation);
-  // Or this, if it is the end of the model's random delay. It makes the server request votes.
-  void end_delay(const Activation& activation, const Timing& timing);
-  // Call this last. It holds the election if a tick would advance it, and otherwise releases it.
-  void hold_only_if_tick_would_advance(const node::NodeState& state);
+  void prepare(const Activation& activation, const Timing& timing);  // before every activation
+  void run_cron_step(const Activation& activation);  // if the model schedules, or counts votes
+  void end_delay(const Activation& activation, const Timing& timing);  // if its random delay ends
+  // Call this last. It holds the election if and only if a tick would request votes or win it.
+  void hold_or_release(const node::NodeState& state);
 
   // Call this before provoking a node timeout of a peer, which would also restart the election.
   void hold();
@@ -32,15 +28,15 @@ class ElectionDriver {
 
  private:
   bool has_caught_up(const Activation& activation);
-  void allow_retry_on_message(const Activation& activation);
-  void make_server_schedule(const Activation& activation);
+  bool is_request_sent(const Activation& activation);
+  void schedule_in_tick(const Activation& activation);
 
   const ActorId node_;
   ServerGroup& servers_;
   BusLinks& bus_;
   Comparator& comparator_;
   bool is_held_ = false;
-  bool is_retry_pending_ = false;  // The model has retried a failed election, the server not yet.
+  bool is_retry_pending_ = false;  // The model has scheduled a retry, but the server has not yet.
 };
 
 }  // namespace slotlab::replay

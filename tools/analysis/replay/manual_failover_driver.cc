@@ -1,6 +1,5 @@
-// The replay sets a server's clock freely, even backwards. A Timing gives the planned time before
-// an activation (`previous_time`) and during it (`event_time`). Its new timers must count from
-// `timer_start`: a 5 s failover that is to time out at 12:00:10 must seem to start at 12:00:05.
+// The replay sets a server's clock freely, even backwards. In a Timing, `event_time` is the
+// present, and `input_time` is when a failover must seem to start in order to time out as planned.
 #include "tools/analysis/replay/manual_failover_driver.h"
 
 #include "models/node/modules.h"
@@ -13,7 +12,7 @@ constexpr Milliseconds kFailoverTimeout = 5000;  // CLUSTER_MF_TIMEOUT
 constexpr node::StepKind kElectionCronStep = node::StepKind::election_scheduled;
 
 bool starts_manual_failover(const Activation& activation) {
-  return std::ranges::count(activation.rearmed, kManualFailoverTimer) > 0;
+  return contains(activation.rearmed, kManualFailoverTimer);
 }
 
 bool advances_election(const Activation& activation) {
@@ -29,58 +28,70 @@ bool could_advance_election(const Activation& activation) {
       steps, [](auto& step) { return node::step_kind(step.code) == kElectionCronStep; });
 }
 
+// What the model does with a failover in which the replica has caught up with its master.
+enum class FailoverProgress : std::uint8_t {
+  absent,     // There is no such failover, or the input replaces it.
+  retries,    // Its election has timed out, and it starts another one.
+  advances,   // It starts, continues or wins its election.
+  postpones,  // It could advance, but takes another event first.
+  waits,      // It cannot advance, as when it lacks votes.
+};
+
+FailoverProgress find_failover_progress(const Activation& activation, const Timing& timing) {
+  using enum FailoverProgress;
+  const bool has_caught_up =
+      activation.before.memory.manual.can_start && find_own_record(activation.before).replica;
+  if (!has_caught_up || starts_manual_failover(activation)) return absent;
+  if (timing.retry == ElectionRetry::manual) return retries;
+  if (advances_election(activation)) return advances;
+  return could_advance_election(activation) ? postpones : waits;
+}
+
 }  // namespace
 
-// Handles an activation of a replica that has caught up with its paused master.
-void ManualFailoverDriver::suspend_or_resume(const Activation& activation, const Timing& timing) {
-  if (timing.retries_manual_failover) {
-    // The model has lost an election, and starts another one within the same failover. A server's
-    // failover times out before it may start a second election, so the server needs a new failover.
-    deadline_ = timing.timer_start + kFailoverTimeout;
-    force_failover(activation, timing.event_time, deadline_);
-    is_suspended_ = false;
-  } else if (advances_election(activation)) {
-    if (is_suspended_) force_failover(activation, timing.event_time, deadline_);
-    is_suspended_ = false;
-  } else if (!is_suspended_ && could_advance_election(activation)) {
-    suspend(activation, timing);  // The model takes another event first, so the server must wait.
-    is_suspended_ = true;
+void ManualFailoverDriver::steer(const Activation& activation, const Timing& timing) {
+  switch (find_failover_progress(activation, timing)) {
+    case FailoverProgress::absent:
+      is_suspended_ = false;
+      break;
+    case FailoverProgress::retries:  // A server's failover ends before it may retry, so repeat it.
+      deadline_ = timing.input_time + kFailoverTimeout;
+      force_failover(activation, timing.event_time, deadline_);
+      is_suspended_ = false;
+      break;
+    case FailoverProgress::advances:
+      if (is_suspended_) force_failover(activation, timing.event_time, deadline_);
+      is_suspended_ = false;
+      break;
+    case FailoverProgress::postpones:  // At `previous_time`, no other timer is due.
+      if (!is_suspended_) expire_failover(activation, timing.previous_time);
+      is_suspended_ = true;
+      break;
+    case FailoverProgress::waits:
+      break;
   }
 }
 
-void ManualFailoverDriver::prepare_and_set_clock(const Activation& activation,
-                                                 const Timing& timing) {
-  // 1. Steer the failover that is in progress. This may leave the clock at any time.
-  const bool is_ready_for_election =
-      activation.before.memory.manual.can_start && find_own_record(activation.before).replica;
-  if (is_ready_for_election && !starts_manual_failover(activation)) {
-    suspend_or_resume(activation, timing);
-  } else {
-    is_suspended_ = false;  // There is no failover to resume.
-  }
-  // 2. Set the clock for the input. In a retry, step 1 has already started the planned timer.
-  const bool has_started_timer = timing.retries_manual_failover;
-  servers_.set_wall_clock(node_, has_started_timer ? timing.event_time : timing.timer_start);
-  // 3. If the input starts a failover, note its deadline. The clock stays as step 2 has set it,
-  // except on a replica whose version requests votes immediately, which needs the true time.
+void ManualFailoverDriver::prepare_new_failover(const Activation& activation,
+                                                const Timing& timing) {
   if (!starts_manual_failover(activation)) return;
-  deadline_ = timing.timer_start + kFailoverTimeout;
+  deadline_ = timing.input_time + kFailoverTimeout;
   const bool is_replica = find_own_record(activation.after).replica;
   if (is_replica) arrange_deadline(activation, timing.event_time, deadline_);
 }
 
-// Makes the server's failover time out, by replacing it with one whose deadline is in the past. In
-// versions where FORCE requests votes immediately, the clock jumps beyond the deadline instead.
-void ManualFailoverDriver::suspend(const Activation& activation, const Timing& timing) {
-  if (!activation.has_rule(protocol::Rule::forced_failover_immediate)) {
-    const WallTime now = timing.previous_time;  // No other timer is due at this time.
-    force_failover(activation, now, /*deadline=*/now - kFailoverTimeout);
-    servers_.set_wall_clock(node_, now);
-  } else {
-    // The clock goes back after the jump, so a PING sent now would be dated in the future, and
-    // would not time out. Random PINGs can stay disabled, because the replay does not need them.
+// Runs a cron tick in which the server's failover times out.
+void ManualFailoverDriver::expire_failover(const Activation& activation, WallTime now) {
+  if (activation.has_rule(protocol::Rule::forced_failover_immediate)) {
+    // The clock jumps beyond the deadline. A PING sent then would be dated in the future, and would
+    // not time out. Random PINGs can stay disabled, because the replay does not need them.
     servers_.query(node_, {"DEBUG", "DISABLE-CLUSTER-RANDOM-PING", "1"});
     servers_.set_wall_clock(node_, deadline_ + kMargin);
+  } else {
+    // FORCE requests no votes before the tick, so it can replace the failover with an overdue one.
+    const WallTime in_the_past = now - kFailoverTimeout;
+    force_failover(activation, now, /*deadline=*/in_the_past);
+    servers_.set_wall_clock(node_, now);
   }
   servers_.tick(node_);
 }
@@ -92,16 +103,20 @@ void ManualFailoverDriver::force_failover(const Activation& activation, WallTime
   if (reply.is_error()) servers_.report({node_, reply_field("CLUSTER FAILOVER"), "OK", reply.text});
 }
 
-// Makes the next CLUSTER FAILOVER time out at `deadline`, normally by setting the clock to 5 s
-// before it. A version that requests votes immediately would also date its election at that false
-// time. If such a version has an option for the timeout, it gets the true time and another timeout.
+// Makes the next CLUSTER FAILOVER time out at `deadline`. A server that requests votes immediately
+// also dates its election by the clock, so it gets the true time if possible:
+//   requests votes     has the timeout option   clock            timeout
+//   at its next tick   either                   deadline - 5 s   5 s
+//   immediately        yes                      now              deadline - now
+//   immediately        no                       deadline - 5 s   5 s
 void ManualFailoverDriver::arrange_deadline(const Activation& activation, WallTime now,
                                             WallTime deadline) {
+  WallTime clock = deadline - kFailoverTimeout;
   if (activation.has_rule(protocol::Rule::forced_failover_immediate)) {
-    const Milliseconds remaining = std::max<Milliseconds>(deadline - now, 1);
-    if (try_set_timeout(remaining)) return servers_.set_wall_clock(node_, now);
+    const bool has_option = try_set_timeout(std::max<Milliseconds>(deadline - now, 1));
+    if (has_option) clock = now;
   }
-  servers_.set_wall_clock(node_, deadline - kFailoverTimeout);
+  servers_.set_wall_clock(node_, clock);
 }
 
 bool ManualFailoverDriver::try_set_timeout(Milliseconds timeout) {

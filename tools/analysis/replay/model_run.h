@@ -1,14 +1,13 @@
 // The model's side of a replay: executes events and records what each node received and sent.
 #pragma once
 
-#include <algorithm>
 #include <map>
-#include <vector>
 
 #include "models/node/node.h"
 #include "models/node/step_codes.h"
 #include "models/protocol/packet.h"
 #include "models/protocol/rules.h"
+#include "sim/base/ranges.h"
 #include "sim/system/world.h"
 
 namespace slotlab::replay {
@@ -70,8 +69,8 @@ inline bool has_completed_handshake(const node::NodeState& state, protocol::Node
 inline bool has_requested_votes(const node::NodeState& state) { return state.memory.election.sent; }
 
 inline bool has_failed_master(const node::NodeState& state) {
-  const auto master = state.config.nodes.find(find_own_record(state).master);
-  return master != state.config.nodes.end() && master->second.fail;
+  const auto* master = find_or_null(state.config.nodes, find_own_record(state).master);
+  return master != nullptr && master->fail;
 }
 
 class ModelRun {

@@ -78,7 +78,7 @@ class Replayer {
         gossip_.look_ahead(activation);  // notes which nodes each packet must gossip about
       }
     }
-    clock_plan_.finish();
+    clock_plan_.extend_waits();
   }
 
   void start_cluster() {

@@ -1,7 +1,7 @@
 // The replay sets a server's clock freely. The plan gives three readings for each activation:
 //   previous_time  The timer that the activation fires is not yet due.
-//   event_time     It is due. This is the present, to which the clock returns afterwards.
-//   timer_start    Shown while the input arrives. It is in the past ("backdated") if a timer that
+//   event_time     It is due. This is the present.
+//   input_time     Shown while the input arrives. It is in the past ("backdated") if a timer that
 //                  the input starts must expire early, and in the future if it must expire late.
 // A keepalive is an empty packet in the name of a peer, which restarts the node timeout for it.
 #include "tools/analysis/replay/timer_driver.h"
@@ -28,7 +28,7 @@ bool flags_node_as_failed(const Activation& activation) {
 
 void TimerDriver::pass_startup_delay(const node::NodeState& state, WallTime ready_at) {
   configure_full_coverage(state);
-  election_.hold_only_if_tick_would_advance(state);
+  election_.hold_or_release(state);  // While it is held, no tick can start or win an election.
   allow_replica_migration(false);
   tick();  // begins the start-up delay
   set_clock(ready_at);
@@ -39,15 +39,19 @@ void TimerDriver::pass_startup_delay(const node::NodeState& state, WallTime read
 
 void TimerDriver::prepare(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.before));
-  const Timing& timing = plan_[activation];
-  // This sets the clock to `timer_start`, unless a manual failover starts and needs another time.
-  manual_failover_.prepare_and_set_clock(activation, timing);
+  const Timing timing = plan_[activation];
+  manual_failover_.steer(activation, timing);  // suspends, resumes or repeats a running one
+  // In this retry, `input_time` was for the failover's timer, which steer() has already restarted.
+  const bool is_timer_started = timing.retry == ElectionRetry::manual;
+  set_clock(is_timer_started ? timing.event_time : timing.input_time);
+  manual_failover_.prepare_new_failover(activation, timing);  // may use an option instead of a date
+
   if (timing.event_time - last_keepalives_ > kUsualNodeTimeout / 4) {  // well before any timeout
     last_keepalives_ = timing.event_time;
     bus_.send_keepalives(node_, activation.before);
   }
   // The master must unpause before it replies, or its packet would still have the PAUSED flag.
-  if (ends_manual_failover(activation) && activation.sends<protocol::Packet>()) tick();
+  if (fires_failover_timer(activation) && activation.sends<protocol::Packet>()) tick();
   // A forgotten node can be added only once its ban has expired. Before Redis 7.2, the server tests
   // that against a cached time, which any command refreshes.
   const bool adds_node =
@@ -55,8 +59,7 @@ void TimerDriver::prepare(const Activation& activation) {
   if (adds_node) servers_.query(node_, {"PING"});
   close_link_to_suspected_master(activation);
   prepare_cooldown(activation);
-  keep_clock_after_fail_flags(activation);
-  election_.before_activation(activation, timing);
+  election_.prepare(activation, timing);  // keeps it from running ahead of the model
   configure_full_coverage(activation.after);
 }
 
@@ -77,35 +80,34 @@ void TimerDriver::prepare_cooldown(const Activation& activation) {
   const Cooldown cooldown = find_cooldown(activation);
   if (cooldown == Cooldown::running) servers_.set_node_timeout(node_, kLongNodeTimeout);
   if (cooldown == Cooldown::elapsed) servers_.set_node_timeout(node_, kShortNodeTimeout);
+  const WallTime time = find_time_after_cooldown(activation);
+  if (time > plan_[activation].input_time) set_clock(time);
+  if (flags_node_as_failed(activation)) last_fail_flag_time_ = std::max(last_fail_flag_time_, time);
 }
 
-// The server has flagged B as FAIL during an input that was dated in the future. A PONG from B can
-// clear the flag only after that date, so the clock moves there. A backdated input keeps its time,
-// because the timer that it starts depends on it.
-void TimerDriver::keep_clock_after_fail_flags(const Activation& activation) {
-  const Timing& timing = plan_[activation];
-  const WallTime cooldown_end = last_fail_flag_time_ + 2 * kShortNodeTimeout + kMargin;
-  const bool is_too_early = find_cooldown(activation) == Cooldown::elapsed &&
-                            timing.timer_start < cooldown_end && !timing.is_backdated();
-  if (is_too_early) set_clock(cooldown_end);
-  const WallTime now = is_too_early ? cooldown_end : timing.timer_start;
-  if (flags_node_as_failed(activation)) last_fail_flag_time_ = std::max(last_fail_flag_time_, now);
+// Returns `input_time`, or later if the cooldown needs it. If the server has flagged B as FAIL in
+// an input that was dated in the future, the PONG that clears the flag must come after that date.
+WallTime TimerDriver::find_time_after_cooldown(const Activation& activation) const {
+  const Timing timing = plan_[activation];
+  if (find_cooldown(activation) != Cooldown::elapsed) return timing.input_time;
+  if (timing.is_backdated()) return timing.input_time;  // The timer that it starts depends on that.
+  return std::max(timing.input_time, last_fail_flag_time_ + kCooldownTime + kMargin);
 }
 
 void TimerDriver::prepare_after_migrate(const Activation& activation) {
   SIM_ASSERT(!is_blocked(activation.after));
-  set_clock(plan_[activation].timer_start);
+  set_clock(plan_[activation].input_time);
   configure_full_coverage(activation.after);
 }
 
 void TimerDriver::finish(const Activation& activation) {
-  const Timing& timing = plan_[activation];
+  const Timing timing = plan_[activation];
   // Each PING runs the event loop once: for work that the server has deferred, and its follow-up.
   for (int i = 0; i < 2; ++i) servers_.query(node_, {"PING"});
   servers_.set_node_timeout(node_, kUsualNodeTimeout);
   manual_failover_.restore_timeout();
   set_clock(timing.event_time);
-  election_.hold_only_if_tick_would_advance(activation.after);
+  election_.hold_or_release(activation.after);
   run_deferred_ticks(activation);
 
   // A master that regains the majority stays in cluster state FAIL for a delay, which the model
@@ -116,14 +118,15 @@ void TimerDriver::finish(const Activation& activation) {
   }
   bus_.open_links(node_, activation.after);
   // The server may start the input's timer only in the ticks that collect its output, after this.
-  if (timing.is_backdated()) set_clock(timing.timer_start);
+  // The clock therefore stays backdated until the next activation sets it.
+  if (timing.is_backdated()) set_clock(timing.input_time);
 }
 
 // The model does three things at once that a server does only at its next tick.
 void TimerDriver::run_deferred_ticks(const Activation& activation) {
   const node::NodeState &before = activation.before, &after = activation.after;
   // A master ends a manual failover. If it also sends a packet, prepare() has run this tick.
-  if (ends_manual_failover(activation) && !activation.sends<protocol::Packet>()) tick();
+  if (fires_failover_timer(activation) && !activation.sends<protocol::Packet>()) tick();
   // A blocked client is redirected.
   for (const auto& [number, wait] : before.memory.waits) {
     if (wait.slot && !after.memory.waits.contains(number)) tick();
@@ -226,16 +229,17 @@ void TimerDriver::fire(const Activation& activation) {
   }
 }
 
-// Makes the server flag a peer PFAIL: the peer is silent after `previous_time`, and ignores a PING.
-// Keepalives precede each of the two reconnections, because Valkey otherwise reconnects slowly.
+// Makes the server flag a peer PFAIL. That takes a PING without a reply, and no other packet from
+// the peer, for one node timeout.
 void TimerDriver::suspect_peer(const Activation& activation) {
   const protocol::NodeId peer = node::step_node(activation.step);
+  // 3 ms ago: the server sends the PING, and hears from the peer for the last time.
   set_clock(plan_[activation].previous_time);
-  bus_.send_keepalives(node_, activation.before);
-  bus_.reconnect(node_, model_.actor_of(peer));  // The server sends that PING on the new link.
-  bus_.send_keepalives(node_, activation.before);
+  bus_.send_keepalives(node_, activation.before);  // Without them, Valkey reconnects slowly.
+  bus_.reconnect(node_, model_.actor_of(peer));    // A new link begins with a PING.
+  bus_.send_keepalives(node_, activation.before);  // for the reconnection below
+  // Now: the tick would drop that link as too old, so it is renewed. The PING keeps its time.
   set_clock(plan_[activation].event_time);
-  // The tick would drop that link as too old, so it is renewed. The time of the PING survives that.
   bus_.reconnect(node_, model_.actor_of(peer));
   tick_with_short_timeout(activation.before, /*silent_peer=*/peer);
   tick();  // gossip includes a suspect from the next tick on

@@ -47,7 +47,7 @@ class TimerDriver {
                                node::NodeId silent_peer = protocol::kNoNode);
   void close_link_to_suspected_master(const Activation& activation);
   void prepare_cooldown(const Activation& activation);  // the wait to clear FAIL or to vote again
-  void keep_clock_after_fail_flags(const Activation& activation);
+  WallTime find_time_after_cooldown(const Activation& activation) const;
   void run_deferred_ticks(const Activation& activation);
   void configure_full_coverage(const node::NodeState& state);  // cluster-require-full-coverage
   void allow_replica_migration(bool is_allowed);

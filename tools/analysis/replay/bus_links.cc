@@ -5,7 +5,7 @@
 namespace slotlab::replay {
 
 std::vector<BusPacket> BusLinks::read_packets(Socket& socket) try {
-  std::vector<BusPacket> packets = take_bus_packets(servers_.receive(socket));
+  std::vector<BusPacket> packets = take_bus_packets(servers_.peek_input(socket));
   for (BusPacket& packet : packets) {
     capabilities_ = packet.capabilities;
     packet.fields.master = servers_.to_model_ids(packet.fields.master);
@@ -19,26 +19,32 @@ std::vector<BusPacket> BusLinks::read_packets(Socket& socket) try {
   throw Divergence{socket.node, other_field("bus packet"), "well-formed", "malformed"};
 }
 
-void BusLinks::poll(ActorId node) {
-  const auto read = [&](Peer& link, Socket& socket) {
-    for (BusPacket& packet : read_packets(socket)) {
-      if (packet.type == protocol::PacketType::meet) link.last_meet = packet;
-      link.packets.push_back(std::move(packet));
-    }
-  };
+void BusLinks::store_packets(Socket& socket, Peer& peer) {
+  for (BusPacket& packet : read_packets(socket)) {
+    if (packet.type == protocol::PacketType::meet) peer.last_meet = packet;
+    peer.packets.push_back(std::move(packet));
+  }
+}
+
+// Accepts the new outbound links of all servers, which arrive in one queue.
+void BusLinks::accept_links() {
   for (InterceptedConnection& connection : servers_.accept(Port::bus)) {
-    Peer& link = at(connection.socket.node, connection.destination);
-    read(link, link.outbound);  // the last packets of the previous connection
+    Peer& peer = at(connection.socket.node, connection.destination);
+    store_packets(peer.outbound, peer);  // the last ones of the previous link
     // A second link to one address belongs to a redundant handshake, which the model omits.
     // It is left open and unread, since the server would replace a closed one.
-    if (servers_.is_open(link.outbound)) continue;
-    servers_.close(link.outbound);  // frees our end, as the server has closed its own
-    link.outbound = std::move(connection.socket);
+    if (servers_.is_open(peer.outbound)) continue;
+    servers_.close(peer.outbound);  // frees our end, as the server has closed its own
+    peer.outbound = std::move(connection.socket);
   }
-  for (const ActorId peer : model_.nodes()) {
-    Peer& link = at(node, peer);
-    read(link, link.outbound);
-    for (auto& [identity, socket] : link.inbound) read(link, socket);
+}
+
+void BusLinks::poll(ActorId node) {
+  accept_links();
+  for (const ActorId other : model_.nodes()) {
+    Peer& peer = at(node, other);
+    store_packets(peer.outbound, peer);
+    for (auto& [id, socket] : peer.inbound) store_packets(socket, peer);
   }
 }
 
@@ -79,7 +85,8 @@ BusPacket BusLinks::request_heartbeat(ActorId from, ActorId to, const BusPacket&
   // A server's PONG can stand for that type, and for the MEETs that such a model repeats.
   using enum protocol::PacketType;
   const bool is_merged = model_.settings().heartbeats == node::Heartbeats::merged;
-  const bool can_use_pong = wanted.type == pong || (is_merged && wanted.type != ping);
+  const bool can_use_pong =
+      wanted.type == pong || (is_merged && (wanted.type == heartbeat || wanted.type == meet));
   if (!can_use_pong) return request_ping(from, to, wanted);
   Socket& probe = probes_[from];
   if (!servers_.is_open(probe)) probe = servers_.connect(from, Port::bus);
@@ -93,7 +100,7 @@ BusPacket BusLinks::request_heartbeat(ActorId from, ActorId to, const BusPacket&
 
 BusPacket BusLinks::request_ping(ActorId from, ActorId to, const BusPacket& wanted) {
   send_keepalives(from, model_.state(from));  // without an inbound link, Valkey reconnects slowly
-  reconnect(from, to);
+  reconnect(from, to);  // appends the PING to the packets that the caller has not yet removed
   const std::vector<BusPacket>& packets = at(from, to).packets;
   if (packets.empty()) throw make_packet_divergence(model_, from, to, &wanted, nullptr);
   return packets.back();

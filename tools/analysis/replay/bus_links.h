@@ -20,7 +20,7 @@ class BusLinks {
   BusLinks(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
 
   Peer& at(ActorId node, ActorId peer) { return peers_[{node, peer}]; }
-  void poll(ActorId node);  // accepts new links, and reads the server's output into Peer::packets
+  void poll(ActorId node);  // appends the server's new packets to Peer::packets
   void send_inbound(ActorId node, protocol::NodeId sender, const std::string& bytes);
 
   // Lets the server connect to each node in `state` to which it has no link.
@@ -33,7 +33,7 @@ class BusLinks {
   // ERRORS: they throw Divergence if it sends none.
   BusPacket request_heartbeat(ActorId from, ActorId to, const BusPacket& wanted);
   BusPacket request_ping(ActorId from, ActorId to, const BusPacket& wanted);
-  // ERRORS: throws Divergence unless the server has sent MEET since it was last polled.
+  // Reports a divergence unless the server has sent MEET since it was last polled.
   void expect_meet(ActorId from, ActorId to);
 
   // A keepalive is an empty packet in the name of a peer. It restarts the node timeout for it.
@@ -48,6 +48,8 @@ class BusLinks {
 
  private:
   std::vector<BusPacket> read_packets(Socket& socket);
+  void store_packets(Socket& socket, Peer& peer);
+  void accept_links();
 
   const ModelRun& model_;
   ServerGroup& servers_;

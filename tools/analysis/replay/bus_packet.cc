@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "models/node/heartbeat.h"
+#include "models/node/ownership/slot_table.h"
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
 #include "sim/base/text.h"
@@ -123,11 +124,7 @@ BusPacket read_packet(PacketType type, const std::string& bytes) {
 }
 
 std::string format_slot_set(const protocol::SlotSet& set, const protocol::SlotClasses& classes) {
-  std::vector<protocol::SlotRange> ranges;
-  for (protocol::SlotClass slot = 0; slot < classes.count(); ++slot) {
-    if (set.has(slot)) ranges.push_back(classes.range(slot));
-  }
-  return format_slot_ranges(ranges);
+  return format_slot_ranges(node::to_slot_ranges(classes, set));
 }
 
 std::string make_packet(std::uint64_t type_code, const std::string& sender, std::size_t body_size) {

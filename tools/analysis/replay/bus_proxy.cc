@@ -7,10 +7,12 @@ namespace {
 
 using protocol::PacketType;
 
-// Some models merge PING and PONG into one type, `heartbeat`. It matches a server's PONG, or the
-// PING with which a paused master replies to MFSTART.
+// Some models have one packet type for both PING and PONG.
+constexpr PacketType kPingOrPong = PacketType::heartbeat;
+
+// kPingOrPong matches a server's PONG, or the PING with which a paused master replies to MFSTART.
 bool has_wanted_type(const BusPacket& sent, const BusPacket& wanted) {
-  if (wanted.type != PacketType::heartbeat) return sent.type == wanted.type;
+  if (wanted.type != kPingOrPong) return sent.type == wanted.type;
   return sent.type == PacketType::pong || (sent.type == PacketType::ping && sent.fields.paused);
 }
 
@@ -31,8 +33,15 @@ bool must_request_heartbeat(const Activation& activation, ActorId peer, const Mo
   // After these timeouts the model sends a heartbeat at once, which stands for a later one.
   const bool is_timeout = activation.is_step(StepKind::manual_failover_timeout) ||
                           activation.is_step(StepKind::membership_timeout);
-  return is_timeout || activation.is_step(StepKind::heartbeat) ||
-         activation.is_step(StepKind::ping);
+  const bool is_periodic =
+      activation.is_step(StepKind::heartbeat) || activation.is_step(StepKind::ping);
+  return is_timeout || is_periodic;
+}
+
+// Whether the model's packet arrives on the link that its receiver has opened.
+bool arrives_on_outbound_link(const Activation& activation) {
+  const bool has_one_link_per_peer = activation.settings->streams == 1;
+  return has_one_link_per_peer || activation.stream == protocol::kReplies;
 }
 
 }  // namespace
@@ -103,34 +112,31 @@ BusPacket BusProxy::take_sent(ActorId from, ActorId to, const BusPacket& wanted)
 }
 
 void BusProxy::deliver(const Activation& activation, const protocol::Packet& packet) {
-  // collect() has reported it if the server did not send the packet.
-  if (!in_flight_.contains({activation.message, activation.node})) return;
-  const protocol::NodeId sender = packet.header.sender;
-  // A PING may tell the receiver to forget C, while its reply in the model still gossips about C.
-  // Sample the receiver's gossip while it knows C, so that the next collect() can build that reply.
+  const ActorId sender = activation.from, receiver = activation.node;
+  const BusPacket* paired = find_or_null(in_flight_, MessageKey{activation.message, receiver});
+  if (paired == nullptr) return;  // collect() has reported that the server did not send it.
+  // A PING may make the receiver forget a node about which its reply must still gossip.
   if (packet.header.type == PacketType::ping) gossip_.save_gossip_for_reply(activation);
 
-  // The model repeats MEET during a handshake. A server sends it once, so a repetition was paired
-  // with an ordinary heartbeat, which would not introduce the sender. A receiver that does not know
-  // the sender therefore gets the original MEET again, with the gossip of that heartbeat.
-  const std::optional<BusPacket>& meet = links_.at(activation.from, activation.node).last_meet;
-  const bool knows_sender = activation.before.config.nodes.contains(sender);
-  const BusPacket& paired = in_flight_.at({activation.message, activation.node});
-  if (packet.header.type == PacketType::meet && !knows_sender && meet)
-    return links_.send_inbound(activation.node, sender, replace_gossip(*meet, paired).bytes);
+  const BusPacket chosen = choose_packet(activation, *paired);
+  // A PONG completes a handshake or clears a failure flag only on the receiver's outbound link.
+  const bool is_reply = chosen.type == PacketType::pong && arrives_on_outbound_link(activation);
+  const Socket& outbound = links_.at(receiver, /*peer=*/sender).outbound;
+  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, chosen.bytes);
+  links_.send_inbound(receiver, packet.header.sender, chosen.bytes);
+}
 
-  // This adjusts what collect() does not compare. For example, the model's `heartbeat` from a known
-  // sender acts as a PONG, so a PING that was paired with it is turned into a PONG.
-  const BusPacket adapted = adapt_to_model(paired, packet.header, knows_sender);
-
-  // Only a PONG on the link that the receiver has opened completes a handshake or clears a failure
-  // flag. The model calls that link kReplies, unless it has just one link between two nodes.
-  const bool model_has_one_link = model_.settings().streams == 1;
-  const bool model_uses_outbound = model_has_one_link || activation.stream == protocol::kReplies;
-  const bool is_reply = adapted.type == PacketType::pong && model_uses_outbound;
-  const Socket& outbound = links_.at(activation.node, activation.from).outbound;
-  if (is_reply && servers_.is_open(outbound)) return servers_.send(outbound, adapted.bytes);
-  links_.send_inbound(activation.node, sender, adapted.bytes);
+// Returns a packet that affects the receiving server as the model's packet affects its node.
+BusPacket BusProxy::choose_packet(const Activation& activation, const BusPacket& paired) {
+  const protocol::Header& header = activation.received_packet()->header;
+  const bool knows_sender = activation.before.config.nodes.contains(header.sender);
+  // The model repeats MEET during a handshake, but a server sends it once. A repetition was thus
+  // paired with a PING or PONG, which would not introduce the sender, so use the original MEET.
+  if (header.type == PacketType::meet && !knows_sender) {
+    const auto& original = links_.at(activation.from, /*peer=*/activation.node).last_meet;
+    if (original) return replace_gossip(*original, paired);
+  }
+  return adapt_to_model(paired, header, knows_sender);  // in what collect() does not compare
 }
 
 void BusProxy::drop_unpaired(ActorId node) {

@@ -32,6 +32,7 @@ class BusProxy {
                                  const BusPacket& wanted);
   BusPacket take_sent(ActorId from, ActorId to, const BusPacket& wanted);
   void report_unpaired(const Activation& activation);
+  BusPacket choose_packet(const Activation& activation, const BusPacket& paired);
 
   const ModelRun& model_;
   ServerGroup& servers_;

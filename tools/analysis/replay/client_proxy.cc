@@ -16,18 +16,18 @@ void ClientProxy::enqueue(const Activation& activation, const protocol::Command&
   clients.queue.emplace_back(&session, command.args);
 }
 
-bool ClientProxy::requeue_postponed_migrate(const Activation& activation) {
+bool starts_postponed_migrate(const Activation& activation) {
+  if (is_blocked(activation.before) || !is_blocked(activation.after)) return false;
+  const node::Caller& caller = activation.after.memory.migration->caller;
+  return contains(activation.before.memory.waiting, caller, &node::WaitingCommand::caller);
+}
+
+void ClientProxy::requeue_postponed_migrate(const Activation& activation) {
   const node::VolatileState& after = activation.after.memory;
-  const bool starts_migrate = !is_blocked(activation.before) && is_blocked(activation.after);
-  if (!starts_migrate) return false;
-  const auto is_migrate = [&](const auto& each) { return each.caller == after.migration->caller; };
-  const bool was_postponed = std::ranges::any_of(activation.before.memory.waiting, is_migrate);
-  if (!was_postponed) return false;
   NodeClients& clients = clients_[activation.node];
   std::vector<node::Caller> callers = {after.migration->caller};  // MIGRATE must be sent first
   for (const node::WaitingCommand& waiting : after.waiting) {
-    const bool is_new = std::ranges::count(callers, waiting.caller) == 0;
-    if (is_new && !waiting.caller.is_node) callers.push_back(waiting.caller);
+    if (!waiting.caller.is_node) append_if_absent(callers, waiting.caller);
   }
   for (const node::Caller& caller : callers) {
     ClientSession& session = clients.sessions.at({caller.actor, caller.connection});
@@ -35,7 +35,6 @@ bool ClientProxy::requeue_postponed_migrate(const Activation& activation) {
     session.socket = servers_.connect(activation.node, Port::client);
     for (const Args& args : session.pending) clients.queue.emplace_back(&session, args);
   }
-  return true;
 }
 
 void ClientProxy::send_queued(const Activation& activation) {

@@ -1,8 +1,8 @@
 // Sends the commands of the model's operators and clients to the servers. A server must reply in
 // the same event as its model node, and with an equivalent value.
 //
-// For each activation (one call of a model node's handler, see model_run.h), call
-// requeue_postponed_migrate(), then enqueue() for a command, then send_queued() and collect().
+// For each activation (one call of a model node's handler, see model_run.h), call enqueue() if its
+// input is a command, and then send_queued() and collect().
 #pragma once
 
 #include <deque>
@@ -21,17 +21,19 @@ struct NodeClients {
   std::deque<std::pair<ClientSession*, Args>> queue;  // commands that have not been sent yet
 };
 
+// Whether the activation ends a pause of writes, and so starts a MIGRATE that was postponed.
+bool starts_postponed_migrate(const Activation& activation);
+
 class ClientProxy {
  public:
   ClientProxy(const ModelRun& model, ServerGroup& servers, Comparator& comparator)
       : model_(model), servers_(servers), comparator_(comparator) {}
 
   void enqueue(const Activation& activation, const protocol::Command& command);
-  // Handles an activation that ends a pause of writes and so starts a postponed MIGRATE. The server
-  // would block in MIGRATE before writing the output of earlier commands. To prevent that, this
-  // withdraws the MIGRATE and the other postponed commands by reopening their connections, and
-  // queues them again. Returns false, and does nothing, for any other activation.
-  bool requeue_postponed_migrate(const Activation& activation);
+  // Call this first if starts_postponed_migrate(). The server would block in MIGRATE before writing
+  // the output of earlier commands. To prevent that, this withdraws the MIGRATE and the other
+  // postponed commands by reopening their connections, and queues them again.
+  void requeue_postponed_migrate(const Activation& activation);
   // Sends the queued commands, except those that wait for a MIGRATE to end. A server would read
   // these in the order of its sockets, not in the order of their arrival.
   void send_queued(const Activation& activation);

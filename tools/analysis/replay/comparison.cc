@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 #include <openssl/sha.h>
 
-#include <algorithm>
 #include <array>
 
 #include "models/node/persistence/nodes_format.h"
@@ -185,7 +184,7 @@ Fields Comparator::read_keys(ActorId node) {
   for (const Reply& key : servers_.execute(node, {"KEYS", "*"}).items) keys_.insert(key.text);
   if (keys_.empty()) return {};
   Args command = {"DEBUG", "DIGEST-VALUE"};
-  command.insert(command.end(), keys_.begin(), keys_.end());
+  append_range(command, keys_);
   std::vector<Reply> digests = servers_.execute(node, command).items;
   digests.resize(keys_.size());
   Fields server;
@@ -194,7 +193,7 @@ Fields Comparator::read_keys(ActorId node) {
     const std::string& digest = digests[position++].text;
     if (digest == std::string(2 * SHA_DIGEST_LENGTH, '0')) continue;  // no such key
     server[{FieldKind::keys, "key " + key}] =
-        values_.contains(digest) ? values_[digest] : "a value with digest " + digest;
+        find_or_default(values_, digest, "a value with digest " + digest);
   }
   return server;
 }

@@ -41,15 +41,19 @@ std::string find_job_keyword(JobKind kind, const ModelRun& model) {
       {JobKind::paused, "PAUSED"},
       {JobKind::request, "REQUEST-FAILOVER"},
       {JobKind::grant, is_valkey(model) ? "FAILOVER-GRANTED" : "STREAM-EOF"}};
-  return keywords.contains(kind) ? keywords.at(kind) : "";
+  return find_or_default(keywords, kind);
 }
 
-// Returns the reply with which a peer accepts a handshake command, or nothing for other commands.
-std::string find_handshake_reply(const Args& args) {
-  if (args[0] == "AUTH") return "+OK\r\n";
-  if (args.size() < 3 || args[1] != "SYNCSLOTS") return {};
-  if (args[2] == "SYNC") return "+RDBCHANNELSYNCSLOTS\r\n";
-  return args[2] == "CONF" || args[2] == "ESTABLISH" ? "+OK\r\n" : "";
+bool is_handshake_command(const Args& args) {
+  if (args.size() < 3 || args[1] != "SYNCSLOTS") return args[0] == "AUTH";
+  return args[2] == "CONF" || args[2] == "ESTABLISH" || args[2] == "SYNC";
+}
+
+// Returns those of a job's connections that carry a message of this kind: all, or the main one.
+std::vector<DataConnection*> select_carriers(JobKind kind,
+                                             const std::vector<DataConnection*>& all) {
+  if (kind == JobKind::start || kind == JobKind::snapshot || all.empty()) return all;
+  return {all.front()};
 }
 
 }  // namespace
@@ -78,14 +82,11 @@ void DataProxy::collect_jobs(const Activation& activation) {
     await_job_message(activation, output);
     const MessageKey key{output.message, output.to};
     const auto of_job = find_job_connections(*message, activation.node, output.to);
-    const bool uses_both = message->kind == JobKind::start || message->kind == JobKind::snapshot;
-    for (DataConnection* connection : of_job) {
-      const bool is_main = connection == of_job.front();
-      if (ends_job(message->kind)) {  // It has no bytes. Note the connection that it will close.
-        in_flight_[key].chunks.emplace_back(connection, "");
-      } else if (is_main || uses_both) {
-        carried_by[connection].push_back(key);
-      }
+    if (ends_job(message->kind)) {  // It has no bytes. Note the connections that it will close.
+      for (DataConnection* each : of_job) in_flight_[key].chunks.emplace_back(each, "");
+    } else {
+      for (DataConnection* each : select_carriers(message->kind, of_job))
+        carried_by[each].push_back(key);
     }
   }
   for (DataConnection& each : connections_) {
@@ -122,39 +123,57 @@ void DataProxy::open_job(const JobMessage& message, ActorId initiator, ActorId p
     const bool is_stale = each.is_unadopted_job_of(initiator) && each.acceptor.node != peer;
     if (is_stale && !is_valkey(model_)) servers_.close(each.initiator);
   }
-  const auto adopt_oldest = [&] {
-    poll();
-    const auto connection = std::ranges::find_if(connections_, [&](const DataConnection& each) {
-      return each.is_unadopted_job_of(initiator) && each.acceptor.node == peer &&
-             servers_.is_open(each.initiator);
-    });
-    if (connection == connections_.end()) return false;
+  servers_.tick_until(initiator, [&] { return find_unadopted_job(initiator, peer) != nullptr; });
+  const int connection_count = is_valkey(model_) ? 1 : 2;
+  for (int i = 0; i < connection_count; ++i) {
+    DataConnection* connection = find_unadopted_job(initiator, peer);
+    if (connection == nullptr) return;  // await_job_message() reports the missing message.
     connection->is_adopted = true;
     connection->job = message.job;
     connection->attempt = message.attempt;
     answer_handshake(*connection);
-    return true;
-  };
-  const bool has_connected = servers_.tick_until(initiator, adopt_oldest);
-  if (has_connected && !is_valkey(model_)) adopt_oldest();  // Redis's second connection
+  }
 }
 
-// The handshake takes several round trips, but is part of one message in the model. The proxy
-// replies in place of the acceptor, so that the initiator writes all of it before the delivery.
+DataConnection* DataProxy::find_unadopted_job(ActorId initiator, ActorId acceptor) {
+  poll();
+  return find_first_if(connections_, [&](const DataConnection& each) {
+    return each.is_unadopted_job_of(initiator) && each.acceptor.node == acceptor &&
+           servers_.is_open(each.initiator);
+  });
+}
+
+// The handshake takes several round trips, but is part of one message in the model. Therefore:
+// 1. When the message is sent, the proxy accepts each command, so that the initiator writes all.
 void DataProxy::answer_handshake(DataConnection& connection) {
-  while (true) {
-    const std::vector<Frame> frames = split_frames(servers_.receive(connection.initiator));
-    if (connection.answered_commands >= frames.size()) return;
-    const std::string reply = find_handshake_reply(frames[connection.answered_commands++].args);
-    if (reply.empty()) return;
+  for (std::size_t next = 0;; ++next) {  // The answered commands stay in the input.
+    const std::vector<Frame> commands = split_frames(servers_.peek_input(connection.initiator));
+    if (next >= commands.size() || !is_handshake_command(commands[next].args)) return;
+    const Args& args = commands[next].args;
+    const bool is_sync = args[0] != "AUTH" && args[2] == "SYNC";
+    const std::string reply = is_sync ? "+RDBCHANNELSYNCSLOTS\r\n" : "+OK\r\n";
     connection.replies_to_discard += reply;
     servers_.send(connection.initiator, reply);
   }
 }
 
-// Reads the acceptor's output, and removes the replies that the initiator has already received.
-void DataProxy::discard_handshake_replies(DataConnection& connection) {
-  std::string& input = servers_.receive(connection.acceptor);
+// 2. When it is delivered, the acceptor gets one command at a time, until it replies with an error.
+void DataProxy::send_to_acceptor(DataConnection& connection, const std::string& bytes,
+                                 bool only_handshake) {
+  for (const Frame& frame : split_frames(bytes)) {
+    if (connection.acceptor.input.starts_with('-')) return;
+    if (only_handshake && !is_handshake_command(frame.args)) return;
+    // AUTH uses a secret that Redis nodes share through heartbeats, which the run need not
+    // contain. The DEBUG command has the same effect without the secret.
+    servers_.send(connection.acceptor,
+                  frame.args[0] == "AUTH" ? "DEBUG MARK-INTERNAL-CLIENT\r\n" : frame.bytes);
+    read_acceptor(connection);
+  }
+}
+
+// 3. The replies that the initiator has had in step 1 are removed from the acceptor's output.
+void DataProxy::read_acceptor(DataConnection& connection) {
+  std::string& input = servers_.peek_input(connection.acceptor);  // the socket's own buffer
   std::string& expected = connection.replies_to_discard;
   const auto [in_input, in_expected] = std::ranges::mismatch(input, expected);
   input.erase(input.begin(), in_input);
@@ -171,7 +190,7 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
     }
   }
   // A Valkey target rejects the handshake for a slot that it owns, and so never gets a snapshot.
-  // Here the source has written one, as answer_handshake() accepts everything. It must be withheld:
+  // Here the source has written one, as the proxy accepts every handshake. It must be withheld:
   // a target with paused writes would send no error in time to stop it, and later store the keys.
   const node::DurableState& config = activation.before.config;
   const bool is_rejected =
@@ -186,20 +205,6 @@ void DataProxy::deliver_job(const Activation& activation, const JobMessage& mess
     } else {
       send_to_acceptor(*connection, bytes, /*only_handshake=*/is_rejected);
     }
-  }
-}
-
-// Sends one command at a time, and stops at an error reply as the initiator would have done.
-void DataProxy::send_to_acceptor(DataConnection& connection, const std::string& bytes,
-                                 bool only_handshake) {
-  for (const Frame& frame : split_frames(bytes)) {
-    if (connection.acceptor.input.starts_with('-')) return;
-    if (only_handshake && find_handshake_reply(frame.args).empty()) return;
-    // AUTH uses a secret that Redis nodes share through heartbeats, which the run need not
-    // contain. The DEBUG command has the same effect without the secret.
-    servers_.send(connection.acceptor,
-                  frame.args[0] == "AUTH" ? "DEBUG MARK-INTERNAL-CLIENT\r\n" : frame.bytes);
-    discard_handshake_replies(connection);
   }
 }
 

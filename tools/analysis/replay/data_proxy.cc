@@ -20,7 +20,7 @@ bool is_bookkeeping(const Args& args, bool is_replicated) {
 
 // Splits a stream into at least one part. A part is a command, a reply or a whole transaction, with
 // any bookkeeping around it: SELECT 0, SET a, PING, DEL b gives (SELECT 0, SET a, PING), (DEL b).
-std::vector<std::string> split_effects(std::string_view bytes, bool is_replicated) {
+std::vector<std::string> split_parts(std::string_view bytes, bool is_replicated) {
   std::vector<std::string> parts(1);
   bool has_effect = false, in_transaction = false;
   for (const Frame& frame : split_frames(bytes)) {
@@ -63,11 +63,13 @@ std::vector<MessageKey> select_messages(const Activation& activation, ActorId to
   return messages;
 }
 
-// Whether the model's replica stops replicating because of a gap in the stream. Its only other
-// reason to stop is a SETSLOT that moves it to another shard, and that changes its config.
-bool has_missed_command(const Activation& activation) {
-  return activation.after.memory.replicating_from == protocol::kNoNode &&
-         activation.after.config == activation.before.config;
+// Whether the model's replica ignores a replicated command, because its link was down already or it
+// has found a gap in the stream.
+bool ignores_replicated_command(const Activation& activation) {
+  const bool is_link_down = activation.after.memory.replicating_from == protocol::kNoNode;
+  // A SETSLOT that moves the replica to another shard also ends the link, but it is applied.
+  const bool is_applied = activation.after.config != activation.before.config;
+  return is_link_down && !is_applied;
 }
 
 }  // namespace
@@ -82,6 +84,7 @@ void DataProxy::collect(const Activation& activation) {
 }
 
 // Assigns the node's output to `peer`: ACKs if `peer` is its master, commands if it is its replica.
+// Servers that have never synced have no connection. SyncProxy reports a sync that fails.
 void DataProxy::collect_replication(const Activation& activation, ActorId peer) {
   Messages commands;
   for (const auto& [message, to] : select_messages(activation, peer, protocol::kReplication)) {
@@ -90,7 +93,7 @@ void DataProxy::collect_replication(const Activation& activation, ActorId peer) 
       if (upstream == nullptr) continue;
       // Unless its master requests an ACK, a replica sends one each second.
       servers_.tick_until(activation.node,
-                          [&] { return !servers_.receive(upstream->replica_end()).empty(); });
+                          [&] { return !servers_.peek_input(upstream->replica_end()).empty(); });
       assign_written_bytes(*upstream, activation.node, {{message, to}});
     } else if (message_as<protocol::ReplicaDetach>(message) == nullptr) {  // a detach has no bytes
       commands.emplace_back(message, to);
@@ -143,23 +146,25 @@ void DataProxy::collect_restore_replies(const Activation& activation, ActorId pe
   if (connection != nullptr) assign_written_bytes(*connection, node, replies);
 }
 
-// Splits the sender's output into parts, and distributes them over the model's messages:
-//   parts a, b, c for two messages   the first message gets a and b, and the second gets c
-//   one MULTI for two messages       the first is marked as partial, and the second gets it all
+// Splits the sender's output into parts, and distributes them over the model's messages.
 void DataProxy::assign_written_bytes(DataConnection& connection, ActorId sender,
                                      const Messages& messages) {
-  std::vector<std::string> parts = split_effects(servers_.take_input(connection.end_at(sender)),
-                                                 connection.purpose == Purpose::replication);
-  if (parts.size() == messages.size()) order_deletions(parts, messages);
-  const bool is_combined = parts.size() < messages.size();
-  for (const MessageKey& key : messages)
-    in_flight_[key].is_partial = is_combined && key != messages.back();
-  const std::size_t surplus = is_combined ? 0 : parts.size() - messages.size();
-  for (std::size_t i = 0; i < parts.size(); ++i) {
-    const std::size_t position = i < surplus ? 0 : i - surplus;
-    const MessageKey& key = is_combined ? messages.back() : messages[position];
-    in_flight_[key].chunks.emplace_back(&connection, parts[i]);
+  const std::string bytes = servers_.take_input(connection.end_at(sender));
+  std::vector<std::string> parts = split_parts(bytes, connection.purpose == Purpose::replication);
+  const auto assign = [&](const std::string& part, const MessageKey& message) {
+    in_flight_[message].chunks.emplace_back(&connection, part);
+    in_flight_[message].is_partial = false;
+  };
+  if (parts.size() < messages.size()) {  // as with one MULTI for two messages: the last gets it all
+    for (const MessageKey& message : messages) in_flight_[message].is_partial = true;
+    for (const std::string& part : parts) assign(part, messages.back());
+    return;
   }
+  if (parts.size() == messages.size()) order_deletions(parts, messages);
+  // The first message also gets any surplus: a, b, c for two messages gives (a, b), (c).
+  const std::size_t surplus = parts.size() - messages.size();
+  for (std::size_t i = 0; i < surplus; ++i) assign(parts[i], messages.front());
+  for (std::size_t i = 0; i < messages.size(); ++i) assign(parts[surplus + i], messages[i]);
 }
 
 void DataProxy::deliver(const Activation& activation) {
@@ -182,17 +187,17 @@ void DataProxy::deliver(const Activation& activation) {
     }
     const bool is_to_replica = connection->purpose == Purpose::replication &&
                                connection->replica_end().node == activation.node;
-    if (is_to_replica && has_missed_command(activation)) {
+    if (is_to_replica && ignores_replicated_command(activation)) {
       servers_.close(socket);  // TCP cannot skip bytes.
       continue;
     }
-    if (is_to_replica) servers_.receive(socket).clear();  // discards its ACKs of earlier offsets
+    if (is_to_replica) servers_.take_input(socket);  // discards its ACKs of earlier offsets
     servers_.send(socket, bytes);
   }
 }
 
 bool DataProxy::has_partial_command(ActorId node) const {
-  return partial_commands_.contains(node) && !partial_commands_.at(node).empty();
+  return !find_or_default(partial_commands_, node).empty();
 }
 
 void DataProxy::discard_partial_command(ActorId replica) {
@@ -209,11 +214,10 @@ void DataProxy::reset_migrate(ActorId source, ActorId target) {
 DataConnection* DataProxy::find(Purpose purpose, ActorId initiator, ActorId acceptor,
                                 const std::function<bool(DataConnection&)>& accept) {
   poll();
-  for (auto each = connections_.rbegin(); each != connections_.rend(); ++each) {
-    const bool has_ends = each->initiator.node == initiator && each->acceptor.node == acceptor;
-    if (has_ends && each->purpose == purpose && accept(*each)) return &*each;
-  }
-  return nullptr;
+  return find_last_if(connections_, [&](DataConnection& each) {
+    const bool has_ends = each.initiator.node == initiator && each.acceptor.node == acceptor;
+    return has_ends && each.purpose == purpose && accept(each);
+  });
 }
 
 // The first command on a connection reveals its purpose: a replica starts with PING, and a job with
@@ -223,8 +227,8 @@ void DataProxy::poll() {
     connections_.push_back({std::move(accepted.socket), {.node = accepted.destination}});
   }
   for (DataConnection& connection : connections_) {
-    discard_handshake_replies(connection);
-    const std::string& input = servers_.receive(connection.initiator);
+    read_acceptor(connection);
+    const std::string& input = servers_.peek_input(connection.initiator);
     if (connection.purpose != Purpose::unknown || input.empty()) continue;
     const Args first = split_frames(input).front().args;
     const bool is_job =

@@ -26,12 +26,10 @@ struct DataConnection {
   Purpose purpose = Purpose::unknown;  // known from the first command
   bool is_adopted = false;             // by a sync or job of the model, which may begin later
 
-  // Only for a job. Its handshake is one message in the model, but several round trips between
-  // servers. So the proxy answers each command itself, and later discards the acceptor's replies.
+  // Only for a job.
   protocol::JobId job = {};
-  std::uint8_t attempt = 0;  // distinguishes the retries of `job`
-  std::size_t answered_commands = 0;
-  std::string replies_to_discard = {};
+  std::uint8_t attempt = 0;             // distinguishes the retries of `job`
+  std::string replies_to_discard = {};  // The proxy has already sent these in the acceptor's name.
 
   Socket& replica_end() { return initiator; }  // These two are for replication.
   Socket& master_end() { return acceptor; }
@@ -43,7 +41,7 @@ struct DataConnection {
   }
 };
 
-// ERRORS: the functions throw Divergence if a server does not send what the model does.
+// Differences from the model go to ServerGroup::report(), which throws unless the replay continues.
 class DataProxy {
  public:
   using Purpose = DataConnection::Purpose;
@@ -88,12 +86,13 @@ class DataProxy {
   std::vector<DataConnection*> find_job_connections(const protocol::JobMessage& message,
                                                     ActorId sender, ActorId receiver);
   void open_job(const protocol::JobMessage& message, ActorId initiator, ActorId peer);
+  DataConnection* find_unadopted_job(ActorId initiator, ActorId acceptor);
   void answer_handshake(DataConnection& connection);
-  void discard_handshake_replies(DataConnection& connection);
+  void read_acceptor(DataConnection& connection);
+  void send_to_acceptor(DataConnection& connection, const std::string& bytes, bool only_handshake);
   void await_job_message(const Activation& activation, const sim::Output& output);
   void collect_jobs(const Activation& activation);
   void deliver_job(const Activation& activation, const protocol::JobMessage& message);
-  void send_to_acceptor(DataConnection& connection, const std::string& bytes, bool only_handshake);
 
   const ModelRun& model_;
   ServerGroup& servers_;

@@ -1,12 +1,12 @@
 #include "tools/analysis/replay/event_script.h"
 
-#include <algorithm>
 #include <span>
 
 #include "models/node/node.h"
 #include "models/node/step_codes.h"
 #include "models/protocol/packet.h"
 #include "models/scenario/load.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
 
@@ -32,8 +32,8 @@ void add_command(scenario::Scenario& scenario, const ScriptEvent& event) {
     }
   }
   const Sourced<std::string> name{make_operator_name(event), {}};
-  auto op = std::ranges::find(scenario.operators, name, &scenario::OperatorSpec::name);
-  if (op == scenario.operators.end()) op = scenario.operators.emplace(op);
+  auto* op = find_by(scenario.operators, &scenario::OperatorSpec::name, name);
+  if (op == nullptr) op = &scenario.operators.emplace_back();
   op->name = name;
   op->steps.push_back(oper::make_command_step(find_receiver(event), std::move(args)));
   op->steps.back().error_policy.on_error = oper::OnError::proceed;
@@ -88,8 +88,8 @@ scenario::Scenario add_script_commands(scenario::Scenario scenario, const EventS
 
 bool ScriptPlayer::take_first(const std::function<bool(sim::Action)>& matches) {
   const std::vector<sim::Action> enabled = world_.enabled_actions();
-  const auto action = std::ranges::find_if(enabled, matches);
-  if (action == enabled.end()) return false;
+  const sim::Action* action = find_first_if(enabled, matches);
+  if (action == nullptr) return false;
   world_.take(*action, sim::TraceLevel::none);
   actions_.push_back(*action);
   return true;

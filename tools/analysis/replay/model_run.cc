@@ -1,7 +1,6 @@
 #include "tools/analysis/replay/model_run.h"
-#include "sim/base/assert.h"
 
-#include <utility>
+#include "sim/base/assert.h"
 
 namespace slotlab::replay {
 
@@ -52,7 +51,7 @@ class ModelRun::RecordingNode final : public sim::Process {
  private:
   // Returns an owning pointer, or null. A client's command is copied, as it ends with its event.
   sim::MessagePtr share(const sim::Message& message) const {
-    if (const auto sent = run_.sent_.find(&message); sent != run_.sent_.end()) return sent->second;
+    if (const auto* sent = find_or_null(run_.sent_, &message)) return *sent;
     const auto* command = dynamic_cast<const protocol::Command*>(&message);
     return command == nullptr ? nullptr : std::make_shared<protocol::Command>(*command);
   }

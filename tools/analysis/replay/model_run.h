@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 #include "models/node/node.h"
 #include "models/node/step_codes.h"

@@ -9,7 +9,6 @@
 
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
-#include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "tools/cluster/cluster.h"
 
@@ -219,8 +218,8 @@ void ObservationLog::update(std::size_t event, const std::string& node, const st
                             Fields fields) {
   Fields& latest = latest_[{node, group}];
   for (const auto& [field, value] : fields) {
-    const auto known = latest.find(field);
-    if (known == latest.end() || known->second != value) add({event, node, field, value});
+    const std::string* known = find_or_null(latest, field);
+    if (known == nullptr || *known != value) add({event, node, field, value});
   }
   for (const auto& entry : latest) {
     if (!fields.contains(entry.first)) add({event, node, entry.first, "none"});
@@ -302,14 +301,11 @@ std::vector<std::string> ReplayObserver::select_keys(ActorId node) {
       }
     }
   }
-  std::vector<std::string> keys(keys_.begin(), keys_.end());
   const auto& expires = model_.state(node).expires;
-  std::erase_if(keys, [&](auto& key) { return expires.contains(key) && expires.at(key).expired; });
-  return keys;
+  return filter_to_vector(keys_, [&](auto& key) { return !find_or_default(expires, key).expired; });
 }
 
-void ReplayObserver::observe(std::size_t event, ActorId node) {
-  SIM_ASSERT(model_.is_alive(node) && !is_blocked(model_.state(node)));
+Fields ReplayObserver::inspect(ActorId node) {
   Inspection inspection{.query = std::bind_front(&ServerGroup::query_all, &servers_, node),
                         .name_of = std::bind_front(&ServerGroup::name_of, &servers_),
                         .keys = select_keys(node),
@@ -318,11 +314,19 @@ void ReplayObserver::observe(std::size_t event, ActorId node) {
   for (const auto& [id, record] : model_.state(node).config.nodes) {
     inspection.peer_ids.push_back(servers_.id_of(id));
   }
-  observations_.update(event, model_.name(node), "replies", inspect_server(inspection));
-  observe_nodes_conf(event, node);
+  return inspect_server(inspection);
 }
 
-void ReplayObserver::observe_nodes_conf(std::size_t event, ActorId node) {
+void ReplayObserver::record_event(std::size_t event, const std::set<ActorId>& nodes) {
+  for (const ActorId node : nodes) {
+    if (!model_.is_alive(node) || is_blocked(model_.state(node))) continue;
+    observations_.update(event, model_.name(node), "replies", inspect(node));
+    record_nodes_conf(event, node);
+  }
+  record_outputs(event);
+}
+
+void ReplayObserver::record_nodes_conf(std::size_t event, ActorId node) {
   const NodeNamer name_of = std::bind_front(&ServerGroup::name_of, &servers_);
   for (const bool is_synced : {false, true}) {
     const std::string text = servers_.read_nodes_conf(node, is_synced);
@@ -330,6 +334,32 @@ void ReplayObserver::observe_nodes_conf(std::size_t event, ActorId node) {
     observations_.update(event, model_.name(node), is_synced ? "synced file" : "file",
                          describe_nodes_conf(text, is_synced, name_of));
   }
+}
+
+void ReplayObserver::record_outputs(std::size_t event) {
+  const auto add_output = [&](const Divergence& output) {
+    observations_.add({event, model_.name(output.node), output.field, /*value=*/output.server,
+                       /*default_output=*/output.model});
+  };
+  std::ranges::for_each(servers_.take_divergences(), add_output);
+  for (const auto& [link, packets] : bus_.take_dropped()) {
+    add_output({.node = link.first,
+                .field = {FieldKind::packet, "packets sent to " + model_.name(link.second)},
+                .model = "none",
+                .server = fmt::format("{}", fmt::join(packets, "; "))});
+  }
+  for (Intervention& each : servers_.take_interventions()) {
+    each.event = event;
+    interventions_.push_back(std::move(each));
+  }
+  read_server_output(event);
+}
+
+void ReplayObserver::finish(ReplayResult& result) {
+  record_outputs(result.event);  // of an event that did not complete
+  result.observations = observations_.take();
+  result.logs = std::move(server_output_);
+  result.interventions = std::move(interventions_);
 }
 
 void ReplayObserver::read_server_output(std::size_t event) {

@@ -3,6 +3,7 @@
 // comparing them with those of another binary in the same run.
 #pragma once
 
+#include "tools/analysis/replay/bus_proxy.h"
 #include "tools/analysis/replay/comparison.h"
 
 namespace slotlab::replay {
@@ -44,24 +45,31 @@ Fields inspect_server(const Inspection& inspection);
 // Records what the servers of a replay show after each event, which is given by its number.
 class ReplayObserver {
  public:
-  ReplayObserver(const ModelRun& model, ServerGroup& servers) : model_(model), servers_(servers) {}
+  ReplayObserver(const ModelRun& model, ServerGroup& servers, BusProxy& bus)
+      : model_(model), servers_(servers), bus_(bus) {}
 
-  // Records the fields of inspect_server() and of nodes.conf.
-  // REQUIRES: the server is neither down nor blocked. ERRORS: throws Divergence if it crashes.
-  void observe(std::size_t event, ActorId node);
-  void observe_nodes_conf(std::size_t event, ActorId node);
-  ObservationLog& observations() { return observations_; }  // The caller may add its own.
-
-  void read_server_output(std::size_t event);  // keeps the newly printed lines
-  std::vector<Observation> take_server_output() { return std::move(server_output_); }
+  // Records inspect_server() and nodes.conf for those of `nodes` that are neither down nor blocked,
+  // and then the outputs. ERRORS: throws Divergence if a server crashes.
+  void record_event(std::size_t event, const std::set<ActorId>& nodes);
+  void record_state(std::size_t event, ActorId node, Fields state) {
+    observations_.update(event, model_.name(node), "state", std::move(state));
+  }
+  void record_nodes_conf(std::size_t event, ActorId node);
+  // Records the new replies and packets that differ from the model's, interventions and log lines.
+  void record_outputs(std::size_t event);
+  void finish(ReplayResult& result);  // moves all records into `result`
 
  private:
   std::vector<std::string> select_keys(ActorId node);
+  Fields inspect(ActorId node);
+  void read_server_output(std::size_t event);
 
   const ModelRun& model_;
   ServerGroup& servers_;
+  BusProxy& bus_;
   ObservationLog observations_;
   std::vector<Observation> server_output_;
+  std::vector<Intervention> interventions_;
   std::map<ActorId, std::size_t> output_sizes_;  // the bytes that read_server_output() has seen
   // The last text read, by node and by whether it is the version that survives a power loss.
   std::map<std::pair<ActorId, bool>, std::string> nodes_confs_;

@@ -90,23 +90,26 @@ const std::vector<Probe> kProbes = {
      "cluster: {A: {epoch: 1, slots: [7]}, B: {epoch: 1, slots: [8]}}", "gossip B A"},
     {Rule::update_to_stale_sender, kTwoMasters + "views: {A: {owners: {8: A}}}", "gossip A B"},
     {Rule::update_to_replicas, kTwoShards + "views: {A1: {owners: {8: A}}}", "gossip A1 B"},
+    // A sees that B has dropped slot 7. Does it then accept C's claim, despite the smaller epoch?
     {Rule::not_claiming_remembered, kStaleOwner, "gossip B A; gossip C A"},
-    // SETSLOT deletes and adds slot 7, so with either rule A rejects C's claim. Each of the two is
-    // therefore measured only while the other one is off.
+    // Does SETSLOT make A forget that B has dropped 7, so that A rejects C's claim? It deletes and
+    // adds the slot, so either rule suffices. If one is on, the other is found to have no effect.
     {Rule::delslot_clears_not_claiming, kStaleOwner, kReassign},
     {Rule::addslot_clears_not_claiming, kStaleOwner, kReassign},
     // C's stale claim on slot 8 earns it an UPDATE about B. Does that list 9, which B has dropped?
     {Rule::update_masks_not_claiming,
      kDroppedSlot + "views: {A: {owners: {9: B}}, C: {owners: {8: C}}}", "gossip B A; gossip C A",
      Rule::not_claiming_remembered},
+    // A imports slot 8, and knows no owner of it. Does it ignore B's claim?
     {Rule::importing_slot_pinned,
      kTwoMasters + "views: {A: {owners: {8: none}, importing: {8: B}}}", "gossip B A"},
+    // A stops claiming the slot that B imports. Does B take it?
     {Rule::auto_finalise_import,
      kTwoMasters + "views: {A: {owners: {7365: none}}, B: {importing: {7365: A}}}", "gossip A B"},
     {Rule::bus_clears_migrating,
      kTwoMasters + "views: {A: {migrating: {7365: B}}, B: {owners: {7365: B}}}", "gossip B A"},
     {Rule::last_slot_demotes_source, kLastSlot, "A: CLUSTER SETSLOT 7 NODE B"},
-    // B takes A's last slot. In the first probe it claims no other, so the second rule is moot.
+    // B takes A's last slot. Does A become its replica if B has no other slot, and if it has one?
     {Rule::demote_within_shard,
      kLastSlot + kNoReplicaMigration + "views: {B: {owners: {7: B, 8: none}}}", "gossip B A"},
     {Rule::demote_only_if_all_claimed,
@@ -132,15 +135,18 @@ const std::vector<Probe> kProbes = {
     {Rule::replicate_broadcasts, kTwoShards, "A1: CLUSTER REPLICATE B"},
     {Rule::immediate_manual_failover, kOneShard,
      "A1: CLUSTER FAILOVER; deliver A1 -> A:; deliver A -> A1:"},
+    // Does a second FORCE request votes again, although the first election is still open?
     {Rule::stale_election_restarts, kTwoShards,
      "A1: CLUSTER FAILOVER FORCE; step A1: election-start; A1: CLUSTER FAILOVER FORCE; "
      "step A1: election-start"},
+    // B hears that A is now a replica, before A1 claims the slots. Do they keep an owner?
     {Rule::same_shard_keeps_slots, kTwoShards, kDemotion},
     // B learns of A's demotion last, from a header with an older epoch of A1 than B already knows.
     {Rule::stale_role_ignored, kTwoShards,
      kTakeover + "gossip A1 A; gossip A1 B; B: CLUSTER BUMPEPOCH; gossip B A1; "
                  "A1: CLUSTER BUMPEPOCH; gossip A1 B; gossip A B",
      Rule::same_shard_keeps_slots},
+    // As for same_shard_keeps_slots, but is that owner A1 instead of A?
     {Rule::failover_moves_slots, kTwoShards, kDemotion, Rule::same_shard_keeps_slots},
     {Rule::open_slots_follow_failover, kTwoShards + "views: {B: {migrating: {8: A}}}",
      kTakeover + "gossip A1 B"},
@@ -154,19 +160,24 @@ const std::vector<Probe> kProbes = {
     // A1 becomes a sub-replica. DELSLOTS changes B's claims, so that A1 runs a slot update.
     {Rule::follow_grand_master, kEmptyMaster,
      "A: CLUSTER REPLICATE B; gossip A A1; B: CLUSTER DELSLOTS 8; gossip B A1"},
+    // A1 abandons its failover. Does the SET still wait for the end of A's pause?
     {Rule::failover_pause_persists, kOneShard,
      "A1: CLUSTER FAILOVER; deliver A1 -> A:; step A1: manual-failover-timeout; gossip A1 A; "
      "A: SET {b}1 x"},
 
     // Elections.
+    // B votes, and then loses power. Has it saved the epoch of the election?
     {Rule::vote_persisted, kTwoShards + "faults: [{crash: B, power-loss: true}]",
      kVoteRequest + "deliver A1 -> B:; crash B; restart B"},
+    // B denies its vote, as it owns one of the requested slots. Does it send an UPDATE?
     {Rule::denied_vote_updates, kTwoShards + "views: {B: {owners: {7365: B}}}",
      kVoteRequest + "deliver A1 -> B:"},
+    // B has just voted for A1. Does it also vote for A2, in the next epoch?
     {Rule::votes_rate_limited, kTwoShards + "  A2: {replica-of: A}",
      kVoteRequest + "deliver A1 -> B:; gossip A1 A2; A2: CLUSTER FAILOVER; "
                     "deliver A2 -> A:; deliver A -> A2:; step A2: election-start; "
                     "deliver A2 -> B:"},
+    // A1 flags A as FAIL. Does it request votes at election-start, or only at election-due?
     {Rule::best_replica_skips_delay, kThreeMasters + "  A1: {replica-of: A}\nfaults: [{crash: A}]",
      "crash A; step B: suspect A; step C: suspect A; step A1: suspect A; "
      "gossip B A1; gossip C A1; "
@@ -175,6 +186,7 @@ const std::vector<Probe> kProbes = {
      "A1: CLUSTER FAILOVER FORCE; step A1: election-start"},
 
     // Failure detection.
+    // C has B's report when it suspects A. Does it flag A as FAIL at once?
     {Rule::suspicion_counts_reports, kThreeMasters + kFailureDetection + "faults: [{crash: A}]",
      "crash A; step B: suspect A; gossip B C; step C: suspect A"},
     // A1 has a quorum once it suspects N. Does a report from a mere replica, B, make it notice?
@@ -182,6 +194,7 @@ const std::vector<Probe> kProbes = {
      kOneShard + "  B: {replica-of: A}\n  N: {epoch: 4}\nfaults: [{crash: N}]\n"
                  "views: {A: {suspects: [N]}, B: {suspects: [N]}}",
      "crash N; gossip A A1; step A1: suspect N; gossip B A1"},
+    // B has flagged N as FAIL. Does it still store C's report?
     {Rule::failed_node_ignores_reports,
      kThreeMasters + "  N: {epoch: 4}\n" + kFailureDetection + "faults: [{crash: N}]",
      "crash N; step A: suspect N; step B: suspect N; gossip A B; step C: suspect N; gossip C B; "
@@ -189,9 +202,11 @@ const std::vector<Probe> kProbes = {
     {Rule::single_master_marks_fail,
      kOneNode + "  B: {epoch: 2}\n" + kFailureDetection + "faults: [{crash: B}]",
      "crash B; step A: suspect B"},
+    // Does the report of N, a master without slots, complete A's quorum?
     {Rule::reports_need_slots,
      kThreeMasters + "  N: {epoch: 4}\n" + kFailureDetection + "faults: [{crash: C}]",
      "crash C; step A: suspect C; step N: suspect C; gossip N A"},
+    // The replica A1 is the first to have a quorum. Does it send FAIL?
     {Rule::replicas_broadcast_fail, kTwoShards + "  N: {epoch: 4}\nfaults: [{crash: N}]",
      "crash N; step A: suspect N; step B: suspect N; step A1: suspect N; gossip A A1; "
      "gossip B A1"},

@@ -6,7 +6,6 @@
 #include "tools/analysis/replay/replay.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "models/protocol/replication.h"
 #include "sim/os/clock.h"
@@ -58,15 +57,14 @@ class Replayer {
       result_.reason = "interrupted";
     }
     result_.uncompared_replies = comparator_.uncompared_replies();
-    record_outputs();
-    result_.observations = observer_.observations().take();
-    result_.logs = observer_.take_server_output();
+    if (options_.observes) observer_.finish(result_);
     return std::move(result_);
   }
 
-  // Whether the last activation was a replica migration. The master that a server picks for it,
-  // among those without replicas, depends on the order of its hash table.
-  bool depends_on_hash_order() const { return is_migrating_replica_; }
+  bool is_replica_migration(sim::Action action) const {
+    return action.kind() == sim::ActionKind::step && model_.is_node(action.actor()) &&
+           node::step_kind(/*code=*/action.b()) == node::StepKind::migrate_replica;
+  }
 
  private:
   // Executes the run on the model alone, for the decisions that depend on later events.
@@ -90,68 +88,14 @@ class Replayer {
     for (const ActorId node : model_.nodes())
       servers_.catch_and_report([&] { syncs_.sync_initial_replicas(node); });
     for (const ActorId node : model_.nodes()) compare_or_record(node, model_.state(node));
-    observe({model_.nodes().begin(), model_.nodes().end()});
+    if (options_.observes)
+      observer_.record_event(result_.event, {model_.nodes().begin(), model_.nodes().end()});
   }
 
   void start_timer_driver(ActorId node, const node::NodeState& state, WallTime ready_at) {
     drivers_.erase(node);  // a restarted server needs a new one
     drivers_.try_emplace(node, node, model_, clock_plan_, servers_, links_, data_, comparator_);
     drivers_.at(node).pass_startup_delay(state, ready_at);  // until then a master is in state FAIL
-  }
-
-  // Records what the model does not predict, such as nodes.conf.
-  void observe(const std::set<ActorId>& nodes) {
-    if (!options_.observes) return;
-    for (const ActorId node : nodes) {
-      if (!model_.is_alive(node) || is_blocked(model_.state(node))) continue;
-      observer_.observe(result_.event, node);
-    }
-    record_outputs();
-  }
-
-  // Replies and packets are recorded only where they differ from those of the model.
-  void record_outputs() {
-    if (!options_.observes) return;
-    ObservationLog& log = observer_.observations();
-    for (const Divergence& each : servers_.take_divergences()) {
-      log.add({result_.event, model_.name(each.node), each.field, /*value=*/each.server,
-               /*default_output=*/each.model});
-    }
-    for (const auto& [link, packets] : bus_.take_dropped()) {  // those that the model does not send
-      log.add({.event = result_.event,
-               .node = model_.name(link.first),
-               .field = {FieldKind::packet, "packets sent to " + model_.name(link.second)},
-               .value = fmt::format("{}", fmt::join(packets, "; ")),
-               .default_output = "none"});
-    }
-    for (Intervention& each : servers_.take_interventions()) {
-      each.event = result_.event;
-      result_.interventions.push_back(std::move(each));
-    }
-    observer_.read_server_output(result_.event);
-  }
-
-  // A replay fires only the model's timers, so it would miss a server that acts on another one.
-  // This lets the servers' own timers run. The first wait exceeds the election delay of rank 0, but
-  // not that of rank 1. The second ends a manual failover and the replica migration delay.
-  // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover and CLUSTER_MF_TIMEOUT in src/cluster.h.
-  void observe_idle_servers() {
-    is_migrating_replica_ = false;  // A divergence from here on is not due to the last activation.
-    for (const Milliseconds time : {1200, 5000}) {
-      start_event({.description = fmt::format("{} ms pass, and no message arrives", time),
-                   .id = {.args = {"idle"}}});
-      for (const ActorId node : model_.nodes()) {
-        const node::NodeState& state = model_.state(node);
-        const bool has_postponed_commands = !state.memory.waiting.empty();  // perhaps a MIGRATE
-        if (!model_.is_alive(node) || is_blocked(state) || has_postponed_commands) continue;
-        drivers_.at(node).run_freely(time);
-        links_.poll(node);
-        bus_.drop_unpaired(node);  // record_outputs() lists them
-        observer_.observe_nodes_conf(result_.event, node);
-      }
-      servers_.take_interventions();  // discarded, as they only restore the default settings
-      record_outputs();
-    }
   }
 
   void start_event(sim::EventLabel label) {
@@ -178,14 +122,13 @@ class Replayer {
       compare_or_record(node, model_.state(node));
       affected.insert(node);
     }
-    observe(affected);
+    if (options_.observes) observer_.record_event(result_.event, affected);
   }
 
   // Makes a server do what its model node has done: sets its clock, gives it the input, and then
   // compares its replies, its state and its messages.
   void execute(const Activation& activation) {
     const ActorId node = activation.node;
-    is_migrating_replica_ = activation.is_step(node::StepKind::migrate_replica);
     // look_ahead() has not seen the events that complete_comparisons() adds.
     if (activation.number == clock_plan_.size()) clock_plan_.append(activation);
     if (activation.kind == Activation::Kind::crash) {
@@ -210,25 +153,34 @@ class Replayer {
     syncs_.update_replica_links(activation);
   }
 
-  // The usual order is: prepare() sets the server's clock and options, the server gets the input,
-  // and finish() restores them. Both send commands, so each is skipped while the server is blocked.
+  // prepare() sets the server's clock and options for the input, and finish() restores them. Both
+  // send commands, so neither can run while the server is blocked.
   void run_server(const Activation& activation, TimerDriver& timers) {
+    const bool ends_unblocked = !is_blocked(activation.after);
     if (is_blocked(activation.before)) {
       fire_or_deliver(activation, timers);
-      if (!is_blocked(activation.after)) timers.prepare_after_migrate(activation);
-    } else {
-      // If the input ends a pause of writes, a postponed MIGRATE would block the server at once.
-      // That MIGRATE goes back into the queue of client commands, so finish() can run before it.
-      const bool has_requeued = clients_.requeue_postponed_migrate(activation);
+      if (ends_unblocked) timers.prepare_after_migrate(activation);
+      send_queued_commands(activation);
+      if (ends_unblocked) timers.finish(activation);
+    } else if (starts_postponed_migrate(activation)) {  // The input ends a pause of writes.
+      clients_.requeue_postponed_migrate(activation);   // or it would block before finish()
       timers.prepare(activation);
       fire_or_deliver(activation, timers);
-      if (has_requeued) timers.finish(activation);
+      timers.finish(activation);
+      send_queued_commands(activation);
+    } else {
+      timers.prepare(activation);
+      fire_or_deliver(activation, timers);
+      send_queued_commands(activation);
+      if (ends_unblocked) timers.finish(activation);
     }
+  }
+
+  void send_queued_commands(const Activation& activation) {
     clients_.send_queued(activation);  // deliver() only queues a client's command
     // A manual failover needs the master's exact offset, so deliver the rest of the stream.
     if (activation.after.memory.manual.offset_known)
       syncs_.deliver_unmodelled_commands(activation.node);
-    if (!is_blocked(activation.after)) timers.finish(activation);
   }
 
   void fire_or_deliver(const Activation& activation, TimerDriver& timers) {
@@ -240,7 +192,6 @@ class Replayer {
   // Passes the message that the model node has received to the proxy for its kind of traffic.
   void deliver(const Activation& activation) {
     const sim::MessagePtr& message = activation.message;
-    const node::VolatileState& after = activation.after.memory;
     if (const auto* packet = message_as<protocol::Packet>(message)) {
       bus_.deliver(activation, *packet);
       links_.end_redundant_handshakes(activation);  // with nodes that the gossip has just added
@@ -260,8 +211,8 @@ class Replayer {
     } else if (message_as<protocol::SyncContinue>(message) != nullptr) {
       syncs_.sync_partially(activation.node, activation.from);
     } else if (message_as<protocol::Disconnected>(message) != nullptr) {
-      if (activation.before.memory.migration == after.migration) return;  // no MIGRATE was affected
-      data_.reset_migrate(activation.node, activation.from);
+      if (activation.before.memory.migration != activation.after.memory.migration)
+        data_.reset_migrate(activation.node, activation.from);
     } else {
       throw UnsupportedEvent{"the message has no counterpart on a server"};
     }
@@ -274,10 +225,8 @@ class Replayer {
       if (is_final) throw UnsupportedEvent{model_.name(node) + " stays blocked in MIGRATE"};
       return;
     }
-    if (options_.observes) {
-      return observer_.observations().update(result_.event, model_.name(node), "state",
-                                             comparator_.read_state(node, state));
-    }
+    if (options_.observes)
+      return observer_.record_state(result_.event, node, comparator_.read_state(node, state));
     if (auto found = comparator_.compare_view(node, state, /*with_cluster_state=*/true))
       throw *found;
     // The model takes several events for a transaction, or to delete ("trim") migrated keys.
@@ -311,13 +260,35 @@ class Replayer {
   void complete_comparisons() {
     while (true) {
       const std::vector<sim::Action> enabled = model_.world().enabled_actions();
-      const auto next =
-          std::ranges::find_if(enabled, [&](sim::Action each) { return enables_comparison(each); });
-      if (next == enabled.end()) break;
+      const auto* next =
+          find_first_if(enabled, [&](auto each) { return enables_comparison(each); });
+      if (next == nullptr) break;
       take(*next);
     }
     for (const ActorId node : model_.nodes()) {
       if (model_.is_alive(node)) compare_or_record(node, model_.state(node), /*is_final=*/true);
+    }
+  }
+
+  // A replay fires only the model's timers, so it would miss a server that acts on another one.
+  // This lets the servers' own timers run. The first wait exceeds the election delay of rank 0, but
+  // not that of rank 1. The second ends a manual failover and the replica migration delay.
+  // SOURCE: Redis 7.0.15, clusterHandleSlaveFailover and CLUSTER_MF_TIMEOUT in src/cluster.h.
+  void observe_idle_servers() {
+    for (const Milliseconds time : {1200, 5000}) {
+      start_event({.description = fmt::format("{} ms pass, and no message arrives", time),
+                   .id = {.args = {"idle"}}});
+      for (const ActorId node : model_.nodes()) {
+        const node::NodeState& state = model_.state(node);
+        const bool has_postponed_commands = !state.memory.waiting.empty();  // perhaps a MIGRATE
+        if (!model_.is_alive(node) || is_blocked(state) || has_postponed_commands) continue;
+        drivers_.at(node).run_freely(time);
+        links_.poll(node);
+        bus_.drop_unpaired(node);  // record_outputs() lists them
+        observer_.record_nodes_conf(result_.event, node);
+      }
+      servers_.take_interventions();  // discarded, as they only restore the default settings
+      observer_.record_outputs(result_.event);
     }
   }
 
@@ -334,9 +305,8 @@ class Replayer {
   SyncProxy syncs_{model_, servers_, data_};
   ClientProxy clients_{model_, servers_, comparator_};
   std::map<ActorId, TimerDriver> drivers_;
-  ReplayObserver observer_{model_, servers_};
+  ReplayObserver observer_{model_, servers_, bus_};
   ReplayResult result_;
-  bool is_migrating_replica_ = false;  // see depends_on_hash_order()
 };
 
 }  // namespace
@@ -344,16 +314,16 @@ class Replayer {
 ReplayResult replay_on_servers(const scenario::Scenario& scenario, const sim::System& system,
                                std::span<const sim::Action> actions,
                                const cluster::ServerBinary& binary, const ReplayOptions& options) {
-  // The order of a server's node table depends on its entropy, so another seed can give the order
-  // that the run needs. SOURCE: Redis 7.0.15, clusterHandleSlaveMigration.
+  // A migrating replica picks an orphaned master in the order of its hash table, so another seed
+  // can give the master that the run needs. SOURCE: Redis 7.0.15, clusterHandleSlaveMigration.
   constexpr std::uint64_t kMaxSeeds = 16;
   for (ReplayOptions attempt = options;; ++attempt.seed) {
     Replayer replayer(scenario, system, binary, attempt);
     ReplayResult result = replayer.run(actions);
-    if (result.status != ReplayStatus::diverged || !replayer.depends_on_hash_order() ||
-        attempt.seed - options.seed + 1 == kMaxSeeds) {
-      return result;
-    }
+    const bool ended_in_migration = result.event >= 1 && result.event <= actions.size() &&
+                                    replayer.is_replica_migration(actions[result.event - 1]);
+    if (result.status != ReplayStatus::diverged || !ended_in_migration) return result;
+    if (attempt.seed - options.seed + 1 == kMaxSeeds) return result;
   }
 }
 

@@ -51,12 +51,8 @@ cluster::ServerBinaries add_default_binary(const cluster::ServerBinary& binary,
 
 std::vector<ReplayedServer> list_replayed_servers(const scenario::Scenario& scenario,
                                                   const cluster::ServerBinaries& binaries) {
-  std::vector<ReplayedServer> servers;
-  for (cluster::ServerSetup& setup :
-       cluster::make_server_setups(scenario, binaries, make_replay_config())) {
-    servers.push_back({.setup = std::move(setup)});
-  }
-  return servers;
+  return map_to_vector(cluster::make_server_setups(scenario, binaries, make_replay_config()),
+                       [](auto& setup) { return ReplayedServer{.setup = std::move(setup)}; });
 }
 
 // Returns the cached simulation if its servers have the same setup, and otherwise an empty one.
@@ -313,7 +309,7 @@ void ServerGroup::send_commands(const Socket& socket, const std::vector<Args>& c
   send(socket, request);
 }
 
-std::string& ServerGroup::receive(Socket& socket) {
+std::string& ServerGroup::peek_input(Socket& socket) {
   if (socket.stream) socket.input += simulation_.read(*socket.stream);
   return socket.input;
 }

@@ -2,8 +2,6 @@
 // goes to the replay. Their clocks are stopped unless the replay advances them.
 #pragma once
 
-#include <utility>
-
 #include "models/protocol/reply_reader.h"
 #include "sim/process/simulation.h"
 #include "tools/analysis/replay/model_run.h"
@@ -106,9 +104,9 @@ class ServerGroup {
   // Runs the server until it has handled the bytes. They are lost if the socket is closed.
   void send(const Socket& socket, std::string_view bytes);
   void send_commands(const Socket& socket, const std::vector<Args>& commands);
-  // Appends the bytes that have arrived to `socket.input`, and returns that.
-  std::string& receive(Socket& socket);
-  std::string take_input(Socket& socket) { return std::exchange(receive(socket), {}); }
+  // Appends the bytes that have arrived to `socket.input`, and returns all of it. Consumes nothing.
+  std::string& peek_input(Socket& socket);
+  std::string take_input(Socket& socket) { return std::exchange(peek_input(socket), {}); }
   bool is_open(const Socket& socket) const;
   void close(Socket& socket);
 

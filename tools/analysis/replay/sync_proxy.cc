@@ -1,3 +1,5 @@
+// The proxy has two sockets per link: replica_end() talks to the replica, so its input is what the
+// replica has sent, and master_end() talks to the master. peek_input() does not consume that input.
 #include "tools/analysis/replay/sync_proxy.h"
 
 #include "models/node/failover/manual.h"
@@ -33,13 +35,9 @@ void SyncProxy::sync_fully(const Activation& activation, const protocol::SyncDat
   if (!protocol::can_load_rdb(model_.settings(replica).dialect.rdb_version, message.rdb_version)) {
     return send_unreadable_snapshot(replica, master, snapshot);
   }
-  // In Valkey 9.1, the best replica skips the election delay, unless its offset is 0. A replica
-  // keeps the snapshot's offset until it acknowledges. If the model does that only in a later
-  // event, an election may come first, so a snapshot at offset 0 is replaced.
+  // If the model's replica acknowledges in a later event, DataProxy carries that ACK.
   const bool acks_later = activation.after.memory.loading;
-  const bool may_skip_delay =
-      model_.settings(master).dialect.has(protocol::Rule::best_replica_skips_delay);
-  if (acks_later && may_skip_delay && is_writable_at_offset_zero(master)) {
+  if (acks_later && must_advance_offset(master)) {
     servers_.intervene(master, {"FUNCTION", "FLUSH"});
     snapshot = start_sync(replica, master);  // a new one, with the advanced offset
   }
@@ -47,7 +45,10 @@ void SyncProxy::sync_fully(const Activation& activation, const protocol::SyncDat
   if (!acks_later) acknowledge_snapshot(replica, master);
 }
 
-bool SyncProxy::is_writable_at_offset_zero(ActorId master) {
+// Whether the master is a Valkey 9.1 at offset 0 that accepts writes. Its replica would stay at 0
+// until it acknowledges, and so would not skip the delay of an election as the model's does.
+bool SyncProxy::must_advance_offset(ActorId master) {
+  if (!model_.settings(master).dialect.has(protocol::Rule::best_replica_skips_delay)) return false;
   if (node::writes_are_paused(model_.state(master))) return false;
   const Reply info = servers_.execute(master, {"INFO", "replication"});
   return protocol::find_info_field(info.text, "master_repl_offset") == "0";
@@ -61,36 +62,27 @@ void SyncProxy::sync_partially(ActorId replica, ActorId master) {
   acknowledge_snapshot(replica, master);
 }
 
-// Valkey's SETSLOT waits until the master's replicas have acknowledged it. A server includes a new
-// replica from the tick after the snapshot, but the model only once it is loaded. To exclude the
-// replica meanwhile, the proxy reports in its name a version that is too old for SETSLOT.
-void SyncProxy::set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited) {
-  DataConnection* link = data_.find_replication(replica, master);
-  if (link == nullptr) return;
-  const std::string version = is_awaited ? "8.0.0" : "7.2.0";
-  servers_.send_commands(link->master_end(),
-                         {{"CLIENT", "REPLY", "SKIP"}, {"REPLCONF", "VERSION", version}});
-}
-
 // Starts a sync. The master replies +FULLRESYNC and a snapshot, or +CONTINUE and missing commands.
 std::string SyncProxy::start_sync(ActorId replica, ActorId master) {
   DataConnection* link = reconnect_replica(replica, master);
   if (must_force_full_sync_[replica] || !model_.settings().partial_resync) {
-    link->replica_end().input.clear();  // replaces the replica's own PSYNC
-    protocol::append_request(link->replica_end().input, {"PSYNC", "?", "-1"});
+    servers_.take_input(link->replica_end());  // discards the replica's own PSYNC
+    servers_.send_commands(link->master_end(), {{"PSYNC", "?", "-1"}});
+  } else {
+    forward(link->replica_end(), link->master_end());
   }
-  forward(link->replica_end(), link->master_end());
   // The master needs ticks only while it waits for an earlier child process. Extra ticks must be
   // avoided, because a tick after the snapshot puts the replica online.
   const auto has_accepted = [&] {
     servers_.advance(master, sim::milliseconds(1));  // lets the forked child write the snapshot
-    return servers_.receive(link->master_end()).find('+') != std::string::npos;  // either reply
+    return servers_.peek_input(link->master_end()).find('+') != std::string::npos;  // either reply
   };
   if (!servers_.tick_until(master, has_accepted)) {
     throw Divergence{master, reply_field("PSYNC"), "a snapshot", link->master_end().input};
   }
   const std::string reply = std::exchange(link->master_end().input, {});
   // A SETSLOT must not wait for a replica that the model's master regards as still loading.
+  // update_replica_links() undoes this when the master has the replica's ACK.
   const bool is_loading =
       model_.state(master).memory.syncing.contains(model_.state(replica).config.me);
   if (is_loading) set_awaited_by_setslot(replica, master, /*is_awaited=*/false);
@@ -103,19 +95,18 @@ DataConnection* SyncProxy::reconnect_replica(ActorId replica, ActorId master) {
     servers_.close(previous->replica_end());
     servers_.close(previous->master_end());
   }
-  DataConnection* link = nullptr;
-  const auto has_connected = [&] {
-    link = data_.find(DataConnection::Purpose::replication, replica, master,
+  const auto find_open_link = [&] {
+    return data_.find(DataConnection::Purpose::replication, replica, master,
                       [&](DataConnection& each) { return servers_.is_open(each.replica_end()); });
-    return link != nullptr;
   };
-  const Field field = other_field("connection to " + model_.name(master));
-  if (!servers_.tick_until(replica, has_connected))
-    throw Divergence{replica, field, "opened", "none"};
+  if (!servers_.tick_until(replica, [&] { return find_open_link() != nullptr; }))
+    throw Divergence{replica, other_field("connection to " + model_.name(master)), "opened",
+                     "none"};
+  DataConnection* link = find_open_link();
   link->is_adopted = true;  // From now on, find_replication() returns this connection.
   link->master_end() = servers_.connect(master, Port::client);
   const auto requests_sync = [&] {
-    return servers_.receive(link->replica_end()).find("PSYNC") != std::string::npos;
+    return servers_.peek_input(link->replica_end()).find("PSYNC") != std::string::npos;
   };
   while (!requests_sync()) {  // relays the handshake: PING and REPLCONF
     if (!forward(link->replica_end(), link->master_end())) break;
@@ -130,7 +121,7 @@ void SyncProxy::load_snapshot(ActorId replica, ActorId master, const std::string
   const auto has_loaded = [&] {
     // The keys survive a crash only once the replica has rewritten its AOF.
     const Reply info = servers_.execute(replica, {"INFO", "persistence"});
-    return servers_.receive(link->replica_end()).find("ACK") != std::string::npos &&
+    return servers_.peek_input(link->replica_end()).find("ACK") != std::string::npos &&
            protocol::find_info_field(info.text, "aof_rewrite_in_progress") == "0" &&
            protocol::find_info_field(info.text, "aof_rewrite_scheduled") == "0";
   };
@@ -144,7 +135,7 @@ void SyncProxy::send_unreadable_snapshot(ActorId replica, ActorId master,
   DataConnection* link = data_.find_replication(replica, master);
   servers_.send(link->replica_end(), snapshot);
   const auto has_failed = [&] {
-    servers_.receive(link->replica_end());
+    servers_.peek_input(link->replica_end());
     return !servers_.is_open(link->replica_end());
   };
   const Field field = other_field("snapshot from " + model_.name(master));
@@ -167,12 +158,24 @@ void SyncProxy::note_sync_request(const Activation& activation,
       request.is_ahead && activation.sends<protocol::SyncData>();
 }
 
+// Valkey's SETSLOT waits until the master's replicas have acknowledged it. A server includes a new
+// replica from the tick after the snapshot, but the model only once it is loaded. To exclude the
+// replica meanwhile, the proxy reports in its name a version that is too old for SETSLOT.
+void SyncProxy::set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited) {
+  DataConnection* link = data_.find_replication(replica, master);
+  if (link == nullptr) return;
+  const std::string version = is_awaited ? "8.0.0" : "7.2.0";
+  servers_.send_commands(link->master_end(),
+                         {{"CLIENT", "REPLY", "SKIP"}, {"REPLCONF", "VERSION", version}});
+}
+
 void SyncProxy::update_replica_links(const Activation& activation) {
   const node::VolatileState& after = activation.after.memory;
   for (const protocol::NodeId replica : activation.before.memory.syncing) {  // loading a snapshot
     const bool is_too_old = after.without_setslot.contains(replica);  // for a replicated SETSLOT
-    if (after.syncing.contains(replica) || is_too_old) continue;
-    set_awaited_by_setslot(model_.actor_of(replica), activation.node, /*is_awaited=*/true);
+    const bool has_loaded = !after.syncing.contains(replica);
+    if (has_loaded && !is_too_old)
+      set_awaited_by_setslot(model_.actor_of(replica), activation.node, /*is_awaited=*/true);
   }
   for (const protocol::NodeId replica : activation.before.memory.attached) {
     if (after.attached.contains(replica)) continue;

@@ -37,7 +37,7 @@ class SyncProxy {
   void send_unreadable_snapshot(ActorId replica, ActorId master, const std::string& snapshot);
   void acknowledge_snapshot(ActorId replica, ActorId master);
   void set_awaited_by_setslot(ActorId replica, ActorId master, bool is_awaited);
-  bool is_writable_at_offset_zero(ActorId master);
+  bool must_advance_offset(ActorId master);
   bool forward(Socket& from, const Socket& to);  // returns true if there were any bytes
 
   const ModelRun& model_;

@@ -7,6 +7,7 @@
 
 #include <array>
 
+#include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
 #include "sim/base/text.h"
@@ -158,8 +159,11 @@ void describe_jobs(const Reply& reply, const Inspection&, Fields& fields) {
 
 // Returns a key that does not exist, in the slot of `key`.
 std::string make_absent_key(const std::string& key) {
-  const std::size_t open = key.find('{'), close = key.find('}', open);
-  return (close == key.npos ? "{" + key + "}" : key.substr(open, close - open + 1)) + "absent";
+  const protocol::Slot slot = protocol::key_slot(key);
+  std::string tag(protocol::hash_tag(key));  // the whole key, if it has no tag
+  const bool is_valid_tag = !tag.empty() && tag.find('}') == tag.npos;
+  if (!is_valid_tag) tag = protocol::find_hash_tag({slot, slot});
+  return "{" + tag + "}absent";
 }
 
 // Rounds a TTL to a multiple of 100 s, because the latency of a command changes it by milliseconds.

@@ -1,0 +1,27 @@
+// The commands with which a server is inspected.
+#include "tools/analysis/replay/observer.h"
+
+#include <gtest/gtest.h>
+
+#include "models/protocol/key_slot.h"
+
+namespace slotlab::replay {
+namespace observer_test {
+
+TEST(Inspection, ReadsAnAbsentKeyInTheSlotOfEachKey) {
+  for (const std::string key : {"a", "{b}1", "a{b", "a{}b", "a}b", ""}) {
+    std::vector<Args> sent;
+    const auto query = [&](const std::vector<Args>& commands) {
+      sent = commands;
+      return std::vector<Reply>{};
+    };
+    inspect_server({.query = query, .name_of = {}, .keys = {key}});
+    const Args* exists = find_first_if(sent, [](const Args& each) { return each[0] == "EXISTS"; });
+    ASSERT_NE(exists, nullptr);
+    EXPECT_NE(exists->back(), key);
+    EXPECT_EQ(protocol::key_slot(exists->back()), protocol::key_slot(key)) << key;
+  }
+}
+
+}  // namespace observer_test
+}  // namespace slotlab::replay

@@ -149,6 +149,11 @@ def test_every_failed_query_is_inconclusive(slotlab, nodes, command, reply):
     assert nodes[B].address in reason
 
 
+def test_malformed_call_count_is_inconclusive(slotlab, nodes):
+    nodes[B].replies["INFO commandstats"] = bulk("cmdstat_flushall:calls=x,usec=1\r\n")
+    assert "INFO commandstats" in probe(slotlab, nodes, 3).stdout
+
+
 def test_failed_migration_query_is_inconclusive(slotlab, nodes):
     nodes[B].replies["INFO"] = bulk("valkey_version:9.1.0\r\n")
     assert "GETSLOTMIGRATIONS" in probe(slotlab, nodes, 3).stdout

@@ -105,8 +105,10 @@ void read_statistic(std::string_view name, std::string_view value, Statistics& s
   };
   const auto read = [&](const char* label) { return cap(find_labelled_number(value, label)); };
   constexpr std::string_view kPrefix = "cmdstat_";
-  if (name.starts_with(kPrefix) && value.starts_with("calls="))
+  if (name.starts_with(kPrefix) && value.starts_with("calls=")) {
+    require_valid(find_labelled_number(value, "calls=").has_value());
     statistics.calls[std::string(name.substr(kPrefix.size()))] = read("calls=");
+  }
   if (name == "cmdstat_cluster|setslot")
     statistics.failed_setslots = read("failed_calls=") + read("rejected_calls=");
   if (name == "expired_keys" || name == "expired_subkeys" || name == "expired_fields")

@@ -148,7 +148,8 @@ void query_status(Session& session, const View& view, NodeFacts& facts) {
 }
 
 void query_statistics(Session& session, NodeFacts& facts) {
-  read_info_text(session.call({"INFO", "commandstats"}).text, facts);
+  if (!read_info_text(session.call({"INFO", "commandstats"}).text, facts))
+    throw ConnectionError("INFO commandstats: unexpected reply");
 }
 
 ReplicationState query_replication(Session& session) {

@@ -66,3 +66,17 @@ def test_order_of_the_keys_of_a_fault_does_not_matter(slotlab, write_file):
     step = next(step for step in transcript["steps"] if "when" in step)
     step["pause"] = step.pop("pause")
     slotlab.expect(0, "SAME", "compare", write_file(json.dumps(transcript), "t.json"))
+
+
+def test_deferred_reply_can_be_read_again(slotlab, write_file, transcript):
+    ping, pong = {"at": "A", "cmd": ["PING"]}, {"reply": {"type": "status", "value": "PONG"}}
+    read = {"reply_to": "x"} | pong
+    transcript["steps"][:0] = [ping | {"later": "x"}, read, ping | pong, read]
+    slotlab.expect(0, "SAME", "compare", write_file(json.dumps(transcript), "t.json"))
+
+
+@pytest.mark.parametrize("record, stray", [("type", {}), ("length", {"value": []})])
+def test_reply_has_only_the_recorded_part(slotlab, write_file, transcript, record, stray):
+    reply = {"type": "array", "length": 0} | stray
+    transcript["steps"][0] = {"at": "A", "cmd": ["KEYS", "*"], "record": record, "reply": reply}
+    slotlab.expect_error("is not allowed", "compare", write_file(json.dumps(transcript), "t.json"))

@@ -13,6 +13,7 @@
 
 #include "models/protocol/key_slot.h"
 #include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/migration_steps.h"
 #include "tools/analysis/compare/view_json.h"
@@ -30,6 +31,11 @@ constexpr sim::Duration kDeferredReplyTimeout = sim::seconds(40);
 
 constexpr int kMaxRestartPolls = 50;
 constexpr int kGossipSamples = 16;
+
+struct DeferredCall {
+  cluster::CallId id = 0;
+  cluster::CallResult result = {};  // The cluster frees its copy when the connection is used again.
+};
 
 class TranscriptRunner {
  public:
@@ -63,7 +69,8 @@ class TranscriptRunner {
     if (is_about_task) require_model();
     Json result;
     if (!step.deferred_name.empty()) {
-      deferred_[step.deferred_name] = cluster_.send_async(step.node, std::move(args), connection);
+      const cluster::CallId id = cluster_.send_async(step.node, std::move(args), connection);
+      deferred_[step.deferred_name] = {.id = id};
     } else if (const auto reply = cluster_.send(step.node, std::move(args), connection)) {
       result = record_reply(step, *reply);
     } else {
@@ -173,12 +180,15 @@ class TranscriptRunner {
 
   // Waits only if the transcript expects a reply. Returns null if the reply has not arrived.
   Json execute(const DeferredReplyStep& step) {
-    const auto call = deferred_.find(step.name);
-    if (call == deferred_.end()) return nullptr;  // shrinking has removed the command
-    const auto is_complete = [&] { return cluster_.poll(call->second).complete; };
-    if (!step.reply.is_null() && !is_complete())
-      cluster_.advance(kDeferredReplyTimeout, is_complete);
-    const auto response = cluster_.poll(call->second).reply;
+    DeferredCall* const call = find_or_null(deferred_, step.name);
+    if (call == nullptr) return nullptr;  // shrinking has removed the command
+    if (!call->result.complete) {
+      const auto is_complete = [&] { return cluster_.poll(call->id).complete; };
+      if (!step.reply.is_null() && !is_complete())
+        cluster_.advance(kDeferredReplyTimeout, is_complete);
+      call->result = cluster_.poll(call->id);
+    }
+    const auto& response = call->result.reply;
     return response ? names_.normalize(reply_to_json(*response)) : Json(nullptr);
   }
 
@@ -250,7 +260,7 @@ class TranscriptRunner {
   cluster::Cluster& cluster_;
   NameMap& names_;
   std::map<std::string, std::uint32_t> connections_;  // by their names in the transcript
-  std::map<std::string, cluster::CallId> deferred_;   // by name
+  std::map<std::string, DeferredCall> deferred_;      // by name
   std::optional<MigrationSteps> model_steps_;         // set if the cluster consists of model nodes
   bool has_timed_out_ = false;                        // in the current step
 };

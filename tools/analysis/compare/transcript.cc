@@ -155,15 +155,14 @@ void check_reply(const Value& reply, RecordMode record) {
   const std::vector<std::string> types = {"status", "error", "int", "bulk", "array", "nil"};
   const std::string& type = types[map.require("type").choice(types)];
   const bool array = type == "array";
-  if (record == RecordMode::type || type == "nil") {
-    if (const auto value = map.find("value")) value->fail("'value' is not allowed in this reply");
-    return;
-  }
-  if (record == RecordMode::length && array) {
-    map.require("length").number(0, UINT32_MAX);
-    return;
-  }
-  if (const auto length = map.find("length")) length->fail("'length' is not allowed in this reply");
+  const bool has_length = record == RecordMode::length && array;
+  const bool has_value = !has_length && record != RecordMode::type && type != "nil";
+  if (has_length) map.require("length").number(0, UINT32_MAX);
+  if (const auto stray = map.find("value"); stray && !has_value)
+    stray->fail("'value' is not allowed in this reply");
+  if (const auto stray = map.find("length"); stray && !has_length)
+    stray->fail("'length' is not allowed in this reply");
+  if (!has_value) return;
   const Value value = map.require("value");
   if (array) {
     for (const Value& item : value.list("a reply")) check_reply(item, RecordMode::all);

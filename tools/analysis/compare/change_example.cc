@@ -5,8 +5,6 @@
 // Its ChangeGroup has them all. One of them, with its run (an Occurrence), becomes the example.
 // If the change is a known difference between releases, `change.rule` names it. Such a change may
 // have shown in no run. Its group is then empty, and its example is default-constructed.
-#include <algorithm>
-#include <ranges>
 
 #include "sim/os/pinned_workers.h"
 #include "tools/analysis/compare/change_finder.h"
@@ -19,7 +17,7 @@ namespace {
 // show the change more directly, for instance in the reply to such a command.
 void select_direct_example(ChangeGroup& group, const SideRunner& runner, ClusterCache& cache) {
   Change& change = group.change;
-  if (change.example.mismatch.event > 0) return;
+  if (!change.example.mismatch.is_in_initial_state()) return;
   for (const Occurrence& each : group.primaries()) {
     // FieldKind is ordered from cause to effect: a reply comes before nodes.conf.
     const bool is_more_direct = each.mismatch.field.kind < change.example.mismatch.field.kind;
@@ -63,9 +61,8 @@ void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& 
 auto make_report_order(const ChangeGroup& group) {
   const Change& change = group.change;
   const Mismatch& mismatch = change.example.mismatch;
-  const bool is_in_initial_state = mismatch.event == 0;
   return std::tuple(change.is_accepted, !mismatch.is_crash(), !change.has_example(),
-                    change.differs_from_accepted, !change.rule, is_in_initial_state,
+                    change.differs_from_accepted, !change.rule, mismatch.is_in_initial_state(),
                     mismatch.field.kind);
 }
 
@@ -80,11 +77,11 @@ Occurrence shrink_example(const Occurrence& example, std::size_t budget, const S
     if (budget == 0) return false;
     if (runner.comparison().count_binaries() > 0) --budget;
     const RunComparison result = runner.compare(candidate, runner.options().seed, cache);
-    const auto same = std::ranges::find_if(result.mismatches, [&](const Mismatch& each) {
+    const Mismatch* same = find_first_if(result.mismatches, [&](const Mismatch& each) {
       return each.name() == original.name() && each.field == original.field &&
              each.symptom() == original.symptom();
     });
-    if (same == result.mismatches.end()) return false;
+    if (same == nullptr) return false;
     // Without one of its waits, a timed run may show a race instead of the change.
     if (candidate.is_timed() && !runner.is_repeatable(candidate, *same, cache)) return false;
     shown = *same;
@@ -143,12 +140,12 @@ void list_other_symptoms(ChangeGroup& group) {
 void debug_example(const Occurrence& example, const SideRunner& runner, ClusterCache& cache) {
   const CompareOptions& options = runner.options();
   const std::size_t event = std::max<std::size_t>(example.mismatch.event, 1);  // 0 is the start
-  const RunOptions execution{.seed = options.seed,
-                             .pairing = runner.comparison().pairing(),
-                             .last_event = event,
-                             .interrupt = options.interrupt,
-                             .on_stop = std::bind_front(options.on_stop, event)};
-  example.run->execute(*options.new_side.binary, execution, cache);
+  const RunOptions run_options{.seed = options.seed,
+                               .pairing = runner.comparison().pairing(),
+                               .last_event = event,
+                               .interrupt = options.interrupt,
+                               .on_stop = std::bind_front(options.on_stop, event)};
+  example.run->execute(*options.new_side.binary, run_options, cache);
 }
 
 }  // namespace

@@ -1,12 +1,11 @@
-// Events are numbered from 1. A mismatch at event 0 is one of the initial state.
+// There are two kinds of run. A replayed run inspects the nodes after every message and timer. A
+// timed run lets the servers run freely, and inspects them only now and then.
 #include "tools/analysis/compare/change_finder.h"
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <numeric>
 
-#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 #include "sim/os/pinned_workers.h"
 
@@ -44,7 +43,7 @@ class EffectTracker {
     const bool starts_to_differ =
         differing_fields_[mismatch.node].emplace(mismatch.field, cause.group).second;
     // A difference in the initial state is in every run, and must not explain all others.
-    if (starts_to_differ && mismatch.affects_state() && mismatch.event > 0)
+    if (starts_to_differ && mismatch.affects_state() && !mismatch.is_in_initial_state())
       last_state_group_ = cause.group;
     if (cause.origin == Origin::primary) primary_by_event_[mismatch.event] = cause.group;
   }
@@ -55,34 +54,52 @@ class EffectTracker {
   ChangeGroup* last_state_group_ = nullptr;  // of the latest new difference in a node's state
 };
 
-ChangeGroup* find_group_if(std::deque<ChangeGroup>& groups, const auto& test) {
-  const auto found = std::ranges::find_if(groups, test);
-  return found == groups.end() ? nullptr : &*found;
-}
-
 std::string describe_random_end(const Mismatch& end) {
   return fmt::format("event {}, only with some seeds: {} {}; old: {}; new: {}", end.event, end.node,
                      end.field.name, end.old_value, end.new_value);
 }
 
-// Executes the run on the model with and without each rule, and returns the first rule that makes a
-// difference at `event`. Failing that, returns one whose earlier difference may show only then.
-std::optional<protocol::Rule> find_rule_by_toggling(const TestRun& run,
-                                                    const std::set<protocol::Rule>& rules,
-                                                    std::size_t event, std::uint64_t seed) {
-  const RunOptions execution{.seed = seed, .last_event = event};
+// A binary, the model and a recording do not support the same events. An event that only one side
+// can execute is therefore a change only between two binaries or two dialects of the model.
+bool is_unsupported_event(const Comparison& sides, const Mismatch& mismatch) {
+  const bool has_two_models = sides.old_side.is_model() && sides.new_side.is_model();
+  if (sides.has_two_binaries() || has_two_models) return false;
+  return mismatch.field.kind == FieldKind::impossible_event;
+}
+
+// A probe is a run that is designed to depend on one rule. Its mismatches are due to that rule,
+// except in the initial state and, between two binaries, in mere output such as CLUSTER SHARDS.
+bool is_due_to_probed_rule(const Comparison& sides, const Mismatch& mismatch) {
+  const bool is_mere_output = sides.has_two_binaries() && !mismatch.affects_state();
+  return !mismatch.is_in_initial_state() && !is_mere_output;
+}
+
+// Whether a binary may show a difference at a later event than the model does. Suppose that a rule
+// makes event 3 impossible, which ends the model's run. A binary goes on, and may differ only at
+// event 5. In a timed run, a binary's timers can also fire later.
+bool may_show_later(const TestRun& run, const Mismatch& in_model) {
+  return !in_model.is_in_initial_state() && (in_model.ends_run() || run.is_timed());
+}
+
+// Returns the rule that explains the mismatch, among those that only one side has. In order of
+// preference, it is the probed rule, one that changes the same event in the model, or one that
+// changes an earlier event there.
+std::optional<protocol::Rule> find_explaining_rule(const SideRunner& runner, const TestRun& run,
+                                                   const Mismatch& mismatch) {
+  const std::set<protocol::Rule> changed = runner.comparison().list_changed_rules();
+  if (changed.empty() || mismatch.is_crash()) return std::nullopt;
+  const bool probes_change = run.probed_rule && changed.contains(*run.probed_rule);
+  if (probes_change && is_due_to_probed_rule(runner.comparison(), mismatch)) return run.probed_rule;
+
+  const RunOptions options{.seed = runner.options().seed, .last_event = mismatch.event};
   const protocol::Dialect dialect = *protocol::find_dialect(run.dialect);
-  const Record original = run.execute_model(dialect.name, execution);
+  const Record original = run.execute_model(dialect.name, options);
   std::optional<protocol::Rule> earlier;
-  for (const protocol::Rule rule : rules) {
-    const Record other = run.execute_model(dialect.with(rule, !dialect.has(rule)).name, execution);
-    for (const Mismatch& each : compare_records(original, other).mismatches) {
-      if (each.event == event) return rule;
-      if (each.event == 0) continue;  // The initial state must not explain every later mismatch.
-      // Suppose that the rule makes event 3 impossible, which ends the model's run. A binary goes
-      // on, and may differ only at event 5. In a timed run, a binary's timers can also fire later.
-      const bool may_show_later = each.ends_run() || run.is_timed();
-      if (!earlier && may_show_later) earlier = rule;
+  for (const protocol::Rule rule : changed) {
+    const Record toggled = run.execute_model(dialect.with(rule, !dialect.has(rule)).name, options);
+    for (const Mismatch& in_model : compare_records(original, toggled).mismatches) {
+      if (in_model.event == mismatch.event) return rule;
+      if (!earlier && may_show_later(run, in_model)) earlier = rule;
     }
   }
   return earlier;
@@ -90,19 +107,8 @@ std::optional<protocol::Rule> find_rule_by_toggling(const TestRun& run,
 
 }  // namespace
 
-std::set<protocol::Rule> ChangeFinder::list_changed_rules() const {
-  if (result_.has_recordings()) return {};
-  std::set<protocol::Rule> changed;
-  const protocol::Dialect before = *protocol::find_dialect(result_.old_side.dialect);
-  const protocol::Dialect after = *protocol::find_dialect(result_.new_side.dialect);
-  for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
-    if (before.rules[i] != after.rules[i]) changed.insert(static_cast<protocol::Rule>(i));
-  }
-  return changed;
-}
-
 ChangeGroup* ChangeFinder::find_group(protocol::Rule rule) {
-  return find_group_if(groups_, [&](const auto& group) { return group.change.rule == rule; });
+  return find_first_if(groups_, [&](const auto& group) { return group.change.rule == rule; });
 }
 
 ChangeGroup& ChangeFinder::add_group(protocol::Rule rule) {
@@ -119,7 +125,8 @@ void ChangeFinder::attribute_runs(std::span<const TestRunPtr> runs,
   std::vector<std::size_t> order(runs.size());
   std::iota(order.begin(), order.end(), std::size_t{0});
   std::ranges::stable_sort(order, {}, [&](std::size_t i) {
-    return results[i].mismatches.empty() ? 0 : results[i].mismatches.front().event;
+    if (results[i].mismatches.empty()) return std::size_t{0};  // counted even in an early stop
+    return results[i].mismatches.front().event;
   });
   os::run_pinned_workers(1, [&](unsigned) {  // SideRunner needs a thread pinned to one CPU.
     ClusterCache cache;
@@ -137,74 +144,48 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
   if (!result.why_incomplete.empty()) result_.incomplete_runs[run->name] = result.why_incomplete;
   if (!result.shared_crash.empty()) result_.shared_crashes[run->name] = result.shared_crash;
 
-  Repetitions repetitions;  // The results of this run with other seeds, executed on demand.
+  Repetitions repetitions;  // the results of this run with other seeds
   EffectTracker effects;
   bool is_unstable = false;
   for (std::size_t i = 0; i < result.mismatches.size(); ++i) {
     const Mismatch& mismatch = result.mismatches[i];
-    if (is_unsupported_event(mismatch)) {
+    if (is_unsupported_event(result_, mismatch)) {
       const std::string& reason = mismatch.ends_new_run ? mismatch.new_value : mismatch.old_value;
       result_.incomplete_runs[run->name] = reason;
       break;
     }
-    const auto later = std::span(result.mismatches).subspan(i + 1);
     if (const std::optional<EffectTracker::Cause> cause = effects.find_cause(mismatch)) {
       effects.add_to_group(run, mismatch, *cause);
-    } else if (ChangeGroup* group = find_or_add_group(*run, mismatch, later, repetitions, cache)) {
-      effects.add_to_group(run, mismatch, {group, ChangeGroup::Origin::primary});
-    } else {  // The mismatch depends on the seed, so it is not a change.
+      continue;
+    }
+    const std::optional<protocol::Rule> rule = find_explaining_rule(runner_, *run, mismatch);
+    const auto later = std::span(result.mismatches).subspan(i + 1);
+    const auto is_similar = [&](const auto& each) { return each.resembles(*run, mismatch, later); };
+    ChangeGroup* group = rule ? find_group(*rule) : find_first_if(groups_, is_similar);
+    // A mismatch that vanishes with another seed is no change. Repeating a run is slow, so only a
+    // change that no run has shown yet starts that. The results then serve the rest of the run too.
+    const bool is_new_change = group == nullptr || !group->change.has_example();
+    const bool tries_other_seeds = is_new_change || !repetitions.empty();
+    if (tries_other_seeds && !runner_.is_repeatable(*run, mismatch, cache, &repetitions)) {
       is_unstable = true;
       if (mismatch.ends_run()) result_.incomplete_runs[run->name] = describe_random_end(mismatch);
+      continue;
     }
+    if (!group) group = rule ? &add_group(*rule) : &choose_group_for_new_symptom(*run, mismatch);
+    effects.add_to_group(run, mismatch, {group, ChangeGroup::Origin::primary});
   }
   if (is_unstable) ++result_.unstable_runs;
 }
 
-// Returns the group for a primary mismatch, or null if the mismatch vanishes with another seed.
-ChangeGroup* ChangeFinder::find_or_add_group(const TestRun& run, const Mismatch& primary,
-                                             std::span<const Mismatch> later,
-                                             Repetitions& repetitions, ClusterCache& cache) {
-  const std::optional<protocol::Rule> rule = find_rule(run, primary);
-  const auto is_alike = [&](const auto& group) { return group.resembles(run, primary, later); };
-  ChangeGroup* known = rule ? find_group(*rule) : find_group_if(groups_, is_alike);
-
-  // Repeating the run with other seeds is slow, so it is done only for a change that no run has
-  // shown yet. If the run has been repeated already, those results are used for any change.
-  const bool is_new_change = known == nullptr || !known->change.has_example();
-  const bool checks_other_seeds = is_new_change || !repetitions.empty();
-  if (checks_other_seeds && !runner_.is_repeatable(run, primary, cache, &repetitions))
-    return nullptr;
-
-  if (known != nullptr) return known;
-  if (rule) return &add_group(*rule);
-  // A timed run inspects the nodes only now and then. It can miss a known change, such as another
-  // epoch after SETSLOT, and see only a late effect that looks new, such as another slot owner.
-  const auto explains = [&](const auto& group) { return group.may_have_late_effect(run, primary); };
-  if (ChangeGroup* const missed = find_group_if(groups_, explains)) return missed;
-  return &groups_.emplace_back(primary.name());
-}
-
-// A binary, the model and a recording do not support the same events. An event that only one side
-// can execute is therefore a change only between two binaries or two dialects of the model.
-bool ChangeFinder::is_unsupported_event(const Mismatch& mismatch) const {
-  const bool has_two_models = result_.old_side.is_model() && result_.new_side.is_model();
-  if (result_.has_two_binaries() || has_two_models) return false;
-  return mismatch.field.kind == FieldKind::impossible_event;
-}
-
-// Returns the rule that explains the mismatch, among those that only one side has.
-std::optional<protocol::Rule> ChangeFinder::find_rule(const TestRun& run,
-                                                      const Mismatch& mismatch) const {
-  const std::set<protocol::Rule> changed = list_changed_rules();
-  if (changed.empty() || mismatch.is_crash()) return std::nullopt;
-  // A probe is a run that is designed to depend on one rule, so that rule explains its mismatch.
-  // But the initial state can differ for other reasons, and so can mere output such as CLUSTER
-  // SHARDS, which is compared in full if both sides are binaries.
-  const bool is_incidental =
-      mismatch.event == 0 || (result_.has_two_binaries() && !mismatch.affects_state());
-  if (run.probed_rule && changed.contains(*run.probed_rule) && !is_incidental)
-    return run.probed_rule;
-  return find_rule_by_toggling(run, changed, mismatch.event, runner_.options().seed);
+// A new symptom usually starts a group. But a timed run can miss a known change, such as another
+// epoch after SETSLOT, and see only what follows, such as another slot owner. That mismatch joins
+// the known change. It is still primary, since its own run has no earlier one that explains it.
+ChangeGroup& ChangeFinder::choose_group_for_new_symptom(const TestRun& run,
+                                                        const Mismatch& primary) {
+  for (ChangeGroup& group : groups_) {
+    if (group.may_have_late_effect(run, primary)) return group;
+  }
+  return groups_.emplace_back(primary.name());
 }
 
 }  // namespace slotlab::compare

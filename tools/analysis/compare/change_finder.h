@@ -8,9 +8,6 @@
 #pragma once
 
 #include <deque>
-#include <optional>
-#include <set>
-#include <span>
 
 #include "tools/analysis/compare/change_group.h"
 #include "tools/analysis/compare/side_runner.h"
@@ -21,8 +18,6 @@ class ChangeFinder {
  public:
   ChangeFinder(Comparison& result, const SideRunner& runner) : result_(result), runner_(runner) {}
 
-  // Returns the rules that only one side has. A recorded side has no known rules, and gives none.
-  std::set<protocol::Rule> list_changed_rules() const;
   ChangeGroup& add_group(protocol::Rule rule);  // It has no mismatches yet.
   ChangeGroup* find_group(protocol::Rule rule);
 
@@ -40,11 +35,7 @@ class ChangeFinder {
 
  private:
   void attribute_run(const TestRunPtr& run, const RunComparison& result, ClusterCache& cache);
-  ChangeGroup* find_or_add_group(const TestRun& run, const Mismatch& primary,
-                                 std::span<const Mismatch> later, Repetitions& repetitions,
-                                 ClusterCache& cache);
-  bool is_unsupported_event(const Mismatch& mismatch) const;
-  std::optional<protocol::Rule> find_rule(const TestRun& run, const Mismatch& mismatch) const;
+  ChangeGroup& choose_group_for_new_symptom(const TestRun& run, const Mismatch& primary);
 
   Comparison& result_;
   const SideRunner& runner_;

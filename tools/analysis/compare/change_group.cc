@@ -7,9 +7,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <boost/crc.hpp>
 #include <charconv>
+
+#include "tools/analysis/compare/timed_run.h"
 
 namespace slotlab::compare {
 namespace {
@@ -37,6 +38,12 @@ void ChangeChecksum::add_to_hash(const Occurrence& occurrence) {
 void ChangeChecksum::add_example(const Occurrence& occurrence) {
   const std::string key = occurrence.mismatch.name() + occurrence.mismatch.symptom();
   filter_.try_emplace(compute_crc(key) % kFilterBits, occurrence);
+  example_events_.emplace(occurrence.run->name, occurrence.mismatch.event);
+}
+
+void ChangeChecksum::add_example_once_per_event(const Occurrence& occurrence) {
+  const auto& [run, mismatch] = occurrence;
+  if (!example_events_.contains({run->name, mismatch.event})) add_example(occurrence);
 }
 
 std::string ChangeChecksum::format() const {
@@ -62,63 +69,64 @@ std::vector<Occurrence> ChangeChecksum::list_examples_missing_from(
 }
 
 void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
-  const auto& [run, mismatch] = occurrence;
-  if (run_names_.empty()) change.example = occurrence;
-  run_names_.insert(run->name);
+  if (!change.has_example()) change.example = occurrence;
+  run_names_.insert(occurrence.run->name);
   change.runs = run_names_.size();
   checksum.add_to_hash(occurrence);
-  const bool is_new_symptom = all_symptoms_.insert(mismatch.symptom()).second;
-  if (origin != Origin::later_effect) immediate_symptoms_.insert(mismatch.symptom());
 
-  const std::pair event(run->name, mismatch.event);
+  const std::string symptom = occurrence.mismatch.symptom();
   if (origin == Origin::primary) {
-    const bool is_repeat = !primary_keys_.insert(mismatch.name() + mismatch.symptom()).second;
-    if (!is_repeat) primaries_.push_back(occurrence);
-    checksum.add_example(occurrence);
-    events_with_example_.insert(event);
-  } else if (is_new_symptom) {  // An effect is reported only once for each symptom.
+    add_primary(occurrence);
+  } else if (!all_symptoms_.contains(symptom)) {  // The report has one effect for each symptom.
     change.effects.push_back(occurrence);
-    // The many effects of one event would fill the Bloom filter, so one example is enough.
-    const bool is_first_of_event = events_with_example_.insert(event).second;
-    if (is_first_of_event) checksum.add_example(occurrence);
+    checksum.add_example_once_per_event(occurrence);  // All effects would fill the Bloom filter.
   }
+  all_symptoms_.insert(symptom);
+  if (origin != Origin::later_effect) immediate_symptoms_.insert(symptom);
 }
 
-bool ChangeGroup::points_to_same_code(const Mismatch& primary) const {
-  // Two mismatches with one name come from the same code of the server. Some names are too vague:
-  // any timer can fire in the "idle" event of a replayed run, and all redirections share a name.
-  const bool has_vague_name = primary.event_kind == "idle" || primary.is_routing();
-  const bool has_known_symptom = all_symptoms_.contains(primary.symptom());
-  for (const Occurrence& known : primaries_) {
-    if (!has_vague_name && known.mismatch.name() == primary.name()) return true;
-    // The symptom may be known only from a later effect, which alone is weak evidence. It is enough
-    // if the subject agrees too, as in "heartbeat/epoch" and "cluster-setslot/epoch".
-    if (has_known_symptom && known.mismatch.subject() == primary.subject()) return true;
-  }
-  return false;
+void ChangeGroup::add_primary(const Occurrence& occurrence) {
+  const Mismatch& mismatch = occurrence.mismatch;
+  const bool is_new = primary_keys_.insert(mismatch.name() + mismatch.symptom()).second;
+  if (is_new) primaries_.push_back(occurrence);
+  checksum.add_example(occurrence);
 }
 
-// Any one of three signs is enough: `primary` points to the same server code as this change, or it
-// has a symptom of this change, or one of its effects has such a symptom.
+// Any one of four signs is enough.
 bool ChangeGroup::resembles(const TestRun& run, const Mismatch& primary,
                             std::span<const Mismatch> later) const {
-  // A replayed run shows a change at once. A timed run may show nothing but its later effects.
-  const std::set<std::string>& symptoms = run.is_timed() ? all_symptoms_ : immediate_symptoms_;
-  if (points_to_same_code(primary) || symptoms.contains(primary.symptom())) return true;
+  // 1. The same name, which points to the same code of the server. Some names are too vague: any
+  // timer can fire in the "idle" event of a replayed run, and all redirections share a name.
+  const auto name_of = [](const Occurrence& each) { return each.mismatch.name(); };
+  const bool has_vague_name = primary.event_kind == "idle" || primary.is_routing();
+  if (!has_vague_name && contains(primaries_, primary.name(), name_of)) return true;
+
+  // 2. The same subject, as in "heartbeat/epoch" and "cluster-setslot/epoch", and a known symptom.
+  const auto subject_of = [](const Occurrence& each) { return each.mismatch.subject(); };
+  const bool has_known_subject = contains(primaries_, primary.subject(), subject_of);
+  if (has_known_subject && all_symptoms_.contains(primary.symptom())) return true;
+
+  // 3. A symptom that is typical for this kind of run. A replayed run shows a change at once, in
+  // one event. A timed run may show nothing but its later effects.
+  const auto is_typical = [&](const Mismatch& each) {
+    if (run.is_timed()) return all_symptoms_.contains(each.symptom());
+    return each.event == primary.event && immediate_symptoms_.contains(each.symptom());
+  };
+  if (is_typical(primary)) return true;
+
+  // 4. An effect with a typical symptom. Output such as CLUSTER SHARDS does not count if the state
+  // differs, because it then differs too, whatever the change is.
   return std::ranges::any_of(later, [&](const Mismatch& effect) {
-    const bool is_immediate = effect.event == primary.event;
-    // Output such as CLUSTER SHARDS differs whenever the state differs, for whatever reason. Such
-    // an effect therefore cannot tell one change from another.
     const bool only_displays_primary = primary.affects_state() && !effect.affects_state();
-    const bool is_evidence = (is_immediate || run.is_timed()) && !only_displays_primary;
-    return is_evidence && symptoms.contains(effect.symptom());
+    return !only_displays_primary && is_typical(effect);
   });
 }
 
 // A replayed run has shown that SETSLOT leaves another epoch. A timed run sends SETSLOT, waits, and
 // only then finds another slot owner. The symptoms differ, but the change is probably the same.
 bool ChangeGroup::may_have_late_effect(const TestRun& run, const Mismatch& primary) const {
-  if (!run.is_timed() || primary.ends_run()) return false;
+  const auto* timed = dynamic_cast<const TimedRun*>(&run);
+  if (timed == nullptr || primary.ends_run()) return false;
   for (const auto& [known_run, known] : primaries_) {
     if (known_run->is_timed()) continue;  // It does not tell which event is the trigger.
     const bool can_have_later_effects = known.affects_state() && !known.ends_run();
@@ -126,7 +134,7 @@ bool ChangeGroup::may_have_late_effect(const TestRun& run, const Mismatch& prima
     // While a timed run waits, any packet can be sent, including the one that is known to differ.
     if (known.field.kind == FieldKind::packet && primary.event_kind == kTimePasses) return true;
     if (known.event_kind == kDataCommand) continue;  // GET and SET are too common to count.
-    if (run.has_event_up_to(known.event_kind, primary.event)) return true;
+    if (timed->has_event_up_to(known.event_kind, primary.event)) return true;
   }
   return false;
 }

@@ -2,13 +2,7 @@
 // Mismatch is one value in which the two servers differ, and an Occurrence is that with its run.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <set>
 #include <span>
-#include <string>
-#include <string_view>
-#include <vector>
 
 #include "tools/analysis/compare/compare.h"
 
@@ -19,15 +13,17 @@ namespace slotlab::compare {
 // - A Bloom filter of a few examples, so that the report can then show an example that is new.
 class ChangeChecksum {
  public:
-  void add_to_hash(const Occurrence& occurrence);  // Call this for every mismatch.
-  void add_example(const Occurrence& occurrence);  // Call this too if it is worth showing.
-  std::string format() const;                      // 8 hexadecimal digits of hash, 16 of filter
+  void add_to_hash(const Occurrence& occurrence);
+  void add_example(const Occurrence& occurrence);
+  void add_example_once_per_event(const Occurrence& occurrence);
+  std::string format() const;  // 8 hexadecimal digits of hash, 16 of filter
   // Returns the examples that are missing from the filter of an earlier result of format().
   std::vector<Occurrence> list_examples_missing_from(std::string_view checksum) const;
 
  private:
   std::uint32_t hash_ = 0;                 // a sum, so the order of the mismatches does not matter
   std::map<unsigned, Occurrence> filter_;  // for each bit that is set, its earliest example
+  std::set<std::pair<std::string, std::size_t>> example_events_;  // (run name, event number)
 };
 
 // Suppose that the new server no longer bumps its epoch in SETSLOT. In one run, B then has epoch 2
@@ -58,12 +54,11 @@ class ChangeGroup {
   ChangeChecksum checksum;
 
  private:
-  bool points_to_same_code(const Mismatch& primary) const;
+  void add_primary(const Occurrence& occurrence);
 
+  std::set<std::string> run_names_;
   std::vector<Occurrence> primaries_;
   std::set<std::string> primary_keys_;  // the name and symptom of each, to recognize a repeat
-  std::set<std::string> run_names_;
-  std::set<std::pair<std::string, std::size_t>> events_with_example_;  // (run name, event number)
   std::set<std::string> all_symptoms_;
   std::set<std::string> immediate_symptoms_;  // without those of later effects
 };

@@ -7,11 +7,8 @@
 // ChangeFinder sorts their mismatches into groups, one for each change.
 #include "tools/analysis/compare/compare.h"
 
-#include <algorithm>
-#include <span>
 #include <utility>
 
-#include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 #include "sim/os/clock.h"
 #include "tools/analysis/compare/change_finder.h"
@@ -24,11 +21,24 @@ namespace {
 constexpr std::size_t kEarlyStopBatch = 16, kMaxBatch = 256;  // in runs
 
 // A rule of a binary is measured by comparing the binary with the model, with and without the rule.
-// The evidence is `measured` if that has settled the question, and `undecided` if neither fits.
-replay::RuleEvidence find_evidence(const Side& side, protocol::Rule rule) {
-  if (!side.binary) return replay::RuleEvidence::measured;  // the rules of the model are known
-  if (!side.measured) return replay::RuleEvidence::no_probe;
-  return side.measured->rules[static_cast<std::size_t>(rule)].evidence;
+bool has_evidence(const Side& side, protocol::Rule rule, replay::RuleEvidence evidence) {
+  return side.measured && side.measured->rules[static_cast<std::size_t>(rule)].evidence == evidence;
+}
+
+bool is_rule_known(const Side& side, protocol::Rule rule) {
+  return side.is_model() || has_evidence(side, rule, replay::RuleEvidence::measured);
+}
+
+// Whether one side is known to have the rule, and the other to lack it.
+bool is_rule_toggled(const Comparison& sides, protocol::Rule rule) {
+  return is_rule_known(sides.old_side, rule) && is_rule_known(sides.new_side, rule) &&
+         sides.list_changed_rules().contains(rule);
+}
+
+// Whether the old binary fits the model, but the new one fits it neither with nor without the rule.
+bool has_become_undecided(const Comparison& sides, protocol::Rule rule) {
+  return sides.has_two_binaries() && is_rule_known(sides.old_side, rule) &&
+         has_evidence(sides.new_side, rule, replay::RuleEvidence::undecided);
 }
 
 // Returns the rules in which the sides may differ: all but those whose probe they have agreed on.
@@ -45,6 +55,10 @@ std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
 
 std::string name_new_side_probe(protocol::Rule rule) {
   return "probe/" + std::string(rule_name(rule)) + "/new";
+}
+
+bool selects_rule(const std::string& only, protocol::Rule rule) {
+  return only.empty() || only == "probe" || only == name_new_side_probe(rule);
 }
 
 Status decide_status(const Comparison& result, const CompareOptions& options) {
@@ -64,8 +78,8 @@ std::string suggest_runs(SuiteOptions suite) {
        {make_probe_runs(suite), make_directed_runs(suite), make_timed_runs(suite)}) {
     for (const TestRunPtr& run : runs) groups[run->group()].push_back(run->name);
   }
-  if (const auto group = groups.find(only.substr(0, only.find('/'))); group != groups.end())
-    return "; expected " + format_alternatives(group->second);
+  if (const auto* selected = find_or_null(groups, only.substr(0, only.find('/'))))
+    return "; expected " + format_alternatives(*selected);
   std::vector<std::string> examples;
   for (const auto& [group, names] : groups) examples.push_back(names.front());
   return "; expected GROUP or GROUP/NAME, such as " + format_alternatives(examples) +
@@ -99,9 +113,8 @@ class SideComparer {
       result_.is_interrupted = true;
     }
     // After an interrupt, it is unknown whether a change is one of the accepted ones.
-    if (!result_.is_interrupted || options_.accepted.empty()) {
-      for (const ChangeGroup& group : finder_.groups()) result_.changes.push_back(group.change);
-    }
+    if (!result_.is_interrupted || options_.accepted.empty())
+      result_.changes = map_to_vector(finder_.groups(), &ChangeGroup::change);
     if (!result_.is_interrupted && result_.runs.empty()) {
       if (options_.only.empty()) throw InputError("there is nothing to compare");
       const std::string hint =
@@ -144,14 +157,14 @@ class SideComparer {
     const std::vector<TestRunPtr> probes = make_probe_runs(suite_);
     const std::vector<TestRunPtr> directed = make_directed_runs(suite_);
     std::vector<TestRunPtr> fixed_runs = probes;
-    fixed_runs.insert(fixed_runs.end(), directed.begin(), directed.end());
+    append_range(fixed_runs, directed);
     if (finder_.stops_early()) {  // A change in the probes saves the directed runs.
-      evaluate_probes(probes, runner_.compare_batch(probes));
+      compare_rules(probes, runner_.compare_batch(probes));
       compare_runs(directed);
     } else {
       // One batch is faster, because runs with the same cluster can share one start of the servers.
       const std::vector<RunComparison> results = runner_.compare_batch(fixed_runs);
-      evaluate_probes(probes, std::span(results).first(probes.size()));
+      compare_rules(probes, std::span(results).first(probes.size()));
       finder_.attribute_runs(directed, std::span(results).subspan(probes.size()));
     }
     if (!finder_.should_stop()) compare_runs(make_timed_runs(suite_));
@@ -182,8 +195,8 @@ class SideComparer {
     }
   }
 
-  // Without `known`, this measures all rules. Given the rules of a similar binary, it saves time by
-  // copying them where it can, but never those of the `suspects`.
+  // Without `known`, this measures all rules. Given those of a similar binary, it measures only the
+  // `suspects` and the rules for which an equal result of the probe proves nothing.
   void measure_rules(Side& side, const replay::MeasuredDialect& known = {},
                      const std::set<protocol::Rule>& suspects = {}) {
     runner_.show_progress("measuring the rules of " + side.binary->description());
@@ -192,32 +205,29 @@ class SideComparer {
     runner_.check_interrupt();
   }
 
-  void evaluate_probes(std::span<const TestRunPtr> probes, std::span<const RunComparison> results) {
+  // A changed rule shows as a mismatch in its probe, or else only in the measurements of the sides.
+  void compare_rules(std::span<const TestRunPtr> probes, std::span<const RunComparison> results) {
     const std::set<protocol::Rule> suspects = find_suspect_rules(probes, results);
     if (result_.has_two_binaries()) measure_rules(new_, *old_.measured, suspects);
     finder_.attribute_runs(probes, results);
-    // The measurements can also reveal the change of a rule that no mismatch has shown.
-    using enum replay::RuleEvidence;
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
-      const std::string& only = options_.only;
-      const bool is_selected = only.empty() || only == "probe" || only == name_new_side_probe(rule);
-      if (!is_selected || finder_.find_group(rule) || find_evidence(old_, rule) != measured)
-        continue;
-      if (find_evidence(new_, rule) == measured && finder_.list_changed_rules().contains(rule))
-        add_measured_change(rule);
-      // The old binary fits the model and the new one does not, but the probe has not shown that.
-      const bool probe_agrees = result_.has_two_binaries() && !suspects.contains(rule);
-      if (find_evidence(new_, rule) == undecided && probe_agrees)
-        finder_.add_group(rule).change.is_undecided = true;
+      const bool is_reported = finder_.find_group(rule) != nullptr;
+      if (is_reported || !selects_rule(options_.only, rule)) continue;
+      if (is_rule_toggled(result_, rule)) {
+        add_toggled_rule(rule);
+      } else if (has_become_undecided(result_, rule) && !suspects.contains(rule)) {
+        finder_.add_group(rule).change.is_undecided = true;  // Its probe has shown no problem.
+      }
     }
   }
 
   // Suppose that only the new side sends a certain heartbeat. The probe was built for the old side,
   // so it ignores that heartbeat. A second probe, built for the new side, can give an example.
-  void add_measured_change(protocol::Rule rule) {
-    const bool must_keep_model_dialect = old_.is_model() != new_.is_model();  // model and binary
-    if (!must_keep_model_dialect) {
+  void add_toggled_rule(protocol::Rule rule) {
+    // Against a binary, the dialect of a run is the model side, so no other dialect can be used.
+    const bool is_model_against_binary = result_.count_binaries() == 1;
+    if (!is_model_against_binary) {
       const SuiteOptions suite{.dialect = new_.dialect, .only = name_new_side_probe(rule)};
       const auto runs = make_probe_runs(suite, /*name_suffix=*/"/new");
       finder_.attribute_runs(runs, runner_.compare_batch(runs));
@@ -240,6 +250,17 @@ std::size_t Comparison::count_runs() const {
   std::size_t count = 0;
   for (const auto& group : runs) count += group.second;
   return count;
+}
+
+std::set<protocol::Rule> Comparison::list_changed_rules() const {
+  if (has_recordings()) return {};
+  std::set<protocol::Rule> changed;
+  const protocol::Dialect before = *protocol::find_dialect(old_side.dialect);
+  const protocol::Dialect after = *protocol::find_dialect(new_side.dialect);
+  for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
+    if (before.rules[i] != after.rules[i]) changed.insert(static_cast<protocol::Rule>(i));
+  }
+  return changed;
 }
 
 Comparison compare_sides(const CompareOptions& options, const AnalysisContext& context) {

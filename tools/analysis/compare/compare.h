@@ -4,13 +4,7 @@
 // probe of a rule is a short run that tells whether a binary has it. See docs/reference/compare.md.
 #pragma once
 
-#include <atomic>
-#include <cstdint>
-#include <map>
-#include <optional>
 #include <set>
-#include <string>
-#include <vector>
 
 #include "tools/analysis/compare/mismatch.h"
 #include "tools/analysis/context.h"
@@ -97,6 +91,7 @@ struct Comparison {
   bool stopped_early = false;
 
   std::size_t count_runs() const;
+  std::set<protocol::Rule> list_changed_rules() const;  // that only one side is known to have
   int count_binaries() const { return (old_side.binary ? 1 : 0) + (new_side.binary ? 1 : 0); }
   bool has_two_binaries() const { return count_binaries() == 2; }
   bool has_recordings() const { return old_side.is_recorded() || new_side.is_recorded(); }

@@ -8,6 +8,7 @@
 // The hash tag {b} is slot 3300, and {c} is 7365. "views" sets what a node believes at the start.
 #include <fmt/format.h>
 
+#include "sim/base/ranges.h"
 #include "tools/analysis/compare/suite_tables.h"
 
 namespace slotlab::compare {
@@ -15,6 +16,7 @@ namespace directed {
 namespace {
 
 // Clusters, and lines to append to them. The slot "anchor" only keeps a master from becoming empty.
+const std::string kAnchor = "16383";  // the number that it gets
 const std::string kPair = R"(cluster:
   A: {epoch: 1, slots: [3300, 7365], keys: {3300: ["{b}1", "{b}2"]}}
   B: {epoch: 2, slots: [8, anchor]}
@@ -58,6 +60,9 @@ std::string force(const char* node) {
 }
 // B and C find that A has failed. The FAIL messages are in flight.
 const std::string kAFails = "crash A; step B: suspect A; step C: suspect A; gossip B C; ";
+const std::string kAHasFailed = kAFails + "settle; ";
+const std::string kB1HasFailed =
+    "crash B1; step A: suspect B1; step B: suspect B1; gossip A B; settle; ";
 
 std::vector<SuiteEntry> list_migrations() {
   const std::string finish = setslot("B", "3300 NODE B") + setslot("A", "3300 NODE B");
@@ -66,6 +71,7 @@ std::vector<SuiteEntry> list_migrations() {
       "3300; ";
   const std::string cancel = "A: CLUSTER CANCELSLOTMIGRATIONS; B: CLUSTER MIGRATION CANCEL ALL; ";
   return {
+      // A refuses the first SETSLOT NODE, because it still has a key.
       {"migration", kPair + kA1 + kB1,
        "A: CLUSTER BUMPEPOCH; gossip A B; A: SET {b}1 x EX 9000; flush; " + open_slot("3300") +
            migrate("KEYS {b}1") + setslot("A", "3300 NODE B") + migrate("KEYS {b}2") + finish +
@@ -81,6 +87,7 @@ std::vector<SuiteEntry> list_migrations() {
       {"migration-restarts", kPair,
        open_slot("3300") + migrate("KEYS {b}1") + restart("A") + restart("B") +
            migrate("KEYS {b}2") + finish + restart("A") + restart("B")},
+      // MIGRATE to a closed slot, with COPY, of a duplicate, with REPLACE, and of a missing key.
       {"migrate-options", kPair + kA1,
        migrate("KEYS {b}1") + open_slot("3300") + migrate("COPY KEYS {b}1") + "A: SET {b}1 y; " +
            migrate("KEYS {b}1 {b}2 {b}3") + migrate("REPLACE KEYS {b}1") + migrate("KEYS {b}1")},
@@ -112,19 +119,25 @@ std::vector<SuiteEntry> list_claims() {
   C: {epoch: 1, slots: [9]}
 )";
   return {
+      // B's claim reaches a bystander, A's replica and then A, which has keys in the slot.
       {"claim-with-keys", kTrio + kA1 + "views: {B: {owners: {3300: B}}}",
        "gossip B C; gossip B A1; gossip B A; flush"},
+      // A and B claim slot 7 in one epoch, and gossip until the collision is resolved.
       {"claim-equal-epoch", equal + "views: {B: {owners: {7: B}}}",
        "gossip B C; gossip A B; gossip B A; gossip A C; gossip A B; settle"},
+      // A sends its stale claim twice. The second UPDATE from C tells it nothing new.
       {"claim-stale", kTrio + "views: {B: {owners: {3300: B}}, C: {owners: {3300: B}}}",
        "B: CLUSTER BUMPEPOCH; gossip B C; gossip A C; gossip A C; deliver C -> A:; "
        "deliver C -> A:"},
+      // A claims B's slot, and gets UPDATEs with an epoch of B that it knows already.
       {"update-without-greater-epoch", kTrio + "views: {A: {owners: {8: A}}}",
        "gossip A C; deliver C -> A:; gossip A B; deliver B -> A:"},
+      // A learns from an UPDATE that its own replica has taken its slots.
       {"update-about-replica", kPair + kA1,
        take_over("A1") + "deliver A1 -> B:; gossip A B; deliver B -> A:; flush"},
       {"update-about-unknown-node", kTrio + "views: {A: {unknown: [C], owners: {9: A}}}",
        "gossip A B; deliver B -> A:"},
+      // C hears A's stale claim to slot 8 after B has renewed its own, and after B has dropped it.
       {"claim-dropped-and-renewed", kTrio + "views: {A: {owners: {8: A}}}",
        "B: CLUSTER DELSLOTS 8; gossip B C; B: CLUSTER ADDSLOTS 8; B: CLUSTER SETSLOT 7365 NODE B; "
        "gossip B C; gossip A C; B: CLUSTER DELSLOTS 8; gossip B C; gossip A C"},
@@ -134,6 +147,7 @@ std::vector<SuiteEntry> list_claims() {
        setslot("A", "8 IMPORTING B") + "gossip B A1; gossip B A; flush; gossip A B; gossip A1 B"},
       {"claim-last-slot-stays", kLastSlots + kA1 + kKeepRoles + "views: {B: {owners: {7: B}}}",
        "gossip B A1; gossip B A"},
+      // A1 is promoted without A's slots, and then claims one of another shard.
       {"claim-within-shard", kPair + kA1 + kA2 + "views: {A1: {owners: {3300: B, 7365: B}}}",
        take_over("A1") + "A1: CLUSTER SETSLOT 8 NODE A1; gossip A1 A2; gossip A1 A"},
       {"source-drops-slot", kTrio + kB1,
@@ -142,6 +156,7 @@ std::vector<SuiteEntry> list_claims() {
        open_slot("3300") + setslot("A", "8 IMPORTING B") + take_over("A1") +
            "settle; gossip A B; gossip A2 B"},
       {"target-fails-over", kPair + kB1, open_slot("3300") + take_over("B1") + "settle"},
+      // The source hears from the demoted target before it hears from the promoted replica.
       {"target-demoted-first", kPair + kB1,
        open_slot("3300") + take_over("B1") + "deliver B1 -> B:; gossip B A; gossip B1 A"},
       {"unrelated-failover", kTrio + kB1,
@@ -159,34 +174,39 @@ std::vector<SuiteEntry> list_claims() {
 }
 
 std::vector<SuiteEntry> list_elections() {
-  const std::string failed = kAFails + "settle; ";
   const std::string pause = "A1: CLUSTER FAILOVER; deliver A1 -> A:; ";
   return {
       {"failover", kTrio + kA1 + kA2,
-       "A: SET {b}1 x; flush; " + failed + request_votes("A1") + "settle; restart A; gossip A B; " +
-           "settle; gossip A1 A; flush"},
+       "A: SET {b}1 x; flush; " + kAHasFailed + request_votes("A1") +
+           "settle; restart A; gossip A B; " + "settle; gossip A1 A; flush"},
       {"failover-of-four", kTrio + kD + kEmpty + kA1, force("A1") + "settle"},
+      // B gets the request of A1 first, and C that of A2, so the votes are split.
       {"two-candidates", kTrio + kA1 + kA2,
-       failed + request_votes("A1") + request_votes("A2") +
+       kAHasFailed + request_votes("A1") + request_votes("A2") +
            "deliver A1 -> B:; deliver A2 -> B:; deliver A2 -> C:; deliver A1 -> C:; settle"},
+      // Each voter has one vote for both elections, and C restarts after it has voted.
       {"two-shards-in-one-epoch", kTrio + kA1 + kB1,
        force("A1") + force("B1") + "deliver A1 -> C:; " + restart("C") +
            "deliver B1 -> A:; deliver A1 -> A:; deliver B1 -> B:; deliver A1 -> B:; settle"},
+      // B's first vote arrives during A1's second election, in which B then votes again.
       {"vote-after-cooldown", kTrio + kA1,
-       failed + request_votes("A1") + "deliver A1 -> B:; step A1: election-timeout; " +
+       kAHasFailed + request_votes("A1") + "deliver A1 -> B:; step A1: election-timeout; " +
            "step A1: election-retry; " + request_votes("A1") +
            "deliver B -> A1:; step B: vote-cooldown A; deliver A1 -> B:; settle"},
+      // B gets the request before the FAIL message about A.
       {"vote-for-live-master", kTrio + kA1,
        kAFails + "deliver C -> A1:; " + request_votes("A1") + "deliver A1 -> B:; deliver A1 -> C:"},
       {"vote-in-old-epoch", kTrio + kA1 + "views: {B: {current-epoch: 9}}",
        force("A1") + "deliver A1 -> B:"},
       {"vote-for-stale-claim", kTrio + kA1 + "views: {B: {owners: {7365: C}}}",
        force("A1") + "settle"},
+      // B lists the candidate as a master, and C as a replica of no node.
       {"vote-for-master",
        kTrio + kA1 +
            "views: {B: {masters: [A1], epochs: {A1: 1}}, C: {replicas: {A1: none}, epochs: {A1: "
            "1}}}",
        force("A1") + "deliver A1 -> B:; deliver A1 -> C:"},
+      // A1 tries to start its election before and after it has caught up with the paused A.
       {"manual-failover", kPair + kA1,
        "A: SET {b}1 x; " + pause + "A/2: SET {b}2 y; deliver A -> A1:; " + request_votes("A1") +
            "flush; " + request_votes("A1") + "settle"},
@@ -200,27 +220,30 @@ std::vector<SuiteEntry> list_elections() {
       {"election-and-new-master", kTrio + kA1,
        force("A1") + "deliver A1 -> B:; deliver A1 -> C:; A1: CLUSTER REPLICATE B; settle"},
       {"no-failover", kTrio + "  A1: {replica-of: A, no-failover: true}\n",
-       failed + request_votes("A1") + "A1: CLUSTER FAILOVER; " + force("A1") + "settle"},
+       kAHasFailed + request_votes("A1") + "A1: CLUSTER FAILOVER; " + force("A1") + "settle"},
   };
 }
 
 std::vector<SuiteEntry> list_failure_detection() {
+  // B reports A to C. In `recount`, B hears from A and tells C, which then suspects A itself.
   const std::string report = "step B: suspect-reachable A; gossip B C; ";
   const std::string recount = "gossip A B; gossip B C; step C: suspect-reachable A";
   return {
+      // A needs C's report: that of a replica does not count, nor does B's count twice.
       {"quorum-of-four", kTrio + kD + kA1,
        "crash D; step A: suspect D; step A1: suspect D; gossip A1 A; step B: suspect D; "
        "gossip B A; gossip B A; step C: suspect D; gossip C A; settle"},
+      // A gets two reports before it suspects D itself, and B's has expired by then.
       {"reports-without-suspicion", kTrio + kD,
        "crash D; step B: suspect D; step C: suspect D; gossip B A; gossip C A; "
        "step A: report-timeout D B; step A: suspect D; gossip C A; A: CLUSTER FORGET C"},
       {"reporter-is-demoted", kTrio + kB1, report + take_over("B1") + "settle; " + recount},
       {"reporter-loses-slots", kTrio,
-       report + setslot("C", "8 NODE C") + setslot("C", "16383 NODE C") + recount},
+       report + setslot("C", "8 NODE C") + setslot("C", kAnchor + " NODE C") + recount},
       {"reporter-restarts", kTrio, report + restart("B") + recount},
       {"report-withdrawn", kTrio, report + recount},
       {"failed-master-returns", kTrio,
-       kAFails + "settle; " + restart("B") +
+       kAHasFailed + restart("B") +
            "restart A; gossip A C; step C: fail-undo-timeout A; gossip A C"},
       {"failed-replica-returns", kPair + kA1,
        "crash A1; step A: suspect A1; step B: suspect A1; gossip A B; settle; restart A1; "
@@ -233,8 +256,7 @@ std::vector<SuiteEntry> list_failure_detection() {
       {"only-pong-clears-suspicion", kPair + kPings,
        "step A: suspect-reachable B; " + ping("B", "A") + ping("A", "B")},
       {"replica-migrates", kPair + kA1 + kA2 + kB1,
-       "crash B1; step A: suspect B1; step B: suspect B1; gossip A B; settle; "
-       "step A2: migrate-replica; step A1: migrate-replica; settle; gossip A1 A"},
+       kB1HasFailed + "step A2: migrate-replica; step A1: migrate-replica; settle; gossip A1 A"},
   };
 }
 
@@ -261,7 +283,7 @@ std::vector<SuiteEntry> list_stale_packets() {
     const std::string events = fmt::format(
         "step {sender}: ping {receiver}; {change} "  // this PING stays in flight
         "step {receiver}: ping C; deliver {receiver} -> C:; "
-        "deliver/1 C -> {receiver}:; deliver C -> {receiver}:; "
+        "deliver/1 C -> {receiver}:; deliver C -> {receiver}:; "  // the PONG, and any UPDATE
         "step {receiver}: ping {sender}; deliver {receiver} -> {sender}:; "
         "deliver/1 {sender} -> {receiver}:; "       // the PONG
         "deliver {sender} -> {receiver}:; settle",  // the stale PING
@@ -274,31 +296,28 @@ std::vector<SuiteEntry> list_stale_packets() {
 // After these runs, the servers continue on their own timers: Replayer::observe_idle_servers().
 std::vector<SuiteEntry> list_idle_states() {
   const std::string shards = kTrio + kA1 + kA2 + kB1;
-  const std::string orphan =
-      "crash B1; step A: suspect B1; step B: suspect B1; gossip A B; settle; ";
-  const std::string lag = "A: SET {b}1 x; deliver/2 A -> A2:; ";
-  const std::string failed = kAFails + "settle; ";
-  const std::string scheduled = failed + "step A1: election-start; ";
+  const std::string lag = "A: SET {b}1 x; deliver/2 A -> A2:; ";  // A1 lacks the write
+  const std::string scheduled = kAHasFailed + "step A1: election-start; ";
   return {
-      {"orphaned-master", shards, orphan},
+      {"orphaned-master", shards, kB1HasFailed},
       {"orphaned-master-fails", shards,
-       orphan + "crash B; step A: suspect B; step C: suspect B; gossip A C; settle"},
-      {"orphan-and-suspected-replica", shards, orphan + "step A1: suspect-reachable A2"},
+       kB1HasFailed + "crash B; step A: suspect B; step C: suspect B; gossip A C; settle"},
+      {"orphan-and-suspected-replica", shards, kB1HasFailed + "step A1: suspect-reachable A2"},
       {"orphan-without-slots", shards,
-       orphan + "A: CLUSTER SETSLOT 8 NODE A; flush; A: CLUSTER SETSLOT 16383 NODE A; flush"},
+       kB1HasFailed + setslot("A", "8 NODE A") + setslot("A", kAnchor + " NODE A")},
       {"master-never-had-replica", shards, "gossip C A1"},
-      {"rank-by-offset", shards, lag + failed + "gossip A2 A1; gossip A1 A2"},
+      {"rank-by-offset", shards, lag + kAHasFailed + "gossip A2 A1; gossip A1 A2"},
       {"rank-rises-during-delay", shards,
-       lag + failed + "step A1: election-start; step A2: election-start; gossip A2 A1"},
+       lag + kAHasFailed + "step A1: election-start; step A2: election-start; gossip A2 A1"},
       {"rank-with-equal-offsets", shards,
-       "A: SET {b}1 x; flush; " + failed + "gossip A2 A1; gossip A1 A2"},
+       "A: SET {b}1 x; flush; " + kAHasFailed + "gossip A2 A1; gossip A1 A2"},
       {"rank-ignores-no-failover", kTrio + kA1 + "  A2: {replica-of: A, no-failover: true}\n",
-       lag + failed + "gossip A2 A1"},
+       lag + kAHasFailed + "gossip A2 A1"},
       {"claim-during-delay", shards, scheduled + "B: CLUSTER BUMPEPOCH; gossip B A1"},
       {"failover-during-delay", shards, scheduled + take_over("B1") + "gossip B1 A1"},
       {"master-returns-during-delay", shards, scheduled + "restart A; gossip A A1"},
       {"forced-during-delay", shards, scheduled + "A1: CLUSTER FAILOVER FORCE"},
-      {"election-without-votes", shards, failed + request_votes("A1")},
+      {"election-without-votes", shards, kAHasFailed + request_votes("A1")},
       {"manual-failover-unanswered", kPair + kA1, "A1: CLUSTER FAILOVER; deliver A1 -> A:"},
   };
 }
@@ -317,6 +336,7 @@ std::vector<SuiteEntry> list_administration() {
       {"meet", "cluster:\n  A: {epoch: 1, slots: [7]}\n" + kNew,
        meet + "N: CLUSTER REPLICATE A; settle"},
       {"meet-times-out", kPair + kNew, "crash N; A: CLUSTER MEET N; step A: handshake-timeout"},
+      // B forgets the peer of two open slots, and hears of it during and after the ban.
       {"forget", kTrio + kA1,
        setslot("B", "3300 IMPORTING A") + setslot("B", "8 MIGRATING A") +
            "B: CLUSTER FORGET A; gossip C B; gossip B A1; gossip B A; step B: heartbeat A1; "
@@ -347,7 +367,7 @@ std::vector<SuiteEntry> list_directed_runs() {
        {directed::list_migrations, directed::list_claims, directed::list_elections,
         directed::list_failure_detection, directed::list_stale_packets, directed::list_idle_states,
         directed::list_administration}) {
-    for (SuiteEntry& entry : list()) runs.push_back(std::move(entry));
+    append_range(runs, list());
   }
   return runs;
 }

@@ -1,5 +1,6 @@
 #include "tools/analysis/compare/json.h"
 
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::compare {
@@ -11,9 +12,7 @@ Json reply_to_json(const protocol::Reply& reply) {
   if (reply.type == integer) return {{"type", "int"}, {"value", reply.number}};
   if (reply.type == bulk) return {{"type", "bulk"}, {"value", reply.text}};
   if (reply.type == nil) return {{"type", "nil"}};
-  Json items = Json::array();
-  for (const protocol::Reply& item : reply.items) items.push_back(reply_to_json(item));
-  return {{"type", "array"}, {"value", std::move(items)}};
+  return {{"type", "array"}, {"value", map_to_vector(reply.items, reply_to_json)}};
 }
 
 Json tree_to_json(const scenario::Tree& tree) {
@@ -25,11 +24,7 @@ Json tree_to_json(const scenario::Tree& tree) {
     const auto number = read_number<std::int64_t>(tree.text);
     return number ? Json(*number) : Json(tree.text);
   }
-  if (tree.kind == Kind::list) {
-    Json list = Json::array();
-    for (const scenario::Tree& item : tree.items) list.push_back(tree_to_json(item));
-    return list;
-  }
+  if (tree.kind == Kind::list) return map_to_vector(tree.items, tree_to_json);
   Json object = Json::object();
   for (std::size_t i = 0; i < tree.items.size(); ++i) {
     object[tree.keys[i].text] = tree_to_json(tree.items[i]);

@@ -1,10 +1,7 @@
 #include "tools/analysis/compare/migration_steps.h"
 
-#include <algorithm>
-#include <map>
-#include <utility>
-
 #include "models/node/migration/jobs.h"
+#include "sim/base/ranges.h"
 #include "tools/cluster/cluster.h"
 
 namespace slotlab::compare {
@@ -86,12 +83,10 @@ void MigrationSteps::hold(const HoldStep& step) {
 }
 
 Json MigrationSteps::find_stored_keys(const StoredKeysStep& step) {
-  Json found = Json::array();
-  for (const std::string& key : step.keys) {
+  return filter_to_vector(step.keys, [&](const std::string& key) {
     const auto has_key = [&](const node::Keys& slot) { return slot.contains(key); };
-    if (std::ranges::any_of(cluster_.node(step.node).state().keys, has_key)) found.push_back(key);
-  }
-  return found;
+    return std::ranges::any_of(cluster_.node(step.node).state().keys, has_key);
+  });
 }
 
 void MigrationSteps::run_until_handoff(const std::string& node) {

@@ -1,11 +1,8 @@
 #include "tools/analysis/compare/mismatch.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <cstring>
-#include <map>
 #include <utility>
 
 #include "sim/base/text.h"
@@ -122,7 +119,7 @@ class RecordReader {
     const FieldKey key(observed.node, observed.field);
     if (outputs_.contains(key)) return fmt::format("{}", fmt::join(outputs_.at(key), "; "));
     if (observed.default_output) return *observed.default_output;
-    return states_.contains(key) ? states_.at(key) : "none";
+    return find_or_default(states_, key, "none");
   }
 
  private:
@@ -154,7 +151,6 @@ std::vector<Mismatch> compare_observations(const Record& old_record, const Recor
   return mismatches;
 }
 
-// A RunEnd says why a side stops early: its field "process" has the value "hangs", for example.
 bool is_same_end(const RunEnd& a, const RunEnd& b) {
   if (a.event != b.event || a.node != b.node || a.field != b.field) return false;
   // If neither side can execute an event, the reasons do not matter. They may name a binary's path.
@@ -174,10 +170,9 @@ std::optional<RunEnd> find_first_end(const Record& old_record, const Record& new
 
 // Returns the mismatch for two records that end differently, in terms of the field of `first`.
 Mismatch describe_ends(const Record& old_record, const Record& new_record, const RunEnd& first) {
-  const std::optional<std::string>& value_if_continuing = first.default_output;  // such as "runs"
   const auto stops = [&](const Record& side) { return side.end && side.end->event == first.event; };
   const auto find_value = [&](const Record& side) {
-    if (!stops(side)) return *value_if_continuing;
+    if (!stops(side)) return first.normal_value;
     if (side.end->node == first.node && side.end->field == first.field) return side.end->value;
     // This side stops at the same event, but for another reason: "(B process: hangs)".
     return fmt::format("({} {}: {})", side.end->node, side.end->field.name, side.end->value);
@@ -280,7 +275,7 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
     result.mismatches.push_back(describe_ends(old_record, new_record, *first_end));
   }
   for (Mismatch& each : result.mismatches) {
-    each.event_kind = each.event == 0 ? "start" : events.at(each.event - 1).kind;  // 1-based
+    each.event_kind = each.is_in_initial_state() ? "start" : events.at(each.event - 1).kind;
   }
   return result;
 }

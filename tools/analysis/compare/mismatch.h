@@ -1,9 +1,7 @@
 // Finds and names the values in which the old and the new side of a comparison differ in one run.
 #pragma once
 
-#include <string>
 #include <tuple>
-#include <vector>
 
 #include "tools/analysis/compare/test_run.h"
 
@@ -18,6 +16,7 @@ struct Mismatch {
   std::string old_value = {}, new_value = {};
   bool ends_old_run = false, ends_new_run = false;  // that side cannot continue
 
+  bool is_in_initial_state() const { return event == 0; }
   bool ends_run() const { return ends_old_run || ends_new_run; }
   bool is_crash() const { return field.kind == FieldKind::crash; }
   // Whether these are replies to a data command, of which at least one is a redirection.

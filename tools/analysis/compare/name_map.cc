@@ -1,10 +1,9 @@
 #include "tools/analysis/compare/name_map.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "models/protocol/node_names.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::compare {
@@ -23,24 +22,21 @@ void NameMap::change_id(const std::string& name, const std::string& new_id) {
 }
 
 std::string NameMap::intern_job(const std::string& name) {
-  auto it = std::find(jobs_.begin(), jobs_.end(), name);
-  if (it == jobs_.end()) it = jobs_.insert(it, name);
-  return fmt::format("#{}", it - jobs_.begin() + 1);
+  append_if_absent(jobs_, name);
+  return fmt::format("#{}", *find_index(jobs_, name) + 1);
 }
 
 std::string NameMap::expand(const std::string& arg) const {
-  for (const auto& [name, id] : tasks_) {
-    if (name == arg) return id;
-  }
+  if (const auto task = find_index(std::views::keys(tasks_), arg)) return tasks_[*task].second;
   if (arg.size() < 2 || (arg[0] != '@' && arg[0] != '%')) return arg;
   const std::size_t dot = std::min(arg.find('.'), arg.size());
-  const auto node = nodes_.find(arg.substr(1, dot - 1));
+  const Node* node = find_or_null(nodes_, arg.substr(1, dot - 1));
   const std::string suffix = arg.substr(dot);
-  if (node == nodes_.end()) return arg;
-  if (arg[0] == '@') return suffix.empty() ? node->second.id : arg;
-  if (suffix.empty()) return fmt::format("{}:{}", kIp, node->second.port);
+  if (node == nullptr) return arg;
+  if (arg[0] == '@') return suffix.empty() ? node->id : arg;
+  if (suffix.empty()) return fmt::format("{}:{}", kIp, node->port);
   if (suffix == ".ip") return std::string(kIp);
-  if (suffix == ".port") return std::to_string(node->second.port);
+  if (suffix == ".port") return std::to_string(node->port);
   return arg;
 }
 

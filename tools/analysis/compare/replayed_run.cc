@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "models/node/persistence/nodes_format.h"
@@ -27,12 +26,6 @@ using replay::Activation;  // one call of a model node's handler, with its state
 bool is_command_event(const sim::EventId& id) {
   const bool is_step = id.kind == sim::EventKind::step || id.kind == sim::EventKind::drop_reply;
   return is_step && !id.peer.empty();
-}
-
-RecordedEvent record_label(sim::EventLabel label) {
-  // The operators of a script have names such as "to-A", which a report shows as "client".
-  if (label.from.starts_with("to-")) label.from = "client";
-  return {label.text(), classify_label(label)};
 }
 
 // Logs the state and the nodes.conf of a node, as far as they have changed.
@@ -127,29 +120,36 @@ ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect
   actions_ = std::move(walk.actions);
 }
 
-Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOptions& execution,
+// A script has one operator for each of its connections. A report shows them all as "client".
+RecordedEvent ReplayedRun::record_label(sim::EventLabel label) const {
+  const auto name_of = [](const scenario::OperatorSpec& each) { return each.name.value; };
+  if (!script_.empty() && contains(scenario_.operators, label.from, name_of)) label.from = "client";
+  return {.text = label.text(), .kind = classify_label(label)};
+}
+
+Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOptions& options,
                             ClusterCache& cache) const {
   // With `observes`, the replay records the values instead of ending where the model differs.
-  replay::ReplayOptions options{.seed = execution.seed,
-                                .interrupt = execution.interrupt,
-                                .observes = execution.pairing == Pairing::two_binaries,
-                                .last_event = execution.last_event,
-                                .cache = &cache.replayed};
-  if (execution.on_stop) {  // for a debugger
-    options.stop_at = execution.last_event;
-    options.on_stop = [&](const sim::EventLabel& label, const auto& targets) {
-      execution.on_stop(record_label(label).text, targets);
+  replay::ReplayOptions replay_options{.seed = options.seed,
+                                       .interrupt = options.interrupt,
+                                       .observes = options.pairing == Pairing::two_binaries,
+                                       .last_event = options.last_event,
+                                       .cache = &cache.replayed};
+  if (options.on_stop) {  // for a debugger
+    replay_options.stop_at = options.last_event;
+    replay_options.on_stop = [&](const sim::EventLabel& label, const auto& targets) {
+      options.on_stop(record_label(label).text, targets);
     };
   }
   replay::ReplayResult result;
   try {
-    result = replay::replay_on_servers(scenario_, *system_, actions_, binary, options);
+    result = replay::replay_on_servers(scenario_, *system_, actions_, binary, replay_options);
   } catch (const sim::process::SimulationError&) {
     throw;  // an InputError too, but a failure of the simulator is not a result of the run
   } catch (const InputError& error) {  // the server does not start
     result = {.status = replay::ReplayStatus::inconclusive, .reason = error.what()};
   }
-  if (execution.interrupt != nullptr && *execution.interrupt) throw os::Interrupted();
+  if (options.interrupt != nullptr && *options.interrupt) throw os::Interrupted();
   Record record{.observations = std::move(result.observations),
                 .logs = std::move(result.logs),
                 .interventions = std::move(result.interventions)};
@@ -160,9 +160,12 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
   }
   const replay::Difference& found = result.difference;
   if (result.status == replay::ReplayStatus::diverged) {
-    // The replay has stopped because the server has another value than the model. If the other side
-    // does not stop here, it agrees with the model, so the report shows the model's value for it.
-    record.end = RunEnd{result.event, found.node, found.field, found.server, found.model};
+    // If the other side does not stop here too, it has the value of the model.
+    record.end = {.event = result.event,
+                  .node = found.node,
+                  .field = found.field,
+                  .value = found.server,
+                  .normal_value = found.model};
   } else if (result.status == replay::ReplayStatus::inconclusive) {
     record.end_as_impossible(result.reason);
   }
@@ -170,14 +173,14 @@ Record ReplayedRun::execute(const cluster::ServerBinary& binary, const RunOption
 }
 
 Record ReplayedRun::execute_model(const std::string& model_dialect,
-                                  const RunOptions& execution) const {
+                                  const RunOptions& options) const {
   sim::World original(system_);  // in the dialect for which the actions were chosen
   replay::ModelRun model(*scenario::build(scenario_, {.dialect = model_dialect}).system);
   replay::ObservationLog log;
   Record record;
   for (const sim::ActorId id : model.nodes()) observe_model_node(model, id, 0, log);
   for (const sim::Action action : actions_) {
-    if (record.events.size() == execution.last_event) break;
+    if (record.events.size() == options.last_event) break;
     const sim::EventLabel label = original.describe(action);
     original.take(action, sim::TraceLevel::none);
     record.events.push_back(record_label(label));
@@ -186,9 +189,9 @@ Record ReplayedRun::execute_model(const std::string& model_dialect,
     // action usually matches, so trying it first saves identifying all the others.
     std::vector<sim::Action> enabled = model.world().enabled_actions();
     std::ranges::stable_partition(enabled, [&](sim::Action each) { return each == action; });
-    const auto same = std::ranges::find_if(
+    const sim::Action* same = find_first_if(
         enabled, [&](sim::Action each) { return model.world().identify(each) == label.id; });
-    if (same == enabled.end()) {
+    if (same == nullptr) {
       record.end_as_impossible("this event cannot happen");
       break;
     }

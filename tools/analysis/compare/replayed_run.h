@@ -19,10 +19,9 @@ class ReplayedRun final : public TestRun {
 
   bool is_timed() const override { return false; }
   const scenario::Scenario& scenario() const override { return scenario_; }
-  Record execute(const cluster::ServerBinary& binary, const RunOptions& execution,
+  Record execute(const cluster::ServerBinary& binary, const RunOptions& options,
                  ClusterCache& cache) const override;
-  Record execute_model(const std::string& model_dialect,
-                       const RunOptions& execution) const override;
+  Record execute_model(const std::string& model_dialect, const RunOptions& options) const override;
   TestRunPtr shrink(std::size_t differing_event,
                     const std::function<bool(const TestRun&)>& accept) const override;
 
@@ -35,9 +34,10 @@ class ReplayedRun final : public TestRun {
 
  private:
   class Shrinker;
+  RecordedEvent record_label(sim::EventLabel label) const;
 
   scenario::Scenario scenario_;
-  replay::EventScript script_;  // empty for a walk
+  replay::EventScript script_;  // empty for a walk; shrinking may remove some of its actions
   std::shared_ptr<const sim::System> system_;
   std::vector<sim::Action> actions_;
 };

@@ -1,5 +1,8 @@
-// Shortens a run in which the two sides of a comparison differ. The run is a list of model actions,
-// one per event. It may come from a script, in which each line stands for some of the actions.
+// Shortens a run in which the two sides of a comparison differ. It removes the events after the
+// difference, then lines of the script, if the run has one, and then single events.
+//
+// A run executes its `actions_`, one per event. Its constructor derives them from the script: the
+// line "gossip A B" gives several. A command gives one, and an operator of the scenario sends it.
 #include <set>
 
 #include "sim/explain/shrink.h"
@@ -8,27 +11,19 @@
 
 namespace slotlab::compare {
 
-// Removes the events after the difference, then lines of the script, and then single actions.
+// Generates candidates and offers each to keep_if_better(), which alone changes `best_`.
 class ReplayedRun::Shrinker {
  public:
-  Shrinker(const ReplayedRun& original, const std::function<bool(const TestRun&)>& still_differs)
-      : original_(original),
-        still_differs_(still_differs),
-        best_(std::make_shared<ReplayedRun>(original)) {}
+  // With `keeps_last_event`, a candidate must end with an event like the last one of `start`.
+  Shrinker(const ReplayedRun& start, bool keeps_last_event,
+           const std::function<bool(const TestRun&)>& still_differs)
+      : still_differs_(still_differs), best_(std::make_shared<ReplayedRun>(start)) {
+    if (keeps_last_event) required_end_ = list_events(start).back();
+  }
 
-  TestRunPtr run(std::size_t differing_event) {  // Events are numbered from 1.
-    if (differing_event < original_.actions_.size()) {
-      best_->actions_.resize(differing_event);
-      // A replay plans the servers' clocks from the whole run, so even later events can matter.
-      if (!still_differs_(*best_)) best_->actions_ = original_.actions_;
-    }
-    if (best_->actions_.empty()) return best_;
-    // The last action is needed for the difference, so a shorter run must end with a similar one.
-    // That does not hold if the difference is in the final waits that a replay appends to a run.
-    const bool is_appended_event = differing_event > original_.actions_.size();
-    if (!is_appended_event) required_end_ = list_events(*best_).back();
-    remove_script_lines();
-    remove_actions();
+  TestRunPtr run() {
+    try_fewer_lines();
+    try_fewer_actions();
     return best_;
   }
 
@@ -41,37 +36,40 @@ class ReplayedRun::Shrinker {
     auto operator<=>(const Event&) const = default;
   };
 
-  // An operator cannot skip a command, so only a change of the script can remove one.
-  void remove_script_lines() {
-    scenario::Scenario cluster = original_.scenario_;
-    cluster.operators.clear();  // The constructor of a run makes them from its script.
-    const auto make_run = [&](const replay::EventScript& lines) {
-      return ReplayedRun(original_.name, original_.dialect, cluster, lines);
-    };
-    replay::EventScript script = original_.script_;
-    while (!script.empty()) {  // Drops the final lines, whose actions have been removed already.
-      const ReplayedRun without_last_line = make_run({script.begin(), script.end() - 1});
-      if (without_last_line.actions_.size() < best_->actions_.size()) break;
-      script.pop_back();
-    }
-    remove_items(script, [&](const auto& fewer) { return try_candidate(make_run(fewer)); });
+  ReplayedRun make_run(const replay::EventScript& script) const {
+    scenario::Scenario cluster = best_->scenario_;
+    cluster.operators.clear();  // The constructor makes new ones from the script.
+    return ReplayedRun(best_->name, best_->dialect, std::move(cluster), script);
   }
 
-  // sim::shrink() keeps only runs that violate a property, so it gets one that never holds.
-  void remove_actions() {
+  // Returns the shortest prefix of `script` that still gives `count` actions.
+  replay::EventScript trim_script(replay::EventScript script, std::size_t count) const {
+    while (!script.empty() && make_run({script.begin(), script.end() - 1}).actions_.size() >= count)
+      script.pop_back();
+    return script;
+  }
+
+  // An operator cannot skip a command, so only a change of the script can remove one.
+  void try_fewer_lines() {
+    replay::EventScript script = trim_script(best_->script_, best_->actions_.size());
+    remove_items(script, [&](const auto& fewer) { return keep_if_better(make_run(fewer)); });
+  }
+
+  // sim::shrink() proposes only runs that violate a property, so it gets one that never holds.
+  void try_fewer_actions() {
     const ReplayedRun start = *best_;
     const auto never = [](const sim::SystemView&) { return false; };
     const sim::SystemSpace space(start.system_, {{.name = "false", .holds = never, .then = {}}});
-    const auto accept = [&](const sim::Run& fewer) {
+    const auto offer = [&](const sim::Run& fewer) {
       ReplayedRun candidate = start;
       candidate.actions_ = fewer.actions;
-      return try_candidate(std::move(candidate));
+      return keep_if_better(std::move(candidate));
     };
-    sim::shrink(space, {.actions = start.actions_}, {.system = &start.system(), .accept = accept});
+    sim::shrink(space, {.actions = start.actions_}, {.system = &start.system(), .accept = offer});
   }
 
-  // Cuts the candidate at the required end, and keeps it if it is shorter and still differs.
-  bool try_candidate(ReplayedRun candidate) {
+  // Cuts the candidate at the required end. It becomes `best_` if it is shorter and still differs.
+  bool keep_if_better(ReplayedRun candidate) {
     std::vector<Event> events = list_events(candidate);
     while (required_end_ && !events.empty() && !events.back().is_like(*required_end_))
       events.pop_back();
@@ -94,16 +92,24 @@ class ReplayedRun::Shrinker {
     return events;
   }
 
-  const ReplayedRun& original_;
   const std::function<bool(const TestRun&)>& still_differs_;
-  std::shared_ptr<ReplayedRun> best_;
+  std::shared_ptr<const ReplayedRun> best_;
   std::optional<Event> required_end_;
   std::set<std::vector<Event>> tried_;
 };
 
 TestRunPtr ReplayedRun::shrink(std::size_t differing_event,
                                const std::function<bool(const TestRun&)>& accept) const {
-  return Shrinker(*this, accept).run(differing_event);
+  const auto start = std::make_shared<ReplayedRun>(*this);
+  if (differing_event < actions_.size()) {  // Events are numbered from 1.
+    start->actions_.resize(differing_event);
+    // A replay plans the servers' clocks from the whole run, so even later events can matter.
+    if (!accept(*start)) start->actions_ = actions_;
+  }
+  if (start->actions_.empty()) return start;
+  // The last event is needed, unless the difference is in the waits that a replay appends to a run.
+  const bool keeps_last_event = differing_event <= actions_.size();
+  return Shrinker(*start, keeps_last_event, accept).run();
 }
 
 }  // namespace slotlab::compare

@@ -5,18 +5,13 @@
 
 #include <fmt/ranges.h>
 
-#include <algorithm>
-#include <map>
-#include <optional>
 #include <set>
-#include <utility>
 
 #include "models/protocol/key_slot.h"
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/migration_steps.h"
-#include "tools/analysis/compare/view_json.h"
 #include "tools/analysis/replay/bus_packet.h"
 
 namespace slotlab::compare {
@@ -50,10 +45,7 @@ class TranscriptRunner {
   }
 
   StepResult operator()(const Step& step) {
-    has_timed_out_ = false;
-    Json value =
-        std::visit([this](const auto& each) -> Json { return execute(each); }, step.action);
-    return {std::move(value), has_timed_out_};
+    return std::visit([this](const auto& each) { return StepResult{execute(each)}; }, step.action);
   }
 
  private:
@@ -80,20 +72,18 @@ class TranscriptRunner {
     return result;
   }
 
-  Json execute(const WaitStep& step) {
+  StepResult execute(const WaitStep& step) {
     const sim::Duration limit = sim::seconds(step.timeout_s);
-    if (step.condition.kind == Condition::Kind::converged) {
-      has_timed_out_ = !cluster_.wait_until_stable(limit);
-    } else if (cluster_.advance(limit, [&] { return is_satisfied(step.condition); })) {
-      cluster_.advance(kPollLatency);
-      // A job gets its placeholder (#1, #2) when a query first returns it. A recording has queried
-      // the jobs during each wait for one, so the same query is needed to get the same numbers.
-      if (step.condition.kind == Condition::Kind::job_is)
-        require_model().query_jobs(step.condition.node);
-    } else {
-      has_timed_out_ = true;
-    }
-    return nullptr;
+    const Condition& goal = step.condition;
+    if (goal.kind == Condition::Kind::converged)
+      return {.has_timed_out = !cluster_.wait_until_stable(limit)};
+    if (!cluster_.advance(limit, [&] { return is_satisfied(goal); }))
+      return {.has_timed_out = true};
+    cluster_.advance(kPollLatency);
+    // A job gets its placeholder (#1, #2) when a query first returns it. A recording has queried
+    // the jobs during each wait for one, so the same query is needed to get the same numbers.
+    if (goal.kind == Condition::Kind::job_is) require_model().query_jobs(goal.node);
+    return {};
   }
 
   Json execute(const sim::Fault& fault) {
@@ -262,7 +252,6 @@ class TranscriptRunner {
   std::map<std::string, std::uint32_t> connections_;  // by their names in the transcript
   std::map<std::string, DeferredCall> deferred_;      // by name
   std::optional<MigrationSteps> model_steps_;         // set if the cluster consists of model nodes
-  bool has_timed_out_ = false;                        // in the current step
 };
 
 // Removes integers other than 0 and -1, because times and retry counts vary between runs.

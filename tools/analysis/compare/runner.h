@@ -4,7 +4,6 @@
 
 #include <functional>
 #include <memory>
-#include <vector>
 
 #include "tools/analysis/compare/name_map.h"
 #include "tools/analysis/compare/transcript.h"
@@ -20,6 +19,9 @@ struct StepResult {
 // Returns the transcript's watched slots, and the slots that its commands, keys and waits mention.
 // The model must represent each of them individually.
 std::vector<protocol::SlotRange> find_referenced_slots(const Transcript& transcript);
+
+// Returns the view of a node, as a transcript records it.
+Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& names);
 
 // Reduces a reply to the part that `record` selects for comparison. Idempotent.
 Json reduce_reply(Json reply, RecordMode record);

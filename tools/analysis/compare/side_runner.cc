@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <tuple>
-
 #include "sim/os/clock.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/compare/suite.h"
+#include "tools/analysis/compare/timed_run.h"
 
 namespace slotlab::compare {
 
@@ -24,17 +23,17 @@ void SideRunner::check_interrupt() const {
 std::pair<Record, Record> SideRunner::execute(const TestRun& run, std::uint64_t seed,
                                               std::size_t last_event, ClusterCache& cache) const {
   check_interrupt();
-  const RunOptions execution{.seed = seed,
-                             .pairing = comparison_.pairing(),
-                             .last_event = last_event,
-                             .interrupt = options_.interrupt};
+  const RunOptions run_options{.seed = seed,
+                               .pairing = comparison_.pairing(),
+                               .last_event = last_event,
+                               .interrupt = options_.interrupt};
   const auto execute_side = [&](const Side& side) {
-    if (side.binary) return run.execute(*side.binary, execution, cache);
-    if (side.is_recorded()) return run.read_recording(execution);
+    if (side.binary) return run.execute(*side.binary, run_options, cache);
+    if (side.is_recorded()) return dynamic_cast<const TimedRun&>(run).read_recording(run_options);
     // This side is the model. It needs no record if the other side is a binary that replays the
     // run: a replay already compares the binary with the model, and ends at the first difference.
     if (!run.is_timed() && comparison_.count_binaries() > 0) return Record();
-    return run.execute_model(side.dialect.empty() ? run.dialect : side.dialect, execution);
+    return run.execute_model(side.dialect.empty() ? run.dialect : side.dialect, run_options);
   };
   return {execute_side(comparison_.old_side), execute_side(comparison_.new_side)};
 }
@@ -73,8 +72,8 @@ bool SideRunner::is_repeatable(const TestRun& run, const Mismatch& mismatch, Clu
       const std::uint64_t seed = options_.seed + 100 * (i + 1);
       repetitions.push_back(compare(run, seed, cache).mismatches);
     }
-    const auto same = std::ranges::find_if(repetitions[i], is_same);
-    if (same == repetitions[i].end()) return false;
+    const Mismatch* same = find_first_if(repetitions[i], is_same);
+    if (same == nullptr) return false;
     if (same->old_value != mismatch.old_value) is_old_constant = false;
     if (same->new_value != mismatch.new_value) is_new_constant = false;
     if (!is_old_constant && !is_new_constant) return false;

@@ -1,16 +1,14 @@
 #include "tools/analysis/compare/suite.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <tuple>
 #include <utility>
 
 #include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
 #include "sim/base/text.h"
-#include "tools/analysis/compare/json.h"
+#include "tools/analysis/compare/timed_run.h"
 
 namespace slotlab::compare {
 namespace {
@@ -83,10 +81,10 @@ std::string find_recorded_dialect(const Transcript& transcript, const std::strin
 std::vector<std::vector<std::size_t>> partition_by_cluster(std::span<const TestRunPtr> runs) {
   std::vector<std::vector<std::size_t>> groups;
   for (std::size_t i = 0; i < runs.size(); ++i) {
-    const auto group = std::ranges::find_if(groups, [&](const std::vector<std::size_t>& each) {
+    auto* const group = find_first_if(groups, [&](const std::vector<std::size_t>& each) {
       return each.size() < kMaxRunsPerStart && has_same_cluster(*runs[each.front()], *runs[i]);
     });
-    std::vector<std::size_t>& members = group == groups.end() ? groups.emplace_back() : *group;
+    std::vector<std::size_t>& members = group ? *group : groups.emplace_back();
     members.push_back(i);
   }
   return groups;
@@ -148,7 +146,8 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
   const auto add = [&](const std::string& group, Transcript transcript) {
     const std::string name = group + "/" + transcript.name;
     if (!options.selects(name)) return;
-    insert_by_cluster(runs, make_timed_run(name, options.dialect, std::move(transcript)));
+    insert_by_cluster(runs,
+                      std::make_shared<TimedRun>(name, options.dialect, std::move(transcript)));
   };
   if (options.has_only_binaries) {
     const protocol::Dialect dialect = *protocol::find_dialect(options.dialect);
@@ -175,7 +174,7 @@ std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
       if (!options.selects(name)) continue;
       const std::string dialect =
           options.dialect.empty() ? find_recorded_dialect(transcript, server) : options.dialect;
-      runs.push_back(make_timed_run(name, dialect, transcript));
+      runs.push_back(std::make_shared<TimedRun>(name, dialect, transcript));
     }
   }
   return runs;

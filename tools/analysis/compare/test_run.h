@@ -4,16 +4,10 @@
 #pragma once
 
 #include <atomic>
-#include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
-#include <optional>
-#include <string>
-#include <vector>
 
 #include "models/protocol/rules.h"
-#include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/compare/transcript.h"
 #include "tools/analysis/replay/replay.h"
 #include "tools/cluster/process/process_cluster.h"
@@ -32,9 +26,14 @@ inline constexpr const char* kTimePasses = "timed";     // the kind of a wait in
 // Returns the kind of event for a command: "cluster-setslot", "migrate", kDataCommand.
 std::string classify_command(const std::vector<std::string>& words);
 
-// Why a side cannot continue a run: its field "process" has the value "hangs", for example. The
-// `default_output` is always set. It is the value of a side that continues: "runs".
-using RunEnd = replay::Observation;
+// Why a side cannot continue a run.
+struct RunEnd {
+  std::size_t event = 0;
+  std::string node = {};          // empty if no single node is the reason
+  replay::Field field = {};       // "process"
+  std::string value = {};         // "hangs"
+  std::string normal_value = {};  // that of a side which continues: "runs"
+};
 
 // What one side did in one run.
 struct Record {
@@ -46,7 +45,8 @@ struct Record {
 
   // Records that the side cannot execute the latest event.
   void end_as_impossible(const std::string& reason) {
-    end = {events.size(), "", {FieldKind::impossible_event, "run"}, reason, "continues"};
+    const replay::Field run{FieldKind::impossible_event, "run"};
+    end = {.event = events.size(), .field = run, .value = reason, .normal_value = "continues"};
   }
 };
 
@@ -65,9 +65,9 @@ struct ClusterCache {
 
 // The kinds of the two sides, which determine what a Record contains.
 enum class Pairing : std::uint8_t {
-  with_model,      // the values that the model has
-  with_recording,  // the values of a transcript, in its full detail, such as the types of replies
-  two_binaries,    // all values, even after a failed wait or a difference from the model
+  with_model,      // what the model has too, such as replies, roles, slots and epochs
+  with_recording,  // replies and views in the JSON of a transcript: {"type": "int", "value": 1}
+  two_binaries,    // also what only servers have, such as the reply to CLUSTER LINKS
 };
 
 struct RunOptions {
@@ -88,22 +88,17 @@ class TestRun {
       : name(std::move(run_name)), dialect(std::move(run_dialect)) {}
   virtual ~TestRun() = default;
 
-  virtual bool is_timed() const = 0;
+  virtual bool is_timed() const = 0;  // true for a TimedRun, and false for a ReplayedRun
   virtual const scenario::Scenario& scenario() const = 0;
   // ERRORS: throws SimulationError or os::Interrupted.
-  virtual Record execute(const cluster::ServerBinary& binary, const RunOptions& execution,
+  virtual Record execute(const cluster::ServerBinary& binary, const RunOptions& options,
                          ClusterCache& cache) const = 0;
   virtual Record execute_model(const std::string& model_dialect,
-                               const RunOptions& execution) const = 0;
+                               const RunOptions& options) const = 0;
   // Returns a shorter run that satisfies `accept`, or null if none is found. The events after
   // number `event` do not matter.
   virtual TestRunPtr shrink(std::size_t event,
                             const std::function<bool(const TestRun&)>& accept) const = 0;
-
-  // Only for a timed run: returns the results that its transcript has recorded on real servers.
-  virtual Record read_recording(const RunOptions&) const { SIM_ASSERT(false, name); }
-  // Only for a timed run: whether one of its first `count` events has the given kind.
-  virtual bool has_event_up_to(const std::string&, std::size_t /*count*/) const { return false; }
 
   std::string group() const { return name.substr(0, name.find('/')); }
 
@@ -122,7 +117,5 @@ void remove_items(std::vector<Item>& items, const Predicate& accept) {
     if (accept(fewer)) items = std::move(fewer);
   }
 }
-
-TestRunPtr make_timed_run(std::string name, std::string dialect, Transcript transcript);
 
 }  // namespace slotlab::compare

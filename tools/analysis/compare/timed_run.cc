@@ -1,24 +1,22 @@
-// A timed run executes a transcript (a list of commands, waits and faults) in virtual time on one
-// side of a comparison: a binary, the model, or a recording of real servers. Step N is event N of
-// the resulting Record. Its results are observations, such as {3, "B", current epoch, "2"}.
+// The Pairing of the comparison changes a timed run in these ways:
+//   with_recording  The transcript is the user's file. Differences are shown as they are in that
+//                   file: as JSON, with a line number. A step that the model rejects is an error.
+//   two_binaries    A view also reads nodes.conf and further queries. The run continues after a
+//                   timeout or an exit, because some runs for two binaries provoke these.
+#include "tools/analysis/compare/timed_run.h"
+
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <span>
 
 #include "models/protocol/reply_reader.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/runner.h"
-#include "tools/analysis/compare/test_run.h"
 #include "tools/analysis/replay/observer.h"
 #include "tools/cluster/model/simulated_cluster.h"
 
 namespace slotlab::compare {
 namespace {
-
-// A state, such as an epoch, is observed as {event, node, field, value}. A reply, packet or problem
-// has a fifth member: the value to show for the other side if that has no such observation.
-constexpr const char* kNoOutput = "none";
 
 // The parts of a node's view that summarize CLUSTER NODES, by their JSON keys.
 const std::map<std::string, replay::Field> kNodeTableFields = {
@@ -74,86 +72,19 @@ void end_at_missing_command(const Step& step, const Json& model_reply, Record& r
     record.end_as_impossible("the model does not implement " + to_upper(recorded->args.front()));
 }
 
-std::string describe_host_step(const HostStep& step) {
-  if (step.kind == HostStep::Kind::terminate) return step.node + " gets SIGTERM";
-  if (step.kind == HostStep::Kind::wipe) return step.node + " loses all its files";
-  if (step.kind == HostStep::Kind::edit) {
-    return fmt::format("in the nodes.conf of {}, replace '{}' with '{}'", step.node, step.old_text,
-                       step.new_text);
-  }
-  if (step.former_holder.empty()) return step.node + " moves to a new IP address";
-  return step.node + " moves to the address of " + step.former_holder;
-}
-
-std::string describe_fault_step(const sim::Fault& fault) {
-  using Kind = sim::FaultKind;
-  const std::string &node = fault.actor, &peer = fault.peer;
-  if (fault.kind == Kind::partition)
-    return node + " and " + peer + (fault.recovery ? " are connected again" : " are partitioned");
-  if (fault.kind == Kind::delay)
-    return fmt::format("the delay from {} to {} becomes {} ms", node, peer, fault.delay.us / 1000);
-  if (fault.kind == Kind::reset)
-    return fmt::format("the connections between {} and {} are reset", node, peer);
-  if (fault.kind == Kind::pause) return node + (fault.recovery ? " resumes" : " is paused");
-  if (fault.recovery) return node + " restarts";
-  return node + (fault.power_loss ? " loses power" : " crashes");
-}
-
-// Returns the text of a step, and the kind by which its differences are grouped. kTimePasses is the
-// kind of all steps at which any timer or packet may be the cause of a difference.
-struct StepDescriber {
-  RecordedEvent operator()(const CommandStep& step) const {
-    const std::size_t slash = step.connection.find('/');  // "A/2" is shown as "client/2"
-    const std::string suffix = slash == std::string::npos ? "" : step.connection.substr(slash);
-    return {
-        fmt::format("client{} -> {}: {}{}", suffix, step.node, protocol::format_quoted(step.args),
-                    step.deferred_name.empty() ? "" : ", without waiting for the reply"),
-        classify_command(step.args)};
-  }
-  RecordedEvent operator()(const WaitStep& step) const {
-    return {fmt::format("wait up to {} s until {}", step.timeout_s, step.text), kTimePasses};
-  }
-  RecordedEvent operator()(const ViewStep& step) const {
-    return {"inspect " + join_with_spaces(step.nodes), kTimePasses};
-  }
-  RecordedEvent operator()(const SleepStep& step) const {
-    return {fmt::format("wait {} ms", step.ms), kTimePasses};
-  }
-  RecordedEvent operator()(const DeferredReplyStep& step) const {
-    return {"read the reply of client/" + step.name, "blocked-command"};
-  }
-  RecordedEvent operator()(const HostStep& step) const {
-    return {describe_host_step(step), kTimePasses};
-  }
-  RecordedEvent operator()(const PacketStep& step) const {
-    std::string text = fmt::format("{} -> {}: PING on a new link", step.sender, step.node);
-    for (const auto& [name, value] : step.fields)
-      text += fmt::format(", with {} set to {}", name, value);
-    return {text, "heartbeat"};
-  }
-  RecordedEvent operator()(const sim::Fault& fault) const {
-    const bool is_crash_or_restart = fault.kind == sim::FaultKind::crash;
-    return {describe_fault_step(fault), is_crash_or_restart ? "restart" : kTimePasses};
-  }
-  template <class Other>  // only in transcripts of atomic migration
-  RecordedEvent operator()(const Other&) const {
-    return {"a step of an atomic migration", "job"};
-  }
-};
-
 // Builds a Record from the results of the steps, in the same way for every kind of side.
 class StepRecorder {
  public:
-  StepRecorder(const Transcript& transcript, const RunOptions& execution)
-      : steps_(transcript.steps), execution_(execution) {}
+  StepRecorder(const Transcript& transcript, const RunOptions& options)
+      : steps_(transcript.steps), options_(options) {}
 
   std::size_t event() const { return record.events.size(); }  // the number of the current step
 
   // Adds the event of the next step, and returns that step. Returns null if the run is over.
   const Step* next_step() {
-    if (record.end || event() >= std::min(execution_.last_event, steps_.size())) return nullptr;
+    if (record.end || event() >= std::min(options_.last_event, steps_.size())) return nullptr;
     const Step& step = steps_[event()];
-    RecordedEvent& added = record.events.emplace_back(std::visit(StepDescriber(), step.action));
+    RecordedEvent& added = record.events.emplace_back(describe_step(step));
     if (checks_recording() && step.line > 0) added.text += fmt::format(" (line {})", step.line);
     return &step;
   }
@@ -161,8 +92,11 @@ class StepRecorder {
   void add_result(const Step::Action& action, const StepResult& result) {
     const Json& value = result.value;
     if (result.has_timed_out) {
-      const std::string& node = std::get<WaitStep>(action).condition.node;
-      add_problem({event(), node, {FieldKind::wait, "wait"}, "times out", "succeeds"});
+      add_problem({.event = event(),
+                   .node = std::get<WaitStep>(action).condition.node,
+                   .field = {FieldKind::wait, "wait"},
+                   .value = "times out",
+                   .normal_value = "succeeds"});
     } else if (const auto* command = std::get_if<CommandStep>(&action)) {
       if (!command->deferred_name.empty()) deferred_[command->deferred_name] = command;
       ++record.replies_and_views;
@@ -170,22 +104,19 @@ class StepRecorder {
     } else if (const auto* deferred = std::get_if<DeferredReplyStep>(&action)) {
       if (deferred_.contains(deferred->name)) add_reply(*deferred_[deferred->name], value);
     } else if (const auto* packet = std::get_if<PacketStep>(&action)) {
-      observations.add(
-          {event(), packet->node, {FieldKind::packet, "packet in reply"}, value, kNoOutput});
+      add_output(packet->node, {FieldKind::packet, "packet in reply"}, value.get<std::string>());
     } else if (std::holds_alternative<ViewStep>(action)) {
       for (const auto& [node, view] : value.items()) add_view(node, view);
       record.replies_and_views += value.size();
     } else if (const auto* stored = std::get_if<StoredKeysStep>(&action)) {
-      observations.add(
-          {event(), stored->node, {FieldKind::keys, "keys stored"}, format_exact_json(value)});
+      add_state(stored->node, {FieldKind::keys, "keys stored"}, format_exact_json(value));
     }
   }
 
-  // Ends the run at a timeout or an exit. A comparison of two binaries continues, because some of
-  // its runs provoke such a problem. It is then compared like any other observation.
-  void add_problem(const replay::Observation& problem) {
-    if (execution_.pairing == Pairing::two_binaries) {
-      observations.add(problem);
+  // Records a timeout or an exit at the current step.
+  void add_problem(const RunEnd& problem) {
+    if (options_.pairing == Pairing::two_binaries) {
+      add_output(problem.node, problem.field, problem.value, problem.normal_value);
     } else {
       record.end = problem;
     }
@@ -200,13 +131,23 @@ class StepRecorder {
   replay::ObservationLog observations;  // update() adds only the fields that have changed
 
  private:
-  // A difference from a recording is shown as it is in the user's file: as JSON, and with its line.
-  bool checks_recording() const { return execution_.pairing == Pairing::with_recording; }
+  bool checks_recording() const { return options_.pairing == Pairing::with_recording; }
+
+  // A state keeps its value until it is observed again.
+  void add_state(const std::string& node, const replay::Field& field, const std::string& value) {
+    observations.add({.event = event(), .node = node, .field = field, .value = value});
+  }
+
+  // An output lasts for one event. If the other side lacks it, that side has the value `if_absent`.
+  void add_output(const std::string& node, const replay::Field& field, const std::string& value,
+                  const std::string& if_absent = "none") {
+    observations.add({event(), node, field, value, if_absent});
+  }
 
   void add_reply(const CommandStep& command, const Json& reply) {
     const replay::Field field = replay::reply_field(replay::format_command_name(command.args));
     const auto format = checks_recording() ? format_exact_json : format_json_reply;
-    observations.add({event(), command.node, field, format(reply), kNoOutput});
+    add_output(command.node, field, format(reply));
   }
 
   void add_view(const std::string& node, const Json& view) {
@@ -214,14 +155,14 @@ class StepRecorder {
     replay::Fields fields;
     for (const auto& [key, value] : view.items()) {
       // Between two binaries, ServerRun::inspect() records the whole node table instead.
-      if (execution_.pairing == Pairing::two_binaries && kNodeTableFields.contains(key)) continue;
+      if (options_.pairing == Pairing::two_binaries && kNodeTableFields.contains(key)) continue;
       fields[find_view_field(key)] = format(value);
     }
     observations.update(event(), node, /*group=*/"view", std::move(fields));
   }
 
   const std::vector<Step>& steps_;
-  const RunOptions& execution_;
+  const RunOptions& options_;
   std::map<std::string, const CommandStep*> deferred_;  // by CommandStep::deferred_name
 };
 
@@ -231,17 +172,17 @@ class ServerRun {
   ServerRun(cluster::ProcessCluster& servers, StepRecorder& recorder)
       : servers_(servers), recorder_(recorder) {}
 
-  void run(const Transcript& transcript, const RunOptions& execution) {
+  void run(const Transcript& transcript, const RunOptions& options) {
     const StepExecutor execute = make_step_executor(transcript, servers_, names_);
     record_logs();
     record_failures();
     while (const Step* step = recorder_.next_step()) {
-      if (execution.on_stop && recorder_.event() == execution.last_event)
-        execution.on_stop(recorder_.record.events.back().text, list_debug_targets());
+      if (options.on_stop && recorder_.event() == options.last_event)
+        options.on_stop(recorder_.record.events.back().text, list_debug_targets());
       const StepResult result = execute(*step);
       recorder_.add_result(step->action, result);
       const bool is_view = std::holds_alternative<ViewStep>(step->action);
-      if (is_view && execution.pairing == Pairing::two_binaries) {
+      if (is_view && options.pairing == Pairing::two_binaries) {
         for (const auto& [node, view] : result.value.items())
           inspect(node, /*is_up=*/view.contains("role"), transcript.inspected_keys);
       }
@@ -304,15 +245,20 @@ class ServerRun {
   }
 
   void record_failures() {
-    const replay::Field status{FieldKind::exit_status, "exit status"};
-    const replay::Field process{FieldKind::crash, "process"};
     while (seen_failures_ < servers_.failures().size() && !recorder_.record.end) {
       const cluster::ServerFailure& failure = servers_.failures()[seen_failures_++];
       if (failure.kind == cluster::ServerFailure::Kind::exit) {  // such as for a bad nodes.conf
-        recorder_.add_problem(
-            {recorder_.event(), failure.node, status, "nonzero", "none; it runs"});
+        recorder_.add_problem({.event = recorder_.event(),
+                               .node = failure.node,
+                               .field = {FieldKind::exit_status, "exit status"},
+                               .value = "nonzero",
+                               .normal_value = "none; it runs"});
       } else {
-        recorder_.record.end = {recorder_.event(), failure.node, process, failure.summary, "runs"};
+        recorder_.record.end = {.event = recorder_.event(),
+                                .node = failure.node,
+                                .field = {FieldKind::crash, "process"},
+                                .value = failure.summary,
+                                .normal_value = "runs"};
       }
     }
   }
@@ -324,106 +270,92 @@ class ServerRun {
   std::map<std::string, std::size_t> log_sizes_;  // by node: the bytes that are recorded
 };
 
-class TimedRun final : public TestRun {
- public:
-  TimedRun(std::string run_name, std::string run_dialect, Transcript transcript)
-      : TestRun(std::move(run_name), std::move(run_dialect)), transcript_(std::move(transcript)) {}
-
-  bool is_timed() const override { return true; }
-  const scenario::Scenario& scenario() const override { return transcript_.cluster; }
-
-  Record execute(const cluster::ServerBinary& binary, const RunOptions& execution,
-                 ClusterCache& cache) const override {
-    StepRecorder recorder(transcript_, execution);
-    try {
-      ServerRun(prepare_servers(binary, execution, cache), recorder).run(transcript_, execution);
-    } catch (const sim::process::SimulationError&) {
-      throw;  // an InputError too, but a failure of the simulator is not a result of the run
-    } catch (const InputError& error) {  // the servers do not start, or a fault is impossible
-      recorder.record.end_as_impossible(error.what());
-    }
-    return recorder.finish();
+// Starting servers is slow, so runs with the same cluster restore one snapshot, `entry.start`.
+cluster::ProcessCluster& prepare_servers(const Transcript& transcript,
+                                         const cluster::ServerBinary& binary,
+                                         const RunOptions& options, ClusterCache& cache) {
+  ClusterCache::Entry& entry = cache.entries[{binary.path, options.seed}];
+  const bool is_debugged = static_cast<bool>(options.on_stop);
+  const bool is_reusable = entry.start && !is_debugged && entry.options == transcript.options &&
+                           entry.scenario == transcript.cluster;
+  if (!is_reusable) {
+    entry.start.reset();
+    entry.cluster = start_servers(
+        transcript, binary,
+        {.seed = options.seed, .debuggable = is_debugged, .interrupt = options.interrupt});
+    entry.scenario = transcript.cluster;
+    entry.options = transcript.options;
+    entry.start = entry.cluster->save();
   }
-
-  Record execute_model(const std::string& model, const RunOptions& execution) const override {
-    const bool checks_recording = execution.pairing == Pairing::with_recording;
-    StepRecorder recorder(transcript_, execution);
-    try {
-      cluster::SimulatedCluster nodes(
-          transcript_.cluster,
-          {.dialect = model, .seed = execution.seed, .slots = find_referenced_slots(transcript_)});
-      NameMap names;
-      const StepExecutor execute_step = make_step_executor(transcript_, nodes, names);
-      while (const Step* step = recorder.next_step()) {
-        const StepResult result = execute_step(*step);
-        recorder.add_result(step->action, result);
-        if (checks_recording) end_at_missing_command(*step, result.value, recorder.record);
-      }
-    } catch (const InputError& error) {
-      if (checks_recording) throw;  // The transcript comes from the user, so it is bad input.
-      recorder.record.end_as_impossible(error.what());
-    }
-    return recorder.finish();
-  }
-
-  Record read_recording(const RunOptions& execution) const override {
-    StepRecorder recorder(transcript_, execution);
-    while (const Step* step = recorder.next_step())
-      recorder.add_result(step->action, {.value = find_recorded_result(step->action)});
-    return recorder.finish();
-  }
-
-  bool has_event_up_to(const std::string& kind, std::size_t count) const override {
-    return std::ranges::any_of(std::span(transcript_.steps).first(count), [&](const Step& step) {
-      return std::visit(StepDescriber(), step.action).kind == kind;
-    });
-  }
-
-  TestRunPtr shrink(std::size_t event,
-                    const std::function<bool(const TestRun&)>& accept) const override {
-    if (event == 0) return nullptr;  // `event` counts from 1; 0 is before the first step
-    const auto make_run = [&](const std::vector<Step>& earlier) {
-      auto run = std::make_shared<TimedRun>(*this);
-      run->transcript_.steps = earlier;
-      run->transcript_.steps.push_back(transcript_.steps[event - 1]);
-      return run;
-    };
-    std::vector<Step> steps(transcript_.steps.begin(),
-                            transcript_.steps.begin() + static_cast<std::ptrdiff_t>(event - 1));
-    remove_items(steps, [&](const std::vector<Step>& fewer) { return accept(*make_run(fewer)); });
-    return make_run(steps);
-  }
-
- private:
-  // Starting servers is slow, so runs with the same cluster restore one snapshot, `entry.start`.
-  cluster::ProcessCluster& prepare_servers(const cluster::ServerBinary& binary,
-                                           const RunOptions& execution, ClusterCache& cache) const {
-    ClusterCache::Entry& entry = cache.entries[{binary.path, execution.seed}];
-    const bool is_debugged = static_cast<bool>(execution.on_stop);
-    const bool is_reusable = entry.start && !is_debugged && entry.options == transcript_.options &&
-                             entry.scenario == transcript_.cluster;
-    if (!is_reusable) {
-      entry.start.reset();
-      entry.cluster = start_servers(
-          transcript_, binary,
-          {.seed = execution.seed, .debuggable = is_debugged, .interrupt = execution.interrupt});
-      entry.scenario = transcript_.cluster;
-      entry.options = transcript_.options;
-      entry.start = entry.cluster->save();
-    }
-    entry.cluster->restore(*entry.start);
-    // A server under a debugger must not be taken for one that hangs.
-    if (is_debugged) entry.cluster->simulation().set_hang_cpu_time(sim::seconds(3600));
-    return *entry.cluster;
-  }
-
-  Transcript transcript_;
-};
+  entry.cluster->restore(*entry.start);
+  // A server under a debugger must not be taken for one that hangs.
+  if (is_debugged) entry.cluster->simulation().set_hang_cpu_time(sim::seconds(3600));
+  return *entry.cluster;
+}
 
 }  // namespace
 
-TestRunPtr make_timed_run(std::string name, std::string dialect, Transcript transcript) {
-  return std::make_shared<TimedRun>(std::move(name), std::move(dialect), std::move(transcript));
+Record TimedRun::execute(const cluster::ServerBinary& binary, const RunOptions& options,
+                         ClusterCache& cache) const {
+  StepRecorder recorder(transcript_, options);
+  try {
+    cluster::ProcessCluster& servers = prepare_servers(transcript_, binary, options, cache);
+    ServerRun(servers, recorder).run(transcript_, options);
+  } catch (const sim::process::SimulationError&) {
+    throw;  // an InputError too, but a failure of the simulator is not a result of the run
+  } catch (const InputError& error) {  // the servers do not start, or a fault is impossible
+    recorder.record.end_as_impossible(error.what());
+  }
+  return recorder.finish();
+}
+
+Record TimedRun::execute_model(const std::string& model_dialect, const RunOptions& options) const {
+  const bool checks_recording = options.pairing == Pairing::with_recording;
+  StepRecorder recorder(transcript_, options);
+  try {
+    cluster::SimulatedCluster nodes(transcript_.cluster,
+                                    {.dialect = model_dialect,
+                                     .seed = options.seed,
+                                     .slots = find_referenced_slots(transcript_)});
+    NameMap names;
+    const StepExecutor execute_step = make_step_executor(transcript_, nodes, names);
+    while (const Step* step = recorder.next_step()) {
+      const StepResult result = execute_step(*step);
+      recorder.add_result(step->action, result);
+      if (checks_recording) end_at_missing_command(*step, result.value, recorder.record);
+    }
+  } catch (const InputError& error) {
+    if (checks_recording) throw;  // The transcript comes from the user, so it is bad input.
+    recorder.record.end_as_impossible(error.what());
+  }
+  return recorder.finish();
+}
+
+Record TimedRun::read_recording(const RunOptions& options) const {
+  StepRecorder recorder(transcript_, options);
+  while (const Step* step = recorder.next_step())
+    recorder.add_result(step->action, {.value = find_recorded_result(step->action)});
+  return recorder.finish();
+}
+
+bool TimedRun::has_event_up_to(const std::string& kind, std::size_t last_event) const {
+  const auto kind_of = [](const Step& step) { return describe_step(step).kind; };
+  return contains(std::span(transcript_.steps).first(last_event), kind, kind_of);
+}
+
+TestRunPtr TimedRun::shrink(std::size_t event,
+                            const std::function<bool(const TestRun&)>& accept) const {
+  if (event == 0) return nullptr;  // `event` counts from 1; 0 is before the first step
+  const auto make_run = [&](const std::vector<Step>& earlier) {
+    auto run = std::make_shared<TimedRun>(*this);
+    run->transcript_.steps = earlier;
+    run->transcript_.steps.push_back(transcript_.steps[event - 1]);
+    return run;
+  };
+  std::vector<Step> steps = transcript_.steps;
+  steps.resize(event - 1);
+  remove_items(steps, [&](const std::vector<Step>& fewer) { return accept(*make_run(fewer)); });
+  return make_run(steps);
 }
 
 }  // namespace slotlab::compare

@@ -1,8 +1,8 @@
 // Parses the runs of tests/data/suite/timed.yaml, such as "A: GET k; kill A; wait 3 B is ok; look".
 #include <iomanip>
-#include <span>
 #include <sstream>
 
+#include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "tools/analysis/compare/suite_tables.h"
 #include "tools/analysis/replay/event_script.h"
@@ -89,7 +89,8 @@ Transcript make_timed_transcript(const SuiteEntry& entry) {
   transcript.options = transcript.cluster.servers.options;
   transcript.inspected_keys = {"{b}1", "{b}2"};
   transcript.watched_slots = {3300};  // the slot of {b}
-  char digit = '1';                   // the IDs are 111..., 222... and so on
+  SIM_ASSERT(transcript.cluster.nodes.size() <= 9, entry.name);
+  char digit = '1';  // the IDs are 111..., 222... and so on
   for (scenario::NodeSpec& node : transcript.cluster.nodes) {
     node.id.emplace().value = std::string(40, digit++);
   }

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <set>
 
@@ -12,6 +11,7 @@
 #include "models/scenario/load.h"
 #include "models/scenario/reader.h"
 #include "models/scenario/server_options.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::compare {
@@ -29,8 +29,7 @@ std::string parse_string(const Value& value) {
 
 std::vector<std::string> parse_servers(const Value& value) {
   if (value.is_scalar()) return {parse_string(value)};
-  std::vector<std::string> servers;
-  for (const Value& server : value.list("a server")) servers.push_back(parse_string(server));
+  std::vector<std::string> servers = map_to_vector(value.list("a server"), parse_string);
   if (servers.empty()) value.expected("at least one server");
   return servers;
 }
@@ -135,9 +134,7 @@ void parse_nodes(const Value& value, scenario::Scenario& cluster) {
 }
 
 void check_node(const Transcript& transcript, const Value& value, const std::string& name) {
-  if (transcript.cluster.node(name) == nullptr) {
-    value.fail(fmt::format("unknown node '{}'", name));
-  }
+  if (transcript.cluster.node(name) == nullptr) value.fail(fmt::format("unknown node '{}'", name));
 }
 
 std::string parse_node_name(const Transcript& transcript, const Value& value) {
@@ -179,8 +176,7 @@ CommandStep parse_command(const Transcript& transcript, const Value& value) {
   const MapReader map = value.map({"at", "cmd", "reply", "conn", "record", "later", "task"});
   CommandStep step;
   step.node = parse_node_name(transcript, map.require("at"));
-  for (const Value& arg : map.require("cmd").list("an argument"))
-    step.args.push_back(parse_string(arg));
+  step.args = map_to_vector(map.require("cmd").list("an argument"), parse_string);
   if (step.args.empty()) map.require("cmd").expected("a command and its arguments");
   if (const auto connection = map.find("conn")) step.connection = connection->text();
   if (const auto record = map.find("record")) {  // names follow RecordMode, without `all`
@@ -246,9 +242,9 @@ ViewStep parse_view_step(const Transcript& transcript, const Value& value) {
 Step::Action parse_fault(const Transcript& transcript, const Value& value) {
   const std::vector<std::string> faults = {"kill", "restart", "pause", "resume"};
   const MapReader keys = value.open_map();  // accepts any key
-  const auto keyword =
-      std::ranges::find_if(faults, [&](const auto& each) { return keys.find(each).has_value(); });
-  if (keyword == faults.end())  // The error lists the most common kinds of step.
+  const std::string* keyword =
+      find_first_if(faults, [&](const auto& each) { return keys.find(each).has_value(); });
+  if (keyword == nullptr)  // The error lists the most common kinds of step.
     value.map({"cmd", "wait", "look", "kill", "restart", "pause", "resume"});
   const MapReader map = value.map({"kill", "restart", "pause", "resume", "when"});
   const auto when = map.find("when");
@@ -305,11 +301,9 @@ Step::Action parse_action(const Transcript& transcript, const Value& value) {
   }
   if (const auto stored = map.find("stored")) {
     value.map({"stored", "keys", "found"});
-    StoredKeysStep step{.node = parse_node_name(transcript, *stored), .keys = {}, .found = {}};
-    for (const Value& key : map.require("keys").list("a key"))
-      step.keys.push_back(parse_string(key));
-    step.found = tree_to_json(map.require("found").tree());
-    return step;
+    const std::string node = parse_node_name(transcript, *stored);
+    const auto keys = map_to_vector(map.require("keys").list("a key"), parse_string);
+    return StoredKeysStep{node, keys, tree_to_json(map.require("found").tree())};
   }
   if (const auto ms = map.find("sleep_ms")) {
     value.map({"sleep_ms"});
@@ -381,7 +375,7 @@ std::optional<Condition> parse_condition(const std::string& text) {
 
 std::string make_dialect_name(std::string_view server) {
   std::string name(server);
-  std::replace(name.begin(), name.end(), ' ', '-');
+  std::ranges::replace(name, ' ', '-');
   return name;
 }
 
@@ -439,8 +433,8 @@ std::vector<std::string> find_transcript_files(const std::vector<std::string>& p
     if (found.empty()) {
       throw InputError(fmt::format("{}: directory contains no transcripts (*.json)", path));
     }
-    std::sort(found.begin(), found.end());
-    files.insert(files.end(), found.begin(), found.end());
+    std::ranges::sort(found);
+    append_range(files, found);
   }
   return files;
 }

@@ -1,9 +1,10 @@
-#include "tools/analysis/compare/view_json.h"
-
-#include <map>
+// Converts a node snapshot to a transcript view: role, epochs, owners, open slots and keys.
+#include <fmt/ranges.h>
 
 #include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
+#include "sim/base/ranges.h"
+#include "tools/analysis/compare/runner.h"
 
 namespace slotlab::compare {
 namespace {
@@ -20,10 +21,7 @@ Json open_slots_to_json(const std::vector<protocol::OpenSlot>& open_slots, const
 
 // Returns the ranges in the form "0-99,101".
 std::string format_ranges(const std::vector<SlotRange>& slots) {
-  std::string out;
-  for (const SlotRange& range : slots)
-    out += (out.empty() ? "" : ",") + protocol::format_slot_range(range);
-  return out;
+  return fmt::to_string(fmt::join(map_to_vector(slots, protocol::format_slot_range), ","));
 }
 
 }  // namespace
@@ -41,7 +39,7 @@ Json make_view_json(const properties::NodeSnapshot& snapshot, const NameMap& nam
   Json owners = Json::object(), epochs = Json::object(), replicas = Json::object(),
        failed = Json::object();
   for (const auto& [name, row] : rows) {
-    owned.insert(owned.end(), row.slots.begin(), row.slots.end());
+    append_range(owned, row.slots);
     if (!row.slots.empty()) owners[name] = format_ranges(row.slots);
     if (row.master) epochs[name] = row.epoch;
     if (row.replica) {

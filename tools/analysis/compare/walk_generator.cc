@@ -1,12 +1,12 @@
 #include "tools/analysis/compare/walk_generator.h"
 
-#include <algorithm>
 #include <map>
 
 #include "models/node/node.h"
 #include "models/node/step_codes.h"
 #include "models/protocol/rules.h"
 #include "models/scenario/default_checks.h"
+#include "sim/base/ranges.h"
 #include "sim/random/random.h"
 #include "sim/system/world.h"
 #include "sim/trace/event_text.h"
@@ -78,9 +78,7 @@ oper::Step make_arbitrary_step(const scenario::Scenario& scenario, sim::Random& 
   const oper::CommandArg peer = oper::id_arg(pick_one(nodes, random));
   // Commands about a slot use one that has keys, because the scenario migrates such slots.
   std::vector<scenario::KeysInSlot> used;
-  for (const scenario::NodeSpec& node : scenario.nodes) {
-    used.insert(used.end(), node.keys.begin(), node.keys.end());
-  }
+  for (const scenario::NodeSpec& node : scenario.nodes) append_range(used, node.keys);
   std::vector<std::vector<oper::CommandArg>> commands = {{"CLUSTER", "BUMPEPOCH"},
                                                          {"CLUSTER", "FAILOVER"},
                                                          {"CLUSTER", "FAILOVER", "FORCE"},

@@ -1,8 +1,5 @@
 // Selects the random walks of a comparison. Of the walks with the seeds 1 to 20, it takes the two
 // that exercise the most behaviour of a node that the other runs do not.
-#include <fmt/format.h>
-
-#include <algorithm>
 #include <numeric>
 #include <tuple>
 #include <typeinfo>
@@ -40,26 +37,24 @@ std::string classify_message(const sim::MessagePtr& message) {
   return typeid(object).name();
 }
 
-// Returns a signature of each handler call: its input, the node's role, the members of the state
-// that change, and the kinds of output. The texts only serve to tell such calls apart.
-std::set<std::string> list_transitions(const ReplayedRun& run) {
+// What tells calls of a node's handlers apart: the kind of call, its step or message, whether the
+// node is a replica, the members of the state that change, and the kinds of output.
+using CallSignature = std::tuple<replay::Activation::Kind, node::StepKind, std::string, bool,
+                                 std::string, std::set<std::string>>;
+
+std::set<CallSignature> list_transitions(const ReplayedRun& run) {
   replay::ModelRun model(run.system());
-  std::set<std::string> transitions;
+  std::set<CallSignature> transitions;
   for (const sim::Action action : run.actions()) {
     for (const replay::Activation& each : model.take(action)) {
       const node::NodeState &before = each.before, &after = each.after;
-      std::string text = fmt::format(
-          "{} {} {} {} {}{}", static_cast<int>(each.kind),
-          static_cast<int>(node::step_kind(each.step)), classify_message(each.message),
-          replay::find_own_record(before).replica, mark_changes(before.config, after.config),
-          mark_changes(before.memory, after.memory));
-      text += mark_changes(before, after);
       std::set<std::string> outputs;
-      for (const sim::Output& output : each.outputs) {
-        outputs.insert(classify_message(output.message));
-      }
-      for (const std::string& output : outputs) text += " " + output;
-      transitions.insert(std::move(text));
+      for (const sim::Output& sent : each.outputs) outputs.insert(classify_message(sent.message));
+      const std::string changes = mark_changes(before.config, after.config) +
+                                  mark_changes(before.memory, after.memory) +
+                                  mark_changes(before, after);
+      transitions.emplace(each.kind, node::step_kind(each.step), classify_message(each.message),
+                          replay::find_own_record(before).replica, changes, outputs);
     }
   }
   return transitions;
@@ -78,11 +73,11 @@ std::vector<std::uint64_t> select_walks(const SuiteOptions& options,
   std::iota(seeds.begin(), seeds.end(), options.seed);
   if (options.walks) return seeds;
   // A greedy set cover: each selected walk has the most transitions that no earlier run has.
-  std::map<std::uint64_t, std::set<std::string>> uncovered;  // by seed
+  std::map<std::uint64_t, std::set<CallSignature>> uncovered;  // by seed
   for (const std::uint64_t seed : seeds) {
     uncovered[seed] = list_transitions(ReplayedRun(seed, options.dialect));
   }
-  const auto cover = [&](const std::set<std::string>& transitions) {
+  const auto cover = [&](const std::set<CallSignature>& transitions) {
     for (auto& entry : uncovered) {
       std::erase_if(entry.second, [&](const auto& each) { return transitions.contains(each); });
     }

@@ -8,7 +8,6 @@
 #include "tools/analysis/compare/compare.h"
 #include "tools/analysis/compare/json.h"
 #include "tools/analysis/compare/runner.h"
-#include "tools/analysis/compare/view_json.h"
 
 namespace slotlab::compare {
 namespace compare_test {

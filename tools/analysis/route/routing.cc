@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
@@ -19,10 +17,7 @@ namespace {
 
 std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
   std::vector<protocol::Slot> slots;
-  for (const std::string& key : query) {
-    const protocol::Slot slot = protocol::key_slot(key);
-    if (std::ranges::count(slots, slot) == 0) slots.push_back(slot);
-  }
+  for (const std::string& key : query) append_if_absent(slots, protocol::key_slot(key));
   return slots;
 }
 
@@ -107,7 +102,7 @@ std::vector<QueryReply> simulate_queries(scenario::Scenario setup, const std::st
   std::vector<QueryReply> out;
   while (out.size() < setup.operators.front().steps.size()) {  // a step gets its reply at once
     const std::vector<sim::Action> enabled = world.enabled_actions();
-    const auto next = std::ranges::find_if(enabled, [&](sim::Action action) {
+    const sim::Action* next = find_first_if(enabled, [&](sim::Action action) {
       return action.kind() == sim::ActionKind::step && action.actor() == client;
     });
     out.push_back(read_query_reply(compiled.roles->directory, world.take(*next)));
@@ -154,7 +149,7 @@ RoutingResult route_keys(const Evidence& evidence, const std::vector<RouteQuery>
   // A real node that reports cluster_state:fail refuses every key, whatever the model replies.
   for (Route& route : result.routes) {
     for (NodeReplies& replies : route.replies) {
-      if (std::ranges::count(diagnosis.impact.refusing, replies.node) == 0) continue;
+      if (!diagnosis.impact.refusing.contains(replies.node)) continue;
       replies.none = replies.first = replies.all = "CLUSTERDOWN The cluster is down";
       replies.redirects_to.clear();
     }

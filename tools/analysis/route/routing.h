@@ -2,9 +2,6 @@
 // are initialized from the cluster's state.
 #pragma once
 
-#include <string>
-#include <vector>
-
 #include "models/scenario/scenario.h"
 #include "tools/analysis/context.h"
 #include "tools/analysis/diagnose/evidence/evidence.h"
@@ -39,6 +36,7 @@ struct RoutingResult {
 };
 
 // Routes the queries in the initial state of a scenario.
+// REQUIRES: a query with several keys shares none with another query.
 RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& dialect,
                          const std::vector<RouteQuery>& queries);
 // Routes the queries in a real cluster. ERRORS: as for import_topology().

@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
@@ -156,8 +154,7 @@ class ClusterProbe {
       try {
         queries();
       } catch (const QueryRefused& error) {
-        if (facts.failure.empty())
-          facts.failure = omit_final_period(format_query_error(error.reason));
+        if (facts.failure.empty()) facts.failure = format_server_error(error.reason);
       }
     };
     attempt([&] { query_cluster_state(*session, own, facts); });
@@ -188,7 +185,7 @@ class ClusterProbe {
     if (!facts.version.empty()) out_.versions.insert(facts.version);
     // Both the source and the target list a job.
     for (const MigrationJob& job : probe.jobs) {
-      if (std::ranges::count(out_.jobs, job.id, &MigrationJob::id) == 0) out_.jobs.push_back(job);
+      if (!contains(out_.jobs, job.id, &MigrationJob::id)) out_.jobs.push_back(job);
     }
     out_.views.push_back(*std::move(probe.view));
   }
@@ -199,8 +196,8 @@ class ClusterProbe {
     const protocol::NodeLine& self = *own.self();
     if (self.slots.empty() || flagged_.contains(self.id)) return std::nullopt;
     for (const View& view : out_.views) {
-      const auto line = std::ranges::find(view.table.nodes, self.id, &protocol::NodeLine::id);
-      if (line == view.table.nodes.end() || line->myself || !line->connected) continue;
+      const auto* line = find_by(view.table.nodes, &protocol::NodeLine::id, self.id);
+      if (line == nullptr || line->myself || !line->connected) continue;
       const Address address = get_address(*line);
       if (address.is_known() && address.text() != own.reached_at.text()) return address;
     }
@@ -234,7 +231,7 @@ class ClusterProbe {
     transport_.run_tasks(errors.size(),
                          [&](std::size_t i) { errors[i] = try_announced_address(out_.views[i]); });
     std::erase(errors, "");
-    out_.unknown.insert(out_.unknown.end(), errors.begin(), errors.end());
+    append_range(out_.unknown, errors);
   }
 
   // A replica that is behind its master is watched until it makes progress. After a full sync, the
@@ -256,9 +253,9 @@ class ClusterProbe {
   // Rereads a replica and its master if they seem out of sync, and sets NodeFacts::stalled. Clients
   // may have written between the first readings; two in quick succession leave less time for that.
   void reread_replica(const View& replica) {
-    const auto master = std::ranges::find(out_.views, replica.self()->master_id,
-                                          [](const View& view) { return view.self()->id; });
-    if (master == out_.views.end() || master->self()->replica) return;
+    const auto id_of = [](const View& view) { return view.self()->id; };
+    const View* master = find_by(out_.views, id_of, replica.self()->master_id);
+    if (master == nullptr || master->self()->replica) return;
     NodeFacts& facts = out_.nodes.at(replica.self()->id);
     if (facts.master_link_down || !facts.failure.empty()) return;
     const ReplicationState replica_before = facts.replication;
@@ -315,6 +312,10 @@ class ClusterProbe {
 };
 
 }  // namespace
+
+std::string format_server_error(std::string_view message) {
+  return omit_final_period(format_query_error(message));
+}
 
 Evidence probe_cluster(Transport& transport, const ProbeOptions& options,
                        const sim::Budget& budget) {

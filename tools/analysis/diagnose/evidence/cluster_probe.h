@@ -23,4 +23,7 @@ struct ProbeOptions {
 Evidence probe_cluster(Transport& transport, const ProbeOptions& options,
                        const sim::Budget& budget = {});
 
+// Shortens an error from a server, makes it printable and omits its final period.
+std::string format_server_error(std::string_view message);
+
 }  // namespace slotlab::repair

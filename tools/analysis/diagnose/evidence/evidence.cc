@@ -2,24 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/text.h"
 
 namespace slotlab::repair {
 
-const protocol::NodeLine* View::self() const {
-  const auto line = std::ranges::find_if(table.nodes, &protocol::NodeLine::myself);
-  return line == table.nodes.end() ? nullptr : &*line;
-}
-
 std::string View::location() const {
   return source + ":" + std::to_string(table.nodes.front().line);
-}
-
-std::uint64_t Statistics::count_calls(const std::string& command) const {
-  const auto entry = calls.find(command);
-  return entry == calls.end() ? 0 : entry->second;
 }
 
 std::uint64_t Statistics::count_flushes() const {

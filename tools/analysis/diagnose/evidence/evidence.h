@@ -1,15 +1,11 @@
 // The facts that were read from a cluster or from saved files, and the queries that failed.
 #pragma once
 
-#include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
-#include <string>
-#include <vector>
 
 #include "models/protocol/dialect.h"
-#include "models/protocol/nodes_text.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/diagnose/evidence/address.h"
 
 namespace slotlab::repair {
@@ -25,7 +21,9 @@ struct View {
 
   std::string location() const;  // FILE:LINE of the first line
   // Returns the line flagged myself. Each view in an Evidence has one.
-  const protocol::NodeLine* self() const;
+  const protocol::NodeLine* self() const {
+    return find_first_if(table.nodes, &protocol::NodeLine::myself);
+  }
 };
 
 // The keys of a slot at one node.
@@ -65,7 +63,7 @@ struct Statistics {
   std::uint64_t rejected = 0;         // commands of the replication stream that failed
   std::uint64_t failed_setslots = 0;  // from any client
 
-  std::uint64_t count_calls(const std::string& command) const;
+  std::uint64_t count_calls(const std::string& name) const { return find_or_default(calls, name); }
   std::uint64_t count_flushes() const;  // commands that delete a database or whole slots
 };
 

@@ -2,9 +2,7 @@
 // Some servers hide keys: COUNTKEYSINSLOT replies 0 for a slot that they neither own nor import. If
 // INFO keyspace has 10 keys and the slots add up to 8, either 2 are hidden or a client wrote in
 // between. The counting functions rule out the latter, by a transaction or by two equal passes.
-#include <ranges>
 
-#include "models/protocol/dialect.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
 #include "tools/analysis/diagnose/evidence/info_text.h"
@@ -79,8 +77,9 @@ std::optional<std::vector<Reply>> run_transaction(Session& session,
   return std::move(results.items);
 }
 
-// Counts `slots`, which `scan` has shown, and repeats the SCAN in the same transaction. Returns the
-// counts only if that proves that no other slot has visible keys, so that the rest are hidden.
+// The `slots` that `scan` has shown do not add up to INFO keyspace. Either the other keys are
+// hidden, or a client has added them since. Counting again, with a SCAN in the same transaction,
+// tells which. Returns the new counts only if the keys are hidden.
 std::optional<KeyCounts> confirm_hidden_keys(Session& session, const std::set<Slot>& slots,
                                              const Reply& scan) {
   std::vector<Args> commands = make_count_commands(slots);
@@ -107,29 +106,39 @@ std::optional<KeyCounts> count_scanned_slots(Session& session, std::uint32_t dat
   const auto results = run_transaction(session, make_count_commands(slots));
   if (!results) return std::nullopt;
   const KeyCounts counts = parse_counts(slots, *results, database);
-  if (counts.uncounted == 0) return counts;
+  if (counts.uncounted == 0) return counts;  // the usual case, which needs no second SCAN
   return hides_keys ? confirm_hidden_keys(session, slots, scan) : std::nullopt;
 }
 
-KeyCounts count_all_slots(Session& session, std::uint32_t database, bool hides_keys) {
+// Clients can write during a pass. The callers still try one before a transaction, because a
+// transaction of 16,384 commands blocks the server's clients.
+KeyCounts count_in_pass(Session& session, std::uint32_t database) {
   static const std::vector<Args> commands = make_count_commands(kAllSlots);
-  const auto run_pass = [&] {
-    return parse_counts(kAllSlots, session.call_all(commands), database);
-  };
-  // First try without a transaction, because one with 16,384 commands blocks the server's clients.
-  const KeyCounts first_pass = run_pass();
-  if (first_pass.uncounted == 0) {
-    if (!hides_keys) return first_pass;
-    const KeyCounts second_pass = run_pass();  // concurrent deletions may have masked hidden keys
-    if (second_pass == first_pass) return first_pass;
-  }
-  if (const auto results = run_transaction(session, commands))
-    return parse_counts(kAllSlots, *results, database);
-  // The server refuses transactions, so only an equal pass can confirm the counts.
-  const KeyCounts last_pass = run_pass();
-  if (last_pass == first_pass) return first_pass;
-  if (hides_keys) throw QueryRefused("key counts are changing, and the server refuses MULTI/EXEC");
-  return {.by_slot = first_pass.by_slot, .uncounted = 0};  // writes explain the difference
+  return parse_counts(kAllSlots, session.call_all(commands), database);
+}
+
+std::optional<KeyCounts> count_in_transaction(Session& session, std::uint32_t database) {
+  const auto results = run_transaction(session, make_count_commands(kAllSlots));
+  if (!results) return std::nullopt;
+  return parse_counts(kAllSlots, *results, database);
+}
+
+// On a server that hides no keys, a difference that does not repeat is due to writes.
+KeyCounts count_without_hidden_keys(Session& session, std::uint32_t database) {
+  const KeyCounts first = count_in_pass(session, database);
+  if (first.uncounted == 0) return first;
+  if (const auto exact = count_in_transaction(session, database)) return *exact;
+  const bool is_repeated = count_in_pass(session, database) == first;
+  return {.by_slot = first.by_slot, .uncounted = is_repeated ? first.uncounted : 0};
+}
+
+// Here even a pass that adds up must be repeated, because deletions during it can mask hidden keys.
+KeyCounts count_with_hidden_keys(Session& session, std::uint32_t database) {
+  const KeyCounts first = count_in_pass(session, database);
+  if (first.uncounted == 0 && count_in_pass(session, database) == first) return first;
+  if (const auto exact = count_in_transaction(session, database)) return *exact;
+  if (count_in_pass(session, database) == first) return first;  // the last resort, without MULTI
+  throw QueryRefused("key counts are changing, and the server refuses MULTI/EXEC");
 }
 
 void add_counts(const CountsBySlot& counts, NodeKeys& keys) {
@@ -155,7 +164,8 @@ void query_key_counts(Session& session, NodeFacts& facts) {
     if (database != 0) query(session, {"SELECT", std::to_string(database)}, Reply::Type::status);
     std::optional<KeyCounts> counts;
     if (total <= kSmallDatabaseKeys) counts = count_scanned_slots(session, database, hides_keys);
-    if (!counts) counts = count_all_slots(session, database, hides_keys);
+    const auto count_all_slots = hides_keys ? count_with_hidden_keys : count_without_hidden_keys;
+    if (!counts) counts = count_all_slots(session, database);
     uncounted += counts->uncounted;
     add_counts(counts->by_slot, keys);
   }

@@ -1,7 +1,5 @@
 #include "tools/analysis/diagnose/evidence/node_queries.h"
 
-#include <algorithm>
-
 #include "models/protocol/key_slot.h"
 #include "models/protocol/server_text.h"
 #include "sim/base/text.h"
@@ -194,8 +192,7 @@ std::uint16_t query_peer_port(Session& session, const protocol::NodeLine& self,
 void query_key_names(Session& session, Slot slot, SlotKeys& keys) {
   const Args command = {"CLUSTER", "GETKEYSINSLOT", std::to_string(slot),
                         std::to_string(keys.count + 1)};  // + 1 reveals keys added since the count
-  Reply names = query(session, command, Reply::Type::array);
-  for (Reply& name : names.items) keys.names.push_back(std::move(name.text));
+  keys.names = map_to_vector(query(session, command, Reply::Type::array).items, &Reply::text);
 }
 
 std::vector<MigrationJob> query_jobs(Session& session, const std::string& version) {

@@ -45,7 +45,7 @@ bool query_prefers_hostnames(Session& session);
 // If INFO is refused, stores the counts of database 0 and throws. REQUIRES: database 0 is selected.
 void query_key_counts(Session& session, NodeFacts& facts);
 
-// Adds the names of the slot's keys in the selected database.
+// Reads the names of the slot's keys in the selected database.
 void query_key_names(Session& session, protocol::Slot slot, SlotKeys& keys);
 
 // Detects a write pause on servers whose INFO does not report one, and sets NodeFacts::paused. It

@@ -1,6 +1,5 @@
 #include "tools/analysis/diagnose/evidence/saved_views.h"
 
-#include <algorithm>
 #include <span>
 
 #include "sim/base/input_error.h"
@@ -42,7 +41,7 @@ bool is_command_line(const std::vector<std::string_view>& words) {
 }
 
 bool lists_node(const View& view, const std::string& id) {
-  return std::ranges::count(view.table.nodes, id, &protocol::NodeLine::id) > 0;
+  return contains(view.table.nodes, id, &protocol::NodeLine::id);
 }
 
 // Whether lines are missing: complete output lists the node itself, and every node to which a line

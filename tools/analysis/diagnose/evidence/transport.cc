@@ -1,7 +1,6 @@
 #include "tools/analysis/diagnose/evidence/transport.h"
 
-#include <algorithm>
-
+#include "sim/base/ranges.h"
 #include "sim/parallel/worker_pool.h"
 
 namespace slotlab::repair {
@@ -49,8 +48,8 @@ class SocketTransport final : public Transport {
  private:
   Address map_address(const Address& announced) const {
     for (const std::string& host : {announced.host, announced.hostname}) {
-      const auto mapped = options_.address_map.find(Address{host, announced.port}.text());
-      if (mapped != options_.address_map.end()) return mapped->second;
+      const auto* mapped = find_or_null(options_.address_map, Address{host, announced.port}.text());
+      if (mapped != nullptr) return *mapped;
     }
     return announced;
   }

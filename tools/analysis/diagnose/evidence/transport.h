@@ -5,8 +5,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
-#include <string>
 
 #include "models/protocol/resp.h"
 #include "sim/time/instant.h"

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/quantities.h"
 
 namespace slotlab::repair {
@@ -45,9 +43,8 @@ SlotSet collect_claims(const Member& member) {
 // Whether `viewer` has lost contact with `master`. Before the node timeout there is no failure
 // flag, so a broken link, or a view that still lists the master as a replica, also counts.
 bool is_cut_off(const Member& master, const Member& viewer) {
-  const auto line = master.seen_by.find(viewer.name);
-  return line == master.seen_by.end() || master.flagged_by.contains(viewer.name) ||
-         line->second.replica || !line->second.connected;
+  const protocol::NodeLine* line = find_or_null(master.seen_by, viewer.name);
+  return !line || master.flagged_by.contains(viewer.name) || line->replica || !line->connected;
 }
 
 bool are_partitioned(const Member& a, const Member& b) {

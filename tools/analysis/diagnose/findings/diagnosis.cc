@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 
@@ -83,16 +81,12 @@ Status Diagnosis::status() const {
   return clean ? Status::passed : Status::inconclusive;
 }
 
-bool Diagnosis::has_finding(FindingKind kind) const {
-  return std::ranges::count(findings, kind, &Finding::kind) > 0;
-}
-
 std::vector<std::string> Diagnosis::list_unknown() const {
   std::vector<std::string> all;
   for (const UnmetCondition& unmet : unhealthy) {
     if (get_spec(unmet.condition).status == Status::inconclusive) all.push_back(unmet.fact);
   }
-  all.insert(all.end(), unknown.begin(), unknown.end());
+  append_range(all, unknown);
   return all;
 }
 

@@ -3,10 +3,6 @@
 // target of the slot's migration.
 #pragma once
 
-#include <map>
-#include <string>
-#include <vector>
-
 #include "tools/analysis/diagnose/findings/conditions.h"
 #include "tools/analysis/diagnose/findings/slot_status.h"
 
@@ -46,7 +42,7 @@ struct Diagnosis {
 
   // Status::passed only if there is no finding, every node is healthy and nothing is unknown.
   Status status() const;
-  bool has_finding(FindingKind kind) const;
+  bool has_finding(FindingKind kind) const { return contains(findings, kind, &Finding::kind); }
   // Returns the `fact` of each inconclusive entry of `unhealthy`, followed by all of `unknown`.
   std::vector<std::string> list_unknown() const;
 };

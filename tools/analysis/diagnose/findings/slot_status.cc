@@ -1,6 +1,5 @@
 #include "tools/analysis/diagnose/findings/slot_status.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "sim/base/assert.h"
@@ -18,9 +17,9 @@ class SlotClassifier {
       boundaries_ |= member.slots ^ (member.slots << 1);  // where its ranges start and end
       add_view(member);
       for (const auto& open : member.line.migrating)
-        open_[open.slot].migrating[name] = find_peer_name(open);
+        open_[open.slot].migrating[name] = find_or_default(topology.names, open.id);
       for (const auto& open : member.line.importing)
-        open_[open.slot].importing[name] = find_peer_name(open);
+        open_[open.slot].importing[name] = find_or_default(topology.names, open.id);
       for (const auto& [slot, keys] : member.facts.keys.slots) {
         if (keys.count > 0) holders_[slot].push_back(&member);
       }
@@ -40,7 +39,7 @@ class SlotClassifier {
       const auto owns = [&](const Member* holder) { return holder->slots[slot]; };
       const bool has_foreign_keys = !std::ranges::all_of(holders_[slot], owns);
       if (agreed && !open_.contains(slot) && !has_foreign_keys) continue;
-      SlotStatus status = open_.contains(slot) ? open_.at(slot) : SlotStatus{};
+      SlotStatus status = find_or_default(open_, slot);
       status.claimants = ownership.claimants;
       status.views = ownership.views;
       add_keys(slot, status);
@@ -56,16 +55,11 @@ class SlotClassifier {
  private:
   using SlotOwners = std::vector<const std::string*>;  // names by slot; null if unassigned
 
-  std::string find_peer_name(const protocol::OpenSlot& open) const {
-    const Member* peer = topology_.find_by_id(open.id);
-    return peer == nullptr ? "" : peer->name;
-  }
-
   void add_view(const Member& master) {
-    const auto view = topology_.views.find(master.name);
-    if (view == topology_.views.end()) return;
+    const View* view = find_or_null(topology_.views, master.name);
+    if (view == nullptr) return;
     SlotOwners owners(protocol::kSlots);
-    for (const protocol::NodeLine& line : view->second.table.nodes) {
+    for (const protocol::NodeLine& line : view->table.nodes) {
       const std::string* owner = &topology_.names.at(line.id);
       for (const protocol::SlotRange& range : line.slots) {
         std::fill(owners.begin() + range.first, owners.begin() + range.last + 1, owner);
@@ -116,7 +110,7 @@ class SlotClassifier {
 // `status`, and returns the target. Otherwise returns "". The target may name another source, as
 // after a failover: a node serves ASKING for a slot that it imports, no matter from whom.
 std::string remove_open_migration(SlotStatus& status, const std::string& source) {
-  const std::string target = status.migrating.contains(source) ? status.migrating[source] : "";
+  const std::string target = find_or_default(status.migrating, source);
   if (!status.importing.contains(target)) return "";
   status.migrating.erase(source);
   status.importing.erase(target);
@@ -141,11 +135,11 @@ std::string describe_differing_views(const SlotStatus& status, const std::string
 }  // namespace
 
 bool SlotStatus::is_owner_in_some_view(const std::string& node) const {
-  return std::ranges::any_of(views, [&](const auto& each) { return each.second == node; });
+  return contains(std::views::values(views), node);
 }
 
 bool SlotStatus::is_migrating_to(const std::string& node) const {
-  return std::ranges::any_of(migrating, [&](const auto& each) { return each.second == node; });
+  return contains(std::views::values(migrating), node);
 }
 
 Names SlotStatus::list_nodes() const {
@@ -173,7 +167,7 @@ bool SlotStatus::can_clients_reach_all_keys() const {
 
 bool SlotStatus::released_early() const {
   for (const auto& [target, source] : importing) {
-    if (views.contains(source) && views.at(source) == target) return true;
+    if (find_or_default(views, source) == target) return true;
   }
   return false;
 }

@@ -1,9 +1,6 @@
 #include "tools/analysis/diagnose/findings/topology.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
-
-#include <algorithm>
 
 #include "models/protocol/server_text.h"
 #include "sim/base/input_error.h"
@@ -45,8 +42,8 @@ struct NodeLines {
 // epoch, lists `failed` without slots, and is in the same shard. If the server does not report
 // shards, the node must instead have received votes in an election.
 bool may_have_replaced(const Member& master, const Member& failed) {
-  const auto line = failed.seen_by.find(master.name);
-  const bool lists_without_slots = line != failed.seen_by.end() && line->second.slots.empty();
+  const NodeLine* line = find_or_null(failed.seen_by, master.name);
+  const bool lists_without_slots = line != nullptr && line->slots.empty();
   const bool is_newer_owner = master.is_owner() && master.line.epoch > failed.line.epoch;
   if (!lists_without_slots || !is_newer_owner) return false;
   const NodeFacts& facts = master.facts;
@@ -93,7 +90,7 @@ class ViewMerger {
     Member member;
     member.line = lines.best();
     member.replied = lines.own_view != nullptr;
-    if (evidence_.nodes.contains(member.line.id)) member.facts = evidence_.nodes.at(member.line.id);
+    member.facts = find_or_default(evidence_.nodes, member.line.id);
     if (member.replied) member.address = lines.own_view->reached_at;
     member.peer_address = lines.find_listed_address();
     // A node learns its own IP address only from its first peer.
@@ -134,8 +131,7 @@ class ViewMerger {
   }
 
   void set_master_and_unknown_to(Member& member) const {
-    const Member* master = out_.find_by_id(member.line.master_id);
-    if (member.line.replica && master != nullptr) member.master = master->name;
+    if (member.line.replica) member.master = find_or_default(out_.names, member.line.master_id);
     for (const auto& [viewer, view] : out_.views) {
       if (viewer != member.name && !member.seen_by.contains(viewer))
         member.unknown_to.insert(viewer);
@@ -182,8 +178,7 @@ class ViewMerger {
 }  // namespace
 
 const Member* Topology::find_by_id(const std::string& id) const {
-  const auto name = names.find(id);
-  return name == names.end() ? nullptr : &at(name->second);
+  return names.contains(id) ? &at(names.at(id)) : nullptr;
 }
 
 std::vector<const Member*> Topology::list_replicas(const Member& master) const {
@@ -195,14 +190,11 @@ std::vector<const Member*> Topology::list_replicas(const Member& master) const {
 }
 
 std::vector<const Member*> Topology::list_running_replicas(const Member& master) const {
-  std::vector<const Member*> replicas = list_replicas(master);
-  std::erase_if(replicas, [](const Member* replica) { return replica->is_down(); });
-  return replicas;
+  return filter_to_vector(list_replicas(master), std::not_fn(&Member::is_down));
 }
 
 bool Topology::is_running_master(const std::string& name) const {
-  const auto member = members.find(name);
-  return member != members.end() && member->second.is_running_master();
+  return members.contains(name) && at(name).is_running_master();
 }
 
 Topology merge_views(const Evidence& evidence) { return ViewMerger(evidence).run(); }
@@ -254,11 +246,8 @@ SlotSet make_slot_set(const std::vector<protocol::Slot>& slots) {
 }
 
 std::vector<protocol::Slot> list_slots(const SlotSet& slots) {
-  std::vector<protocol::Slot> list;
-  for (protocol::Slot slot = 0; slot < protocol::kSlots; ++slot) {
-    if (slots[slot]) list.push_back(slot);
-  }
-  return list;
+  const auto all = std::views::iota(protocol::Slot{0}, protocol::Slot{protocol::kSlots});
+  return filter_to_vector(all, [&](protocol::Slot slot) { return slots[slot]; });
 }
 
 std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size_t max_ranges) {
@@ -271,8 +260,7 @@ std::string format_slot_list(const std::vector<protocol::Slot>& slots, std::size
     ranges.back().last = slot;
     --more;
   }
-  std::vector<std::string> parts;
-  for (const protocol::SlotRange range : ranges) parts.push_back(format_slot_range(range));
+  std::vector<std::string> parts = map_to_vector(ranges, protocol::format_slot_range);
   if (more > 0) parts.push_back(fmt::format("and {} more", more));
   return fmt::format("{}", fmt::join(parts, ", "));
 }

@@ -3,8 +3,6 @@
 //   views {A: A, B: A}, the owner that each master lists; migrating {A: B}; importing {B: A}.
 #include "tools/analysis/diagnose/plan/candidates.h"
 
-#include <algorithm>
-
 #include "models/properties/names.h"
 #include "sim/base/assert.h"
 #include "tools/analysis/diagnose/plan/steps.h"
@@ -17,11 +15,6 @@ using oper::OnDuplicate;
 const std::vector<std::string> kClosedSlot = {properties::kViewsAgree, properties::kNoOpenSlots,
                                               properties::kNoOrphanedKeys};
 
-std::string find_or_empty(const std::map<std::string, std::string>& map, const std::string& key) {
-  const auto entry = map.find(key);
-  return entry == map.end() ? "" : entry->second;
-}
-
 oper::Plan make_plan(const std::vector<oper::Step>& steps) {
   oper::Plan plan;
   for (const oper::Step& step : steps) append_step(plan, step);
@@ -32,134 +25,36 @@ oper::Step make_count_step(const std::string& node, protocol::Slot slot) {
   return oper::make_command_step(node, {"CLUSTER", "COUNTKEYSINSLOT", oper::slot_arg(slot)});
 }
 
-// Builds a plan that leaves the slot on `owner`. It tracks each action's effect in `expected_`,
-// and puts checks of that state before the next one, so a plan stops if the cluster deviates.
+const std::string* find_other_holder(const SlotStatus& status, const std::string& owner) {
+  return find_first_if(status.holders, [&](const std::string& node) { return node != owner; });
+}
+
+// Appends the actions of a plan that leaves the slot on `final_owner`. It predicts the status of
+// the slot from their effects and from possible writes of clients. The plan checks this prediction
+// before each action, and so stops if the cluster deviates. For example, close("B") appends:
+//   A: CLUSTER NODES              A owns the slot, and does not have it open
+//   B: CLUSTER NODES              B lists A as the owner, and is importing the slot
+//   B: CLUSTER COUNTKEYSINSLOT 7  B has no keys
+//   B: CLUSTER SETSLOT 7 STABLE
 class PlanBuilder {
  public:
-  PlanBuilder(const SlotContext& context, const MigrateOptions& options, std::string owner)
+  PlanBuilder(const SlotContext& context, const MigrateOptions& options, std::string final_owner)
       : context_(context),
         options_(options),
-        final_owner_(std::move(owner)),
-        involved_(context.list_involved()),
+        final_owner_(std::move(final_owner)),
+        checked_nodes_(context.list_involved()),
         expected_(context.status) {
-    involved_.insert(final_owner_);
+    checked_nodes_.insert(final_owner_);
   }
 
-  // Each public function builds one plan. With `bump`, the plan starts with CLUSTER BUMPEPOCH.
-  Candidate assign(bool bump) {
-    // A node that others still list as the owner could take the slot back, so check it too.
-    for (const auto& [viewer, listed] : expected_.views) {
-      if (context_.topology.is_running_master(listed)) involved_.insert(listed);
-    }
-    if (bump) bump_epoch();
-    take_slot();
-    // A node that still imports the slot can ignore gossip, so the views need not converge.
-    const bool is_still_importing = !expected_.importing.empty();
-    return finish("assign the slot to " + final_owner_,
-                  {is_still_importing ? properties::kSlotHasOwner : properties::kViewsAgree});
-  }
+  const std::string& final_owner() const { return final_owner_; }
+  // The status after the actions so far. Its `holders` are the nodes that may have keys.
+  const SlotStatus& expected() const { return expected_; }
+  bool has_orphans() const { return find_other_holder(expected_, final_owner_) != nullptr; }
 
-  Candidate update_views(bool bump) {
-    if (bump) bump_epoch();
-    for (const auto& [viewer, listed] : context_.status.views) {
-      if (listed != final_owner_) set_owner(viewer);
-    }
-    return finish("correct the masters that do not list " + final_owner_ + " as the owner",
-                  {properties::kViewsAgree});
-  }
-
-  Candidate keep_at_owner() {
-    close(final_owner_);
-    const bool may_move_keys = has_orphans();
-    collect_orphans(final_owner_);
-    const char* summary =
-        may_move_keys ? "move the orphaned keys to the owner, " : "close the slot and leave it on ";
-    return finish(summary + final_owner_, kClosedSlot);
-  }
-
-  Candidate migrate_from(const std::string& source) {
-    open_for_import(final_owner_, source);
-    collect_orphans(source);
-    if (expected_.importing.contains(source)) close(source);
-    if (find_or_empty(expected_.migrating, source) != final_owner_) {
-      set_slot(source, "MIGRATING", final_owner_);
-      expected_.migrating[source] = final_owner_;
-    }
-    move_keys(source, OnDuplicate::keep_source);  // clients read the source's copy of a duplicate
-    take_slot();
-    close_former_owner(source);
-    return finish("finish the migration to " + final_owner_, kClosedSlot);
-  }
-
- private:
-  bool has_orphans() const {
-    return std::ranges::any_of(expected_.holders,
-                               [&](const auto& node) { return node != final_owner_; });
-  }
-
-  oper::Condition make_slot_condition(Test test, const std::string& node) const {
-    return make_node_condition(test, node, context_.slot);
-  }
-
-  oper::Condition make_owner_condition(const std::string& node) const {
-    const std::string listed = find_or_empty(expected_.views, node);
-    oper::Condition condition = make_slot_condition(Test::owner, listed);
-    // Gossip can correct a wrong view at any time, so also accept the true owner.
-    if (listed != final_owner_ && expected_.claimants.contains(final_owner_))
-      condition.nodes.push_back(final_owner_);
-    return condition;
-  }
-
-  void check_view(const std::string& node) {
-    oper::Step step = make_identity_check(context_.topology.at(node));
-    if (node == final_owner_ && epoch_changed_)  // the diagnosed epoch no longer applies
-      std::erase_if(step.expect, [](const auto& each) { return each.test == Test::epoch; });
-    step.expect.insert(
-        step.expect.end(),
-        {make_owner_condition(node),
-         make_slot_condition(Test::migrating, find_or_empty(expected_.migrating, node)),
-         make_slot_condition(Test::importing, find_or_empty(expected_.importing, node))});
-    // A node that is about to be failed over does not know that itself.
-    for (const std::string& peer : involved_) {
-      if (peer != node) step.expect.push_back(make_node_condition(Test::healthy, peer));
-    }
-    append_step(plan_, std::move(step));
-  }
-
-  oper::Step make_empty_check(const std::string& node) const {
-    oper::Step step = expect_reply(make_count_step(node, context_.slot), "0");
-    step.each_database = context_.evidence.supports_databases();
-    return step;
-  }
-
-  // Whether clients can create keys on the node, so that its key count is not predictable.
-  bool accepts_new_keys(const std::string& node) const {
-    if (expected_.claimants.contains(node)) return !expected_.migrating.contains(node);
-    return expected_.importing.contains(node) && expected_.is_migrating_to(node);
-  }
-
-  void check_node(const std::string& node) {
-    check_view(node);
-    if (!expected_.holders.contains(node)) append_step(plan_, make_empty_check(node));
-  }
-
-  // Appends checks of all involved nodes, and then the action. Its recipient is checked last, which
-  // keeps the time until its command short.
-  void append_after_checks(oper::Step step) {
-    const std::string recipient = step.to.value;
-    for (const std::string& node : involved_) {  // clients may have written since the last action
-      if (accepts_new_keys(node)) expected_.holders.insert(node);
-    }
-    for (const std::string& node : involved_) {
-      if (node != recipient) check_node(node);
-    }
-    check_node(recipient);
-    append_step(plan_, std::move(step));
-  }
-
-  void set_slot(const std::string& node, const char* action, const std::string& peer = {}) {
-    append_after_checks(expect_reply(oper::make_setslot_step(node, context_.slot, action, peer)));
-  }
+  Names list_checked_nodes() const { return checked_nodes_; }
+  void start_checking(const std::string& node) { checked_nodes_.insert(node); }
+  void stop_checking(const std::string& node) { checked_nodes_.erase(node); }
 
   void close(const std::string& node) {
     if (!expected_.migrating.contains(node) && !expected_.importing.contains(node)) return;
@@ -170,9 +65,16 @@ class PlanBuilder {
 
   void open_for_import(const std::string& node, const std::string& source) {
     if (expected_.migrating.contains(node)) close(node);
-    if (find_or_empty(expected_.importing, node) == source) return;
+    if (find_or_default(expected_.importing, node) == source) return;
     set_slot(node, "IMPORTING", source);
     expected_.importing[node] = source;
+  }
+
+  void open_for_migration(const std::string& source) {
+    if (expected_.importing.contains(source)) close(source);
+    if (find_or_default(expected_.migrating, source) == final_owner_) return;
+    set_slot(source, "MIGRATING", final_owner_);
+    expected_.migrating[source] = final_owner_;
   }
 
   void move_keys(const std::string& from, OnDuplicate duplicates) {
@@ -185,23 +87,6 @@ class PlanBuilder {
     append_after_checks(std::move(step));
     expected_.holders.erase(from);
     expected_.holders.insert(final_owner_);
-  }
-
-  // Moves the keys of all nodes other than the current and the final owner to the latter, and
-  // closes the slot on them. If a key exists twice, their copy is dropped, because clients do not
-  // read it. This must precede a change of owner: on Valkey, a node that is still importing takes
-  // the slot when its source releases it.
-  void collect_orphans(const std::string& current_owner) {
-    for (const std::string& node : Names(involved_)) {  // a copy, because the loop erases
-      if (node == final_owner_ || node == current_owner) continue;
-      if (expected_.holders.contains(node)) {
-        // MIGRATE runs on a node that does not own the slot only if the slot is importing.
-        if (!expected_.importing.contains(node)) open_for_import(node, current_owner);
-        move_keys(node, OnDuplicate::keep_target);
-      }
-      close(node);
-      involved_.erase(node);
-    }
   }
 
   void bump_epoch() {
@@ -246,23 +131,141 @@ class PlanBuilder {
     return {std::move(summary), final_owner_, std::move(plan_), postconditions, partial};
   }
 
+ private:
+  oper::Condition make_slot_condition(Test test, const std::string& node) const {
+    return make_node_condition(test, node, context_.slot);
+  }
+
+  oper::Condition make_owner_condition(const std::string& node) const {
+    const std::string listed = find_or_default(expected_.views, node);
+    oper::Condition condition = make_slot_condition(Test::owner, listed);
+    // Gossip can correct a wrong view at any time, so also accept the true owner.
+    if (listed != final_owner_ && expected_.claimants.contains(final_owner_))
+      condition.nodes.push_back(final_owner_);
+    return condition;
+  }
+
+  void check_view(const std::string& node) {
+    oper::Step step = make_identity_check(context_.topology.at(node));
+    if (node == final_owner_ && epoch_changed_)  // the diagnosed epoch no longer applies
+      std::erase_if(step.expect, [](const auto& each) { return each.test == Test::epoch; });
+    step.expect.insert(
+        step.expect.end(),
+        {make_owner_condition(node),
+         make_slot_condition(Test::migrating, find_or_default(expected_.migrating, node)),
+         make_slot_condition(Test::importing, find_or_default(expected_.importing, node))});
+    // A node that is about to be failed over does not know that itself.
+    for (const std::string& peer : checked_nodes_) {
+      if (peer != node) step.expect.push_back(make_node_condition(Test::healthy, peer));
+    }
+    append_step(plan_, std::move(step));
+  }
+
+  oper::Step make_empty_check(const std::string& node) const {
+    oper::Step step = expect_reply(make_count_step(node, context_.slot), "0");
+    step.each_database = context_.evidence.supports_databases();
+    return step;
+  }
+
+  // Whether clients can create keys on the node, so that its key count is not predictable.
+  bool accepts_new_keys(const std::string& node) const {
+    if (expected_.claimants.contains(node)) return !expected_.migrating.contains(node);
+    return expected_.importing.contains(node) && expected_.is_migrating_to(node);
+  }
+
+  void check_node(const std::string& node) {
+    check_view(node);
+    if (!expected_.holders.contains(node)) append_step(plan_, make_empty_check(node));
+  }
+
+  // The recipient of the action is checked last, which keeps the time until its command short.
+  void append_after_checks(oper::Step step) {
+    const std::string recipient = step.to.value;
+    for (const std::string& node :
+         checked_nodes_) {  // clients may have written since the last action
+      if (accepts_new_keys(node)) expected_.holders.insert(node);
+    }
+    for (const std::string& node : checked_nodes_) {
+      if (node != recipient) check_node(node);
+    }
+    check_node(recipient);
+    append_step(plan_, std::move(step));
+  }
+
+  void set_slot(const std::string& node, const char* action, const std::string& peer = {}) {
+    append_after_checks(expect_reply(oper::make_setslot_step(node, context_.slot, action, peer)));
+  }
+
   const SlotContext& context_;
   const MigrateOptions& options_;
   const std::string final_owner_;
-  Names involved_;       // the nodes that are checked before each action
-  SlotStatus expected_;  // after the steps so far; `holders` are the nodes that may have keys
+  Names checked_nodes_;
+  SlotStatus expected_;
   bool epoch_changed_ = false;  // the owner may have bumped its epoch
   oper::Plan plan_;
 };
 
+// Moves the keys of all nodes other than the current and the final owner to the latter, and closes
+// the slot on them. If a key exists twice, their copy is dropped, because clients do not read it.
+// This must precede a change of owner: on Valkey, a node that is still importing takes the slot
+// when its source releases it.
+void collect_orphans(PlanBuilder& plan, const std::string& current_owner) {
+  for (const std::string& node : plan.list_checked_nodes()) {
+    if (node == plan.final_owner() || node == current_owner) continue;
+    if (plan.expected().holders.contains(node)) {
+      // MIGRATE runs on a node that does not own the slot only if the slot is importing.
+      if (!plan.expected().importing.contains(node)) plan.open_for_import(node, current_owner);
+      plan.move_keys(node, OnDuplicate::keep_target);
+    }
+    plan.close(node);
+    plan.stop_checking(node);
+  }
+}
+
+// Each of the next four functions completes one kind of plan, on its own copy of the builder.
+Candidate plan_keeping(PlanBuilder plan) {
+  const std::string& owner = plan.final_owner();
+  plan.close(owner);  // From here on, it redirects no clients to the nodes that are to be emptied.
+  const std::string summary = plan.has_orphans() ? "move the orphaned keys to the owner, " + owner
+                                                 : "close the slot and leave it on " + owner;
+  collect_orphans(plan, owner);
+  return plan.finish(summary, kClosedSlot);
+}
+
+Candidate plan_migration(PlanBuilder plan, const std::string& source) {
+  plan.open_for_import(plan.final_owner(), source);
+  collect_orphans(plan, source);
+  plan.open_for_migration(source);
+  plan.move_keys(source, OnDuplicate::keep_source);  // clients read the source's copy
+  plan.take_slot();
+  plan.close_former_owner(source);
+  return plan.finish("finish the migration to " + plan.final_owner(), kClosedSlot);
+}
+
+Candidate plan_assignment(PlanBuilder plan, bool bump) {
+  if (bump) plan.bump_epoch();
+  plan.take_slot();
+  // A node that still imports the slot can ignore gossip, so the views need not converge.
+  const bool is_still_importing = !plan.expected().importing.empty();
+  return plan.finish("assign the slot to " + plan.final_owner(),
+                     {is_still_importing ? properties::kSlotHasOwner : properties::kViewsAgree});
+}
+
+Candidate plan_view_update(PlanBuilder plan, const SlotStatus& status, bool bump) {
+  if (bump) plan.bump_epoch();
+  for (const auto& [viewer, listed] : status.views) {
+    if (listed != plan.final_owner()) plan.set_owner(viewer);
+  }
+  return plan.finish("correct the masters that do not list " + plan.final_owner() + " as the owner",
+                     {properties::kViewsAgree});
+}
+
 // Of the nodes with keys, returns the one that most likely owned the slot. Clients have used its
 // copy of a duplicate key. `rank` lists the signs of a former owner, the strongest first.
 std::string guess_former_owner(const SlotStatus& status) {
-  Names import_sources;
-  for (const auto& [node, source] : status.importing) import_sources.insert(source);
   const auto rank = [&](const std::string& node) {
     return std::tuple(status.migrating.contains(node), status.is_owner_in_some_view(node),
-                      import_sources.contains(node));
+                      contains(std::views::values(status.importing), node));
   };
   return std::ranges::max(status.holders, {}, rank);
 }
@@ -286,15 +289,19 @@ std::vector<Candidate> generate_assignments(const SlotContext& context,
                                             const MigrateOptions& options) {
   const std::string owner = choose_owner(context);
   if (owner.empty()) return {};
-  const auto assign = [&](bool bump) { return PlanBuilder(context, options, owner).assign(bump); };
+  PlanBuilder plan(context, options, owner);
+  // A node that others still list as the owner could take the slot back.
+  for (const auto& [viewer, listed] : context.status.views) {
+    if (context.topology.is_running_master(listed)) plan.start_checking(listed);
+  }
   // On an importing node, SETSLOT bumps the epoch.
-  if (context.status.importing.contains(owner)) return {assign(/*bump=*/false)};
+  if (context.status.importing.contains(owner)) return {plan_assignment(plan, /*bump=*/false)};
   // The claim must also prevail over that of a failed master, which the model omits.
   const bool contested = std::ranges::any_of(context.status.views, [&](const auto& view) {
     return !view.second.empty() && view.second != owner;
   });
-  if (contested) return {assign(/*bump=*/true)};
-  return {assign(/*bump=*/false), assign(/*bump=*/true)};
+  if (contested) return {plan_assignment(plan, /*bump=*/true)};
+  return {plan_assignment(plan, /*bump=*/false), plan_assignment(plan, /*bump=*/true)};
 }
 
 // A migration that redirects clients is completed, not rolled back: redirections work only from the
@@ -302,23 +309,24 @@ std::vector<Candidate> generate_assignments(const SlotContext& context,
 std::vector<Candidate> generate_closures(const SlotContext& context,
                                          const MigrateOptions& options) {
   const SlotStatus& status = context.status;
-  const std::string& source = *status.claimants.begin();
+  const std::string& owner = *status.claimants.begin();
+  const auto keep = [&] { return plan_keeping(PlanBuilder(context, options, owner)); };
   const auto migrate_to = [&](const std::string& node) {
-    return PlanBuilder(context, options, node).migrate_from(source);
+    return plan_migration(PlanBuilder(context, options, node), owner);
   };
-  const std::string target = find_or_empty(status.migrating, source);
-  const bool has_target_started =
-      status.importing.contains(target) || status.holders.contains(target);
-  // Servers accept SETSLOT MIGRATING with the node's own id, but that is no migration to finish.
-  if (has_target_started && target != source) return {migrate_to(target)};
-  const auto keep = [&] { return PlanBuilder(context, options, source).keep_at_owner(); };
-  for (const std::string& node : context.list_involved()) {  // find a node with orphaned keys
-    if (node == source || !status.holders.contains(node)) continue;
-    // If the source names a target that has no keys, this node has presumably replaced it.
-    if (!target.empty()) return {migrate_to(node)};
-    return {keep(), migrate_to(node)};
-  }
-  return {keep()};
+  const std::string target = find_or_default(status.migrating, owner);
+  const bool has_target = !target.empty();
+  // The owner A is migrating to B, which imports the slot or has keys. (Servers also accept SETSLOT
+  // MIGRATING with the node's own id, but that is no migration to finish.)
+  const bool has_started = status.importing.contains(target) || status.holders.contains(target);
+  if (has_started && target != owner) return {migrate_to(target)};
+  // No keys have left A.
+  const std::string* const holder = find_other_holder(status, owner);
+  if (holder == nullptr) return {keep()};
+  // A is migrating to B, but the keys are on C, which has presumably replaced B.
+  if (has_target) return {migrate_to(*holder)};
+  // C has orphaned keys, and either node can take all keys.
+  return {keep(), migrate_to(*holder)};
 }
 
 }  // namespace
@@ -345,9 +353,9 @@ std::vector<Candidate> generate_slot_repairs(const SlotContext& context,
   const auto rank = [&](const std::string& name) {
     return std::pair(status.holders.contains(name), context.topology.at(name).line.epoch);
   };
-  const std::string owner = std::ranges::max(status.claimants, {}, rank);
-  return {PlanBuilder(context, options, owner).update_views(/*bump=*/false),
-          PlanBuilder(context, options, owner).update_views(/*bump=*/true)};
+  const PlanBuilder plan(context, options, std::ranges::max(status.claimants, {}, rank));
+  return {plan_view_update(plan, status, /*bump=*/false),
+          plan_view_update(plan, status, /*bump=*/true)};
 }
 
 Candidate make_locate_repair(const Member& node, const std::string& peer, protocol::Slot slot) {
@@ -362,9 +370,9 @@ Candidate make_locate_repair(const Member& node, const std::string& peer, protoc
                  expect_reply(open, "QUEUED"), expect_reply(make_count_step(name, slot), "QUEUED"),
                  expect_reply(oper::make_setslot_step(name, slot, "STABLE"), "QUEUED")});
   const std::string exec_label = append_step(plan, oper::make_command_step(name, {"EXEC"}));
-  const oper::Condition has_counted_keys{.test = Test::is_not,
-                                         .text = "OK 0 OK"};  // EXEC's results
-  open.only_if = {{exec_label}, has_counted_keys};
+  using protocol::Reply;
+  const Reply no_keys = Reply::array({Reply::ok(), Reply::integer(0), Reply::ok()});
+  open.only_if = {{exec_label}, {.test = Test::is_not, .text = oper::flatten_reply(no_keys)}};
   append_step(plan, std::move(open));
   return {.summary = "find the slots of the hidden keys, and make the keys visible",
           .plan = std::move(plan),

@@ -2,10 +2,6 @@
 // checker has accepted them (verification.h). docs/reference/diagnose.md describes the strategy.
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "models/operator/plan.h"
 #include "tools/analysis/diagnose/plan/slot_scenario.h"
 
 namespace slotlab::repair {

@@ -2,11 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <map>
 #include <span>
 
-#include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 #include "tools/analysis/diagnose/plan/precondition.h"

@@ -2,10 +2,6 @@
 // plan is model-checked (verification.h).
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "models/scenario/assumptions.h"
 #include "tools/analysis/context.h"
 #include "tools/analysis/diagnose/findings/diagnosis.h"

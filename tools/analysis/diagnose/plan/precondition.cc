@@ -1,12 +1,11 @@
-// Each check adds the Condition that is not met, which is named for the good state. In a slot's
-// status, `claimants` are the masters that list themselves as its owner, and `holders` those with
-// its keys. `views` maps each master to the owner that it lists, and `migrating` and `importing`
-// map it to its peer. A failed master's `successors` are the nodes that may have replaced it.
+// In a slot's status, `claimants` are the masters that list themselves as its owner, and `holders`
+// those with its keys. `views` maps each master to the owner that it lists, and `migrating` and
+// `importing` map it to its peer.
+//
+// A failed master counts as replaced if it has `successors`: masters that look like its promoted
+// replica. Where keys depend on which of them it is, check_failed_masters() demands a proof.
 #include "tools/analysis/diagnose/plan/precondition.h"
 
-#include <algorithm>
-
-#include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
 #include "tools/analysis/diagnose/plan/candidates.h"
 
@@ -27,9 +26,8 @@ class PreconditionCheck {
   }
 
   std::vector<UnmetCondition> run() {
-    for (const UnmetCondition& unmet : diagnosis_.unhealthy) {
-      if (!is_tolerated(unmet)) unmet_.push_back(unmet);
-    }
+    unmet_ = diagnosis_.unhealthy;
+    std::erase_if(unmet_, [&](const UnmetCondition& each) { return may_stay_unmet(each); });
     if (!diagnosis_.findings.empty()) check_version();
     check_eviction();
     for (const Finding& finding : diagnosis_.findings) {
@@ -59,16 +57,22 @@ class PreconditionCheck {
     }
   }
 
-  // A repair may proceed despite two kinds of unreachable nodes: a master that has been replaced,
-  // and a replica of a running master that no finding involves.
-  bool is_tolerated(const UnmetCondition& unmet) const {
-    const bool is_flagged = unmet.condition == Condition::not_flagged;
-    const bool has_failed_query = unmet.condition == Condition::replies;
-    if (!is_flagged && !has_failed_query) return false;
-    const Member& member = topology_.at(unmet.node);
+  // Whether the repair can do without the node: it is a replaced master, or a replica of a running
+  // master that no finding involves.
+  bool is_dispensable(const Member& member) const {
     if (!member.line.replica) return !member.successors.empty();
-    if (is_flagged && member.replied) return false;  // it is running, so its flag will clear
     return topology_.is_running_master(member.master) && !involved_.contains(member.master);
+  }
+
+  bool may_stay_unmet(const UnmetCondition& unmet) const {
+    switch (unmet.condition) {
+      case Condition::replies:  // A dispensable node need not reply.
+        return is_dispensable(topology_.at(unmet.node));
+      case Condition::not_flagged:  // It may be flagged, unless it runs and the flag will clear.
+        return is_dispensable(topology_.at(unmet.node)) && !topology_.at(unmet.node).replied;
+      default:
+        return false;
+    }
   }
 
   bool importer_takes_released_slot() const {
@@ -115,33 +119,32 @@ class PreconditionCheck {
     }
   }
 
-  // Whether `successor` has evidently taken over from the failed target of a migration.
-  bool has_replaced_target(const std::string& successor, const SlotStatus& status) const {
-    if (status.migrating.contains(successor)) return false;  // it is the migration's source
-    // With CLUSTER SHARDS, a successor is certain. Otherwise its keys or claim must confirm it.
-    if (!topology_.at(successor).facts.shard.empty()) return true;
-    return status.holders.contains(successor) || status.claimants.contains(successor);
-  }
-
-  // Whether the slots were moving to `failed`, and no successor is known to have their keys.
+  // A was migrating the slot to B, which has failed. The keys that have moved are safe only if B's
+  // replica B1 has taken over. B1 proves that by listing B in its shard, which not all servers
+  // report, or else by having keys of the slot or claiming it. A itself never counts.
   bool may_have_only_copies(const Member& failed, const SlotStatus& status) const {
-    for (const std::string& successor : failed.successors) {
-      if (has_replaced_target(successor, status)) return false;
-    }
-    const bool was_released_to_it =
+    const auto has_taken_over = [&](const std::string& successor) {
+      const bool is_source = status.migrating.contains(successor);
+      const bool shares_shard = topology_.at(successor).facts.shard.contains(failed.line.id);
+      const bool has_slot =
+          status.holders.contains(successor) || status.claimants.contains(successor);
+      return !is_source && (shares_shard || has_slot);
+    };
+    const bool was_given_slot =
         status.claimants.empty() && status.is_owner_in_some_view(failed.name);
-    return status.is_migrating_to(failed.name) || was_released_to_it;
+    const bool was_target = status.is_migrating_to(failed.name) || was_given_slot;
+    return was_target && std::ranges::none_of(failed.successors, has_taken_over);
   }
 
-  // If a failed migration target restarts after the source has released the slot, the target takes
-  // the slot with a new epoch. That undoes its failover. Observed on Valkey 9.1.0.
+  // B was importing the slot from A when B1 replaced it. If a repair makes A release the slot, and
+  // B then restarts, B takes the slot with a new epoch and so undoes its failover. B cannot be
+  // asked, so its import is presumed if B1 is involved in the slot but does not own it yet.
+  // SOURCE: observed on Valkey 9.1.0.
   bool may_undo_failover(const Member& failed, const Finding& finding) const {
-    // `failed` cannot be asked. It was presumably a target if its successor now looks like one.
-    const auto looks_like_target = [&](const std::string& successor) {
+    const auto awaits_slot = [&](const std::string& successor) {
       return finding.nodes.contains(successor) && !finding.status.claimants.contains(successor);
     };
-    return importer_takes_released_slot() &&
-           std::ranges::any_of(failed.successors, looks_like_target);
+    return importer_takes_released_slot() && std::ranges::any_of(failed.successors, awaits_slot);
   }
 
   // After CLUSTER FORGET, the slots of a master look like slots that were never assigned.
@@ -159,8 +162,7 @@ class PreconditionCheck {
   void check_released_slot(const SlotStatus& status) {
     if (!status.claimants.empty() || !importer_takes_released_slot()) return;
     for (const auto& [node, source] : status.importing) {
-      const auto view = status.views.find(node);
-      const bool lists_source = view != status.views.end() && view->second == source;
+      const bool lists_source = find_or_default(status.views, node) == source;
       if (!lists_source || !topology_.is_running_master(source)) continue;
       unmet_.push_back({Condition::converged, node,
                         node + " is about to take a released slot by itself", /*temporary=*/true});

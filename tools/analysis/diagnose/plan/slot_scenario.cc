@@ -3,8 +3,6 @@
 // with keys, and `views` maps each master to the owner that it lists.
 #include "tools/analysis/diagnose/plan/slot_scenario.h"
 
-#include <algorithm>
-
 #include "models/protocol/key_slot.h"
 #include "sim/base/input_error.h"
 #include "tools/analysis/diagnose/plan/steps.h"
@@ -157,14 +155,14 @@ class SlotScenarioBuilder {
       return is_selected_master(name) && name != viewer && name != topology_.at(viewer).master;
     };
     if (is_other_master(owner_)) return owner_;
-    const auto other = std::ranges::find_if(nodes_, is_other_master);
-    return other == nodes_.end() ? viewer : *other;  // itself, if there is no other master
+    const std::string* other = find_first_if(nodes_, is_other_master);
+    return other ? *other : viewer;  // itself, if there is no other master
   }
 
   void add_open_slot(const Member& member, const std::vector<protocol::OpenSlot>& open_slots,
                      std::vector<scenario::ViewSpec::SlotEntry>& entries) const {
-    const auto open = std::ranges::find(open_slots, context_.slot, &protocol::OpenSlot::slot);
-    if (open == open_slots.end()) return;
+    const auto* open = find_by(open_slots, &protocol::OpenSlot::slot, context_.slot);
+    if (open == nullptr) return;
     const Member* listed = topology_.find_by_id(open->id);
     require(listed != nullptr, "an open slot refers to an unknown node");
     entries.push_back({slot_range(), map_peer(member.name, listed->name)});
@@ -175,10 +173,8 @@ class SlotScenarioBuilder {
   std::map<std::string, protocol::NodeLine> list_seen_masters(const Member& viewer) const {
     std::map<std::string, protocol::NodeLine> lines;
     for (const std::string& name : nodes_) {
-      const auto& lines_by_viewer = topology_.at(name).seen_by;
-      if (!is_selected_master(name) || !lines_by_viewer.contains(viewer.name)) continue;
-      const protocol::NodeLine& line = lines_by_viewer.at(viewer.name);
-      if (!line.replica) lines[name] = line;
+      const protocol::NodeLine* line = find_or_null(topology_.at(name).seen_by, viewer.name);
+      if (is_selected_master(name) && line != nullptr && !line->replica) lines[name] = *line;
     }
     return lines;
   }

@@ -2,8 +2,6 @@
 // checks, which only read. All steps have the error policy oper::kStopOnFailure.
 #pragma once
 
-#include <string>
-
 #include "models/operator/binding.h"
 #include "tools/analysis/diagnose/findings/topology.h"
 

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/properties/names.h"
 #include "models/scenario/default_checks.h"
 #include "sim/base/input_error.h"
@@ -107,9 +105,8 @@ VerificationResult search_within_budget(const SlotContext& context, Verification
 VerificationResult search_with_cache(const SlotContext& context, const VerificationResult& check) {
   if (context.cache == nullptr || !check.error.empty()) return search_within_budget(context, check);
   auto& entries = context.cache->entries;
-  for (const auto& [setup, result] : entries) {
-    if (setup == check.scenario) return result;
-  }
+  const auto known = find_index(std::views::keys(entries), check.scenario);
+  if (known) return entries[*known].second;
   return entries.emplace_back(check.scenario, search_within_budget(context, check)).second;
 }
 

@@ -6,9 +6,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <map>
-#include <ranges>
 #include <utility>
 
 #include "sim/base/assert.h"
@@ -43,8 +40,8 @@ class PlanSet {
  public:
   void add(const Repair& repair, const SlotSet& slots) { slots_[list_actions(repair)] |= slots; }
   bool contains(const Repair& repair, const SlotSet& slots) const {
-    const auto entry = slots_.find(list_actions(repair));
-    return entry != slots_.end() && (slots & ~entry->second).none();
+    const SlotSet* known = find_or_null(slots_, list_actions(repair));
+    return known != nullptr && (slots & ~*known).none();
   }
 
  private:

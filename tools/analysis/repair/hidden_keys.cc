@@ -2,7 +2,6 @@
 // neither own nor import, so each such slot is opened, counted and closed within a transaction.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <span>
 #include <utility>
 

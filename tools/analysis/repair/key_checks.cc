@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -56,7 +54,7 @@ std::uint64_t count_possible_deletions(const Statistics& statistics) {
       "zincrby zrange");
   std::uint64_t calls = 0;
   for (const auto& [name, count] : statistics.calls) {
-    if (std::ranges::count(harmless, name.substr(0, name.find('|'))) == 0) calls += count;
+    if (!contains(harmless, name.substr(0, name.find('|')))) calls += count;
   }
   return calls;
 }

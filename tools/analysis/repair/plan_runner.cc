@@ -1,4 +1,4 @@
-// Executes a repair plan on a live cluster; start at PlanRunner::run_steps(). The operator `op` is
+// Executes a repair plan on a live cluster; start at PlanRunner::run_for_slot(). An operator is
 // the model's interpreter of plans, and chooses each command. A step is one command, a poll that
 // repeats `until` a condition holds, or a `move` of all keys. A move proceeds in batches, each a
 // GETKEYSINSLOT and its MIGRATE, and ends with an empty batch. Any problem throws RepairStop.
@@ -6,8 +6,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <ranges>
 #include <span>
 #include <utility>
 
@@ -16,7 +14,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/diagnose/plan/steps.h"
-#include "tools/analysis/repair/key_checks.h"
+#include "tools/analysis/repair/transfer_check.h"
 #include "tools/cluster/actor_driver.h"
 
 namespace slotlab::repair {
@@ -70,6 +68,27 @@ RepairStop explain_refusal(const oper::Operator& op, const std::string& node, co
   return make_reply_stop(node, args, reply);
 }
 
+// Calls `prepare` and then `send` for each command of the operator. Throws if it refuses a reply.
+void run_operator(const RepairEnvironment& environment, oper::Operator& op,
+                  const std::function<void()>& prepare,
+                  const std::function<Reply(const Args&)>& send) {
+  const auto before_command = [&] {
+    environment.check_interrupt();
+    prepare();
+    return true;  // False would stop the operator, but these checks throw instead.
+  };
+  std::string last_node;
+  Args last_args;
+  Reply last_reply;
+  cluster::run_actor(op, before_command, [&](sim::ActorId, const protocol::Command& command) {
+    last_node = op.next_request().node;
+    last_args = command.args;
+    last_reply = send(command.args);
+    return last_reply;
+  });
+  if (!op.is_done()) throw explain_refusal(op, last_node, last_args, last_reply);
+}
+
 // MIGRATE pipelines SELECT and RESTORE, so a target that refuses the SELECT stores the keys in
 // another database. Observed on Valkey 9.1.0 with unequal cluster-databases.
 void require_database(Sessions& sessions, const std::string& target, std::uint32_t database) {
@@ -79,10 +98,6 @@ void require_database(Sessions& sessions, const std::string& target, std::uint32
   throw RepairStop{.reason =
                        fmt::format("{} refuses database {} (check cluster-databases): {}", target,
                                    database, reply.is_error() ? reply.text : "unexpected reply")};
-}
-
-std::uint64_t parse_ttl_ms(const Reply& pttl) {  // 0 for a key without expiry
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(pttl.number, 0));
 }
 
 // Backs up a key that exists on two nodes. To delete one copy, the operator sends PTTL (read_ttl),
@@ -127,110 +142,45 @@ class MoveProgress {
   std::uint64_t key_count_ = 0;
 };
 
-// Verifies that moved keys reach the target and its replicas. MIGRATE connects to the address that
-// the target announces. If another server listens there, it takes the keys, and the source deletes
-// them. So each source first tests its route with a single key, which has a backup in memory:
-//   move_batch()           reads the backup, before the key moves
-//   test_route()           saves it in the duplicates file if the key may not have arrived
-//   require_replication()  saves it if the replicas may lack the key, and otherwise discards it
-class TransferCheck {
+// Sends single commands for an operator, and keeps track of what they change.
+class CommandSender {
  public:
-  TransferCheck(const RepairEnvironment& environment, Sessions& sessions)
+  CommandSender(const RepairEnvironment& environment, Sessions& sessions)
       : environment_(environment), sessions_(sessions) {}
 
-  // Cuts a reply to GETKEYSINSLOT to one key, unless the route from `source` has been tested.
-  void limit_batch(const std::string& source, Reply& keys) const {
-    if (!tested_sources_.contains(source) && keys.items.size() > 1) keys.items.resize(1);
+  // Call this before each command. It queries the nodes only now and then.
+  void check_for_other_tools(const oper::Operator& op) {
+    // A query must not follow MULTI or ASKING. That is ruled out at the start of a plan or batch.
+    const bool is_first_step = op.state().finished == 0;
+    const bool may_query = is_first_step || starts_batch(op);
+    if (++commands_since_check_ < kCommandsPerActivityCheck || !may_query) return;
+    commands_since_check_ = 0;
+    sessions_.require_no_other_tool();
   }
 
-  // Calls `send_migrate`, and returns its reply. If the route is untested, this also tests it.
-  Reply move_batch(const std::string& source, const Member& target, const oper::StepCursor& batch,
-                   const std::function<Reply()>& send_migrate) {
-    if (tested_sources_.contains(source)) return send_migrate();
-    backup_ = read_backup(source, batch.database(), batch.keys.back());
-    return test_route(source, target, send_migrate);
+  // Executes op.next_request(). `args` is that command with IDs and addresses for the node names.
+  Reply send(const oper::Operator& op, const Args& args) {
+    Reply reply = send_with_journal(op, args);
+    duplicates_.observe(environment_, op, reply);
+    const oper::Step& step = current_step(op);
+    if (is_cluster_command(step, "NODES")) oper::record_reported_epoch(reply.text, own_epochs_);
+    if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
+      saved_nodes_.erase(op.next_request().node);  // Its nodes.conf must get the open slot.
+    return reply;
   }
 
-  // Waits until the target's replicas have caught up. Before the first batch of a move, this only
-  // notes how much they have rejected or evicted. After a batch, that number must not have grown.
-  void require_replication(const Member& target, bool has_moved_batch) try {
-    const std::uint64_t drops = await_replicas(environment_, sessions_, target);
-    if (has_moved_batch && drops > earlier_drops_) {
-      throw RepairStop{.reason =
-                           "a replica of " + target.name +
-                           " has rejected a command or evicted a key, so it may lack moved keys. "
-                           "Read its log, and give it a full sync before any failover"};
+  // Saves nodes.conf, which SETSLOT does not sync. Otherwise, after a power loss, a node would hide
+  // or delete migrated keys, or claim a slot that it had released; on Redis 7.0.15 the new owner
+  // then deletes the keys. A failed SAVECONFIG adds no risk, so it only causes a warning.
+  void save_unsaved_configs(const oper::Plan& plan) {
+    for (const oper::Step& step : plan) {
+      const std::string& node = step.to.value;
+      if (!saved_nodes_.insert(node).second) continue;
+      const Reply reply =
+          sessions_.call_all(node, {{"CLUSTER", "SAVECONFIG"}}, kCommandGrace).front();
+      if (reply.is_error())
+        environment_.context.on_warning("CLUSTER SAVECONFIG on " + node + " failed: " + reply.text);
     }
-    earlier_drops_ = drops;
-    backup_.reset();
-  } catch (RepairStop& stop) {  // Its reason is empty after an interrupt.
-    if (!backup_) throw;
-    environment_.observer.save(*backup_);
-    if (!stop.reason.empty()) stop.reason += ". The last key moved is also in the duplicates file";
-    throw;
-  }
-
- private:
-  Reply test_route(const std::string& source, const Member& target,
-                   const std::function<Reply()>& send_migrate) try {
-    const std::optional<std::uint64_t> restores_before = sessions_.count_restores(target.name);
-    Reply reply = send_migrate();
-    const bool was_key_moved = reply == Reply::ok();
-    if (!was_key_moved) backup_.reset();  // There is nothing to lose.
-    // Even a RESTORE that the target refuses proves the route. Without statistics, it is trusted.
-    if (!restores_before || sessions_.count_restores(target.name) != restores_before) {
-      tested_sources_.insert(source);
-      return reply;
-    }
-    if (!was_key_moved) return reply;  // The next MIGRATE repeats the test.
-    const std::string reason = fmt::format(
-        "the target announces the address {}, but {} reaches another server there. That server "
-        "now has one key of the slot{}. Correct cluster-announce-ip or cluster-announce-port, "
-        "and restore the key",
-        target.peer_address.text(), source,
-        backup_ ? ", and so has the journal's duplicates file" : "");
-    throw RepairStop{.reason = reason};
-  } catch (const RepairStop&) {
-    if (backup_) environment_.observer.save(*backup_);
-    throw;
-  }
-
-  // Uses a separate connection, because an oversized reply closes it.
-  std::optional<KeyBackup> read_backup(const std::string& node, std::uint32_t database,
-                                       const std::string& key) const try {
-    std::vector<Args> commands = {{"ASKING"}, {"PTTL", key}, {"ASKING"}, {"DUMP", key}};
-    if (database != 0) commands.insert(commands.begin(), Args{"SELECT", std::to_string(database)});
-    auto replies = Sessions(environment_.transport, sessions_.topology()).call_all(node, commands);
-    if (replies.back().type != Reply::Type::bulk) return std::nullopt;
-    const Reply& pttl = replies[replies.size() - 3];
-    return KeyBackup{node, database, key, parse_ttl_ms(pttl), std::move(replies.back().text)};
-  } catch (const RepairStop&) {
-    return std::nullopt;  // the key then moves without a backup
-  }
-
-  const RepairEnvironment& environment_;
-  Sessions& sessions_;
-  Names tested_sources_;
-  std::optional<KeyBackup> backup_;  // of the key that has tested a route, until it is replicated
-  std::uint64_t earlier_drops_ = 0;  // the replicas' total of rejected commands and evicted keys
-};
-
-class PlanRunner {
- public:
-  PlanRunner(const RepairEnvironment& environment, Sessions& sessions, const oper::Plan& plan)
-      : environment_(environment), sessions_(sessions), plan_(plan) {
-    config_.binding = bind_plan(sessions.topology(), plan);  // the ID and address of each node name
-    config_.migrate_options = environment.transport.migrate_auth();
-  }
-
-  void run_for_slot(protocol::Slot slot, const std::string& title) try {
-    title_ = title;
-    environment_.context.on_progress(title);
-    save_unsaved_configs();
-    run_steps(substitute_slot(plan_, slot));
-  } catch (RepairStop& stop) {  // An interrupt has no reason, and gets none.
-    if (!stop.reason.empty()) stop.reason = fmt::format("slot {}: {}", slot, stop.reason);
-    throw;
   }
 
   // Whether a node has reported another config epoch for itself than in the diagnosis.
@@ -243,107 +193,6 @@ class PlanRunner {
   }
 
  private:
-  // Sends the commands that the operator chooses for `steps`, until it is done or refuses a reply.
-  // repeat_view_checks() also calls this, with steps that move no keys and so cannot recurse.
-  void run_steps(oper::Plan steps) {
-    oper::Operator op(std::move(steps), config_);
-    Polls polls;
-    const auto before_command = [&] {
-      environment_.check_interrupt();
-      if (current_step(op).until) pace_poll(environment_, current_step(op), polls);
-      check_for_other_tools(op);
-      if (starts_batch(op)) prepare_batch(op);
-      return true;  // False would stop the operator, but these checks throw instead.
-    };
-    std::string last_node;
-    Args last_args;
-    Reply last_reply;
-    const auto send_command = [&](sim::ActorId, const protocol::Command& command) {
-      last_node = op.next_request().node;
-      last_args = command.args;
-      last_reply = dispatch(op, command.args);
-      return last_reply;
-    };
-    cluster::run_actor(op, before_command, send_command);  // calls both for each command
-    if (!op.is_done()) throw explain_refusal(op, last_node, last_args, last_reply);
-  }
-
-  void check_for_other_tools(const oper::Operator& op) {
-    // A query must not follow MULTI or ASKING. That is ruled out at the start of a plan or batch.
-    const bool is_first_step = op.state().finished == 0;
-    const bool may_query = is_first_step || starts_batch(op);
-    if (++commands_since_check_ < kCommandsPerActivityCheck || !may_query) return;
-    commands_since_check_ = 0;
-    sessions_.require_no_other_tool();
-  }
-
-  // Saves nodes.conf, which SETSLOT does not sync. Otherwise, after a power loss, a node would hide
-  // or delete migrated keys, or claim a slot that it had released; on Redis 7.0.15 the new owner
-  // then deletes the keys. A failed SAVECONFIG adds no risk, so it only causes a warning.
-  void save_unsaved_configs() {
-    for (const oper::Step& step : plan_) {
-      const std::string& node = step.to.value;
-      if (!saved_nodes_.insert(node).second) continue;
-      const Reply reply =
-          sessions_.call_all(node, {{"CLUSTER", "SAVECONFIG"}}, kCommandGrace).front();
-      if (reply.is_error())
-        environment_.context.on_warning("CLUSTER SAVECONFIG on " + node + " failed: " + reply.text);
-    }
-  }
-
-  // Makes sure that the next keys can move safely.
-  void prepare_batch(const oper::Operator& op) {
-    save_unsaved_configs();
-    const Member& target = sessions_.topology().at(current_step(op).move->to.value);
-    if (!sessions_.topology().list_replicas(target).empty()) {
-      transfer_.require_replication(target, progress_.has_moved_batch());
-      repeat_view_checks(op);  // each time, since after a failover the target would lose the keys
-    } else if (progress_.has_moved_batch() && ++batches_ % kBatchesPerViewCheck == 0) {
-      repeat_view_checks(op);
-    }
-  }
-
-  // A move can take long, so this repeats the CLUSTER NODES checks that directly precede it.
-  void repeat_view_checks(const oper::Operator& op) {
-    oper::Plan checks;
-    const auto finished_steps = std::span(op.plan()).first(op.state().finished);
-    for (const oper::Step& step : std::views::reverse(finished_steps)) {
-      if (!is_check(step)) break;
-      if (is_cluster_command(step, "NODES")) checks.push_back(step);
-    }
-    run_steps(std::move(checks));
-    environment_.context.on_progress(
-        fmt::format("{}: {} moved", title_, format_count(progress_.key_count(), "key")));
-  }
-
-  // Executes op.next_request(). `args` is that command with IDs and addresses for the node names.
-  Reply dispatch(const oper::Operator& op, const Args& args) {
-    const oper::Request request = op.next_request();
-    if (request.purpose == Purpose::migrate) return migrate(op, args);
-    Reply reply = send_with_journal(op, args);
-    if (request.purpose == Purpose::list_keys) {
-      transfer_.limit_batch(request.node, reply);
-      progress_.add_batch(request.node, reply);
-    }
-    duplicates_.observe(environment_, op, reply);
-    const oper::Step& step = current_step(op);
-    if (is_cluster_command(step, "NODES")) oper::record_reported_epoch(reply.text, own_epochs_);
-    if (is_cluster_command(step, "SETSLOT") && (args[3] == "IMPORTING" || args[3] == "MIGRATING"))
-      saved_nodes_.erase(request.node);  // save_unsaved_configs() must save the newly opened slot
-    return reply;
-  }
-
-  Reply migrate(const oper::Operator& op, const Args& args) {
-    const std::string& source = current_step(op).move->from.value;
-    const Member& target = sessions_.topology().at(current_step(op).move->to.value);
-    const oper::StepCursor& batch = op.state().cursor;
-    require_database(sessions_, target.name, batch.database());
-    const auto send = [&] { return send_with_journal(op, args); };
-    Reply reply = transfer_.move_batch(source, target, batch, send);
-    environment_.wait(environment_.options.batch_pause);
-    return reply;
-  }
-
   // The journal gets each command that can change a node, and its reply.
   Reply send_with_journal(const oper::Operator& op, const Args& args) {
     SIM_ASSERT(args.front() != "DEL" || duplicates_.may_delete(args[1]));
@@ -369,15 +218,107 @@ class PlanRunner {
 
   const RepairEnvironment& environment_;
   Sessions& sessions_;
-  const oper::Plan& plan_;
-  oper::OperatorConfig config_;
-  TransferCheck transfer_{environment_, sessions_};
   DuplicateSaver duplicates_;
-  MoveProgress progress_;
   oper::ReportedEpochs own_epochs_;  // by node ID, from the `myself` lines of CLUSTER NODES
   Names saved_nodes_;                // need no SAVECONFIG until they open another slot
-  std::string title_;                // of the progress line
-  std::uint64_t commands_since_check_ = 0, batches_ = 0;  // to space out the periodic checks
+  std::uint64_t commands_since_check_ = 0;
+};
+
+// Executes a plan, and adds the checks around each batch of keys.
+class PlanRunner {
+ public:
+  PlanRunner(const RepairEnvironment& environment, Sessions& sessions, const oper::Plan& plan)
+      : environment_(environment), sessions_(sessions), plan_(plan) {
+    config_.binding = bind_plan(sessions.topology(), plan);  // the ID and address of each node name
+    config_.migrate_options = environment.transport.migrate_auth();
+  }
+
+  void run_for_slot(protocol::Slot slot, const std::string& title) try {
+    environment_.context.on_progress(title);
+    sender_.save_unsaved_configs(plan_);
+    oper::Operator op(substitute_slot(plan_, slot), config_);
+    Polls polls;
+    const auto prepare = [&] {
+      if (current_step(op).until) pace_poll(environment_, current_step(op), polls);
+      sender_.check_for_other_tools(op);
+      if (starts_batch(op)) prepare_batch(op, title);
+    };
+    run_operator(environment_, op, prepare, [&](const Args& args) { return dispatch(op, args); });
+  } catch (RepairStop& stop) {  // An interrupt has no reason, and gets none.
+    if (!stop.reason.empty()) stop.reason = fmt::format("slot {}: {}", slot, stop.reason);
+    throw;
+  }
+
+  bool has_new_epoch() const { return sender_.has_new_epoch(); }
+
+ private:
+  // Makes sure that the next keys can move safely.
+  void prepare_batch(const oper::Operator& op, const std::string& title) {
+    sender_.save_unsaved_configs(plan_);
+    const Member& target = sessions_.topology().at(current_step(op).move->to.value);
+    if (!sessions_.topology().list_replicas(target).empty()) {
+      if (progress_.has_moved_batch()) {
+        transfer_.require_replication(target);
+      } else {
+        transfer_.start_watching_replicas(target);
+      }
+      repeat_view_checks(op, title);  // each time, since a failover of the target would lose keys
+    } else if (progress_.has_moved_batch() && ++batches_ % kBatchesPerViewCheck == 0) {
+      repeat_view_checks(op, title);
+    }
+  }
+
+  // A move can take long, so a second operator repeats the CLUSTER NODES checks that precede it.
+  void repeat_view_checks(const oper::Operator& op, const std::string& title) {
+    oper::Plan checks;
+    const auto finished_steps = std::span(op.plan()).first(op.state().finished);
+    for (const oper::Step& step : std::views::reverse(finished_steps)) {
+      if (!is_check(step)) break;
+      if (is_cluster_command(step, "NODES")) checks.push_back(step);
+    }
+    oper::Operator checker(std::move(checks), config_);
+    const auto prepare = [&] { sender_.check_for_other_tools(checker); };
+    const auto send = [&](const Args& args) { return sender_.send(checker, args); };
+    run_operator(environment_, checker, prepare, send);
+    environment_.context.on_progress(
+        fmt::format("{}: {} moved", title, format_count(progress_.key_count(), "key")));
+  }
+
+  Reply dispatch(const oper::Operator& op, const Args& args) {
+    const Purpose purpose = op.next_request().purpose;
+    if (purpose == Purpose::list_keys) return list_keys(op, args);
+    return purpose == Purpose::migrate ? migrate(op, args) : sender_.send(op, args);
+  }
+
+  // The operator migrates the keys that this returns. An untested route gets only one.
+  Reply list_keys(const oper::Operator& op, const Args& args) {
+    const std::string source = op.next_request().node;
+    Reply keys = sender_.send(op, args);
+    if (!transfer_.is_route_tested(source) && keys.items.size() > 1) keys.items.resize(1);
+    progress_.add_batch(source, keys);
+    return keys;
+  }
+
+  Reply migrate(const oper::Operator& op, const Args& args) {
+    const std::string& source = current_step(op).move->from.value;
+    const Member& target = sessions_.topology().at(current_step(op).move->to.value);
+    const oper::StepCursor& batch = op.state().cursor;
+    require_database(sessions_, target.name, batch.database());
+    const auto send = [&] { return sender_.send(op, args); };
+    const bool is_tested = transfer_.is_route_tested(source);
+    Reply reply = is_tested ? send() : transfer_.test_route(source, target, batch, send);
+    environment_.wait(environment_.options.batch_pause);
+    return reply;
+  }
+
+  const RepairEnvironment& environment_;
+  Sessions& sessions_;
+  const oper::Plan& plan_;
+  oper::OperatorConfig config_;
+  CommandSender sender_{environment_, sessions_};
+  TransferCheck transfer_{environment_, sessions_};
+  MoveProgress progress_;
+  std::uint64_t batches_ = 0;  // moved to a target without replicas
 };
 
 }  // namespace

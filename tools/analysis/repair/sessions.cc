@@ -2,10 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/input_error.h"
-#include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "tools/analysis/diagnose/evidence/info_text.h"
 
@@ -15,16 +12,9 @@ namespace {
 using protocol::Args;
 using protocol::Reply;
 
-constexpr std::size_t kMaxReportedErrorBytes = 240;
-
 // Names a command for an error message, without the arguments that can be keys or a password.
 std::string name_command(const Args& args) {
   return args.front() == "CLUSTER" ? join_with_spaces(args) : args.front();
-}
-
-std::string sanitize(const std::string& error) {
-  const std::string text = printable(error.substr(0, kMaxReportedErrorBytes));
-  return text.ends_with('.') ? text.substr(0, text.size() - 1) : text;
 }
 
 // Returns an upper bound on the calls of MIGRATE and SETSLOT that `args` adds to INFO commandstats.
@@ -63,7 +53,7 @@ RepairStop make_reply_stop(const std::string& node, const Args& args, const Repl
   return {
       .outcome = code == "MOVED" || code == "ASK" ? RepairOutcome::drift : RepairOutcome::failed,
       .reason = fmt::format("{} on {} failed: {}", name_command(args), node, error),
-      .retry = std::ranges::count(kTemporary, code) > 0};
+      .retry = contains(kTemporary, code)};
 }
 
 void require_no_flush(const Member& member, const Statistics& now) {
@@ -85,13 +75,14 @@ std::vector<Reply> Sessions::call_all(const std::string& node, const std::vector
   }
   std::vector<Reply> replies = peer.session->call_all(commands, grace);
   for (Reply& reply : replies) {
-    if (reply.is_error()) reply.text = sanitize(reply.text);
+    if (reply.is_error()) reply.text = format_server_error(reply.text);
   }
   return replies;
 } catch (const cluster::ConnectionError& error) {
-  throw RepairStop{.reason = fmt::format("no reply from {} to {}: {}", node,
-                                         name_command(commands.front()), sanitize(error.what())),
-                   .retry = true};
+  throw RepairStop{
+      .reason = fmt::format("no reply from {} to {}: {}", node, name_command(commands.front()),
+                            format_server_error(error.what())),
+      .retry = true};
 }
 
 void Sessions::reconnect_on_next_use() {
@@ -114,8 +105,8 @@ void Sessions::require_unchanged(const Member& member) try {
   if (reply.type != Reply::Type::bulk)
     throw make_reply_stop(member.name, {"CLUSTER", "NODES"}, reply);
   const protocol::NodesText table = protocol::parse_nodes_text(reply.text, member.name);
-  const auto self = std::ranges::find_if(table.nodes, &protocol::NodeLine::myself);
-  const char* change = self == table.nodes.end() ? "node id" : find_change(member.line, *self);
+  const auto* self = find_first_if(table.nodes, &protocol::NodeLine::myself);
+  const char* change = self == nullptr ? "node id" : find_change(member.line, *self);
   if (change == nullptr) return;
   throw RepairStop{RepairOutcome::drift, fmt::format("the {} of {} has changed since the diagnosis",
                                                      change, member.name)};

@@ -23,29 +23,34 @@ const char* find_message(const Violation& violation) {
   return kMessages[static_cast<std::size_t>(violation.kind)];
 }
 
-const char* find_defect_message(Violation::Kind kind) {
+struct Defect {
+  const char* message;
+  std::vector<std::string> values = {};  // those of the violation that are the same in every run
+};
+
+Defect identify_defect(const Violation& violation) {
   using enum Violation::Kind;
-  switch (kind) {
+  switch (violation.kind) {
     case server_crash:
-      return "{1}";
+      return {"{0}", {violation.values.at(1)}};
     case failed_assertion:
-      return "{0}, {1}";
+      return {"{0}, {1}", {violation.values.at(0), violation.values.at(1)}};  // step, assertion
     case topology_mismatch:
-      return "{1} in CLUSTER {0}";
+      return {"{1} in CLUSTER {0}", {violation.values.at(0), violation.values.at(1)}};
     case old_address:
-      return "own address";
+      return {"own address"};
     case false_failure:
-      return "a running node stays flagged";
+      return {"a running node stays flagged"};
     case undetected_failure:
-      return "a node that is down is not flagged";
+      return {"a node that is down is not flagged"};
     case redirection_to_itself:
-      return "redirection to itself";
+      return {"redirection to itself"};
     case redirection_for_other_slot:
-      return "redirection for another slot";
+      return {"redirection for another slot"};
     case ask_for_some_keys:
-      return "ASK instead of TRYAGAIN while some of the keys are on the source";
+      return {"ASK instead of TRYAGAIN while some of the keys are on the source"};
     default:
-      return "";
+      return {""};
   }
 }
 
@@ -99,7 +104,13 @@ std::string format_violation(const Violation& violation) {
 }
 
 std::string format_defect(const Violation& violation) {
-  return expand_message(find_defect_message(violation.kind), violation, "");
+  const Defect defect = identify_defect(violation);
+  return expand_message(defect.message, {.values = defect.values}, "");
+}
+
+bool has_same_defect(const Violation& a, const Violation& b) {
+  const Defect first = identify_defect(a), second = identify_defect(b);
+  return std::string_view(first.message) == second.message && first.values == second.values;
 }
 
 std::string format_excuse(const Excuse& excuse) {

@@ -19,6 +19,7 @@ std::string format_outcome(const Violation& violation);
 // Returns what identifies the defect in any run, such as the text of a failed assertion. Returns ""
 // for a violation that many defects can cause.
 std::string format_defect(const Violation& violation);
+bool has_same_defect(const Violation& a, const Violation& b);  // also true if neither has one
 // Returns "slot 7", "slots 0-5460" or "A's other slot". Returns "" if it has no slots.
 std::string format_slots(const Violation& violation);
 

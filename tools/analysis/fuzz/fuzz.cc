@@ -10,6 +10,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/search.h"
@@ -31,11 +32,12 @@ struct ViolatingRun {
   std::size_t property_index = 0;  // into CheckTarget::properties
   sim::Severity severity = sim::Severity::permanent;
   sim::Run run = {};
-  std::uint64_t seed = 0;      // of the generated scenario, or else of the runs
-  bool has_fault = false;      // the generated scenario allows a fault
-  std::string mechanism = {};  // the kind of cause, if known; only for a generated scenario
+  // The remaining members are set only for a generated scenario.
+  std::uint64_t scenario_seed = 0;
+  bool has_fault = false;      // the scenario allows a fault
+  std::string mechanism = {};  // the kind of cause, if known
   auto members() {
-    return std::tie(property, property_index, severity, run.actions, run.cycle_start, seed,
+    return std::tie(property, property_index, severity, run.actions, run.cycle_start, scenario_seed,
                     has_fault, mechanism);
   }
 };
@@ -52,7 +54,7 @@ struct WalkSummary {  // the combined results of one or more searches
     statistics.runs += other.statistics.runs;
     statistics.unsettled_runs += other.statistics.unsettled_runs;
     statistics.events += other.statistics.events;
-    failures.insert(failures.end(), other.failures.begin(), other.failures.end());
+    append_range(failures, other.failures);
     for (const properties::Violation& violation : other.tolerated) {
       const auto is_same = [&](const properties::Violation& known) {
         return known.property == violation.property && known.severity == violation.severity;
@@ -82,7 +84,10 @@ CheckResult search_walks(const CheckTarget& target, const RunOptions& options,
                                     .communicator = context.communicator,
                                     .progress = context.on_progress}};
   if (options.property) request.properties = {*options.property};
-  return search(target, request);
+  CheckResult walked = search(target, request);
+  // The systematic search got no work, and reports that as its state limit. It stops no walk.
+  if (walked.search.stopped_by == sim::StopCause::states) walked.search.stopped_by.reset();
+  return walked;
 }
 
 WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked,
@@ -91,20 +96,20 @@ WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked
   summary.statistics = {.runs = walked.bounded->walks,
                         .unsettled_runs = walked.walks.unsettled,
                         .events = walked.walks.events};
-  const std::optional<sim::StopCause> cause = walked.search.stopped_by;
-  // `states` only says that search_walks() has skipped the systematic search. The walks have run.
-  if (cause != sim::StopCause::states) summary.stopped_by = cause;
+  summary.stopped_by = walked.search.stopped_by;
+  // There is one result for each property of the target, or only one for the selected property.
   for (std::size_t i = 0; i < walked.search.properties.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];
     if (property.modality == sim::Modality::sometimes) continue;      // a goal; no run violates it
     if (!walked.gaps[i].empty()) summary.unchecked = walked.gaps[i];  // this verdict is unsure
     if (!property.severity || !property.run) continue;                // no counterexample
-    const std::size_t index = options.property.value_or(i);  // a selected one is the only result
+    const std::size_t index_in_target = options.property.value_or(i);
     if (property.severity < options.fail_on) {
-      summary.tolerated.push_back(select_reported_violation(target, index, *property.run));
+      summary.tolerated.push_back(
+          select_reported_violation(target, index_in_target, *property.run));
     } else {
       summary.failures.push_back(
-          {property.name, index, *property.severity, *property.run, options.seed});
+          {property.name, index_in_target, *property.severity, *property.run});
     }
   }
   if (!walked.describe_unmodelled().empty()) summary.unchecked = walked.describe_unmodelled();
@@ -140,7 +145,6 @@ std::string describe_untested_part(const CheckTarget& target, const CheckResult&
 // Presents the run as a result of `check`, so that its functions can shrink and explain the run.
 Finding make_finding(CheckTarget scenario, const ViolatingRun& failure, const RunOptions& options) {
   Finding finding;
-  finding.seed = failure.seed;
   CheckTarget& target = finding.target = std::move(scenario);
   target.has_expectations = false;
   CheckResult& result = finding.result;
@@ -184,50 +188,60 @@ void finish_result(const WalkSummary& summary, const RunOptions& options, FuzzRe
   }
 }
 
-// Fuzzes one scenario on the calling thread. Adds a fault only if the fault-free runs pass, since
-// their violations would hide those that need the fault.
-WalkSummary fuzz_generated_scenario(std::uint64_t seed, const std::string& dialect,
+// Executes the runs on the calling thread, and resumes them after each violation.
+WalkSummary walk_past_violations(const CheckTarget& target, RunOptions remaining) {
+  remaining.seed = 1;  // The result then depends only on the scenario.
+  remaining.threads = 1;
+  WalkSummary total;
+  while (remaining.runs > 0 && !total.stopped_by &&
+         total.failures.size() < kMaxFailuresPerScenario) {
+    const WalkSummary part =
+        summarize_walks(target, search_walks(target, remaining, {}), remaining);
+    remaining.seed += part.statistics.runs;
+    remaining.runs -= part.statistics.runs;
+    total.add(part);
+  }
+  return total;
+}
+
+WalkSummary fuzz_generated_scenario(std::uint64_t scenario_seed, const std::string& dialect,
                                     const RunOptions& options) {
-  WalkSummary summary;
-  summary.stopped_by = options.budget.exhausted();
-  for (const bool has_fault : {false, true}) {
-    if (summary.stopped_by || !summary.failures.empty()) break;
+  const auto walk = [&](bool has_fault) {
     const CheckTarget target =
-        make_target(make_scenario(generate_scenario(seed, dialect, has_fault)));
-    RunOptions rest = options;  // search_walks() ends at a violation, so resume it after each
-    rest.seed = 1;              // a finding then depends only on the scenario's seed
-    rest.threads = 1;
-    while (rest.runs > 0 && !summary.stopped_by) {
-      if (summary.failures.size() >= kMaxFailuresPerScenario) break;
-      const WalkSummary found = summarize_walks(target, search_walks(target, rest, {}), rest);
-      rest.seed += found.statistics.runs;
-      rest.runs -= found.statistics.runs;
-      summary.add(found);
-    }
-    for (ViolatingRun& failure : summary.failures) {
-      failure.seed = seed;
+        make_target(make_scenario(generate_scenario(scenario_seed, dialect, has_fault)));
+    WalkSummary walked = walk_past_violations(target, options);
+    for (ViolatingRun& failure : walked.failures) {
+      failure.scenario_seed = scenario_seed;
       failure.has_fault = has_fault;
       failure.mechanism = name_mechanism(target, failure.property_index, failure.run);
     }
-  }
+    return walked;
+  };
+  WalkSummary summary;
+  summary.stopped_by = options.budget.exhausted();
+  if (!summary.stopped_by) summary.add(walk(/*has_fault=*/false));
+  // Violations that need no fault would hide those that do.
+  if (!summary.stopped_by && summary.failures.empty()) summary.add(walk(/*has_fault=*/true));
   summary.statistics.scenarios = summary.statistics.runs > 0 ? 1 : 0;
   return summary;
 }
 
-// Groups the failures by whether they need a fault, and by mechanism. One mechanism can violate
-// several properties, so the property separates only failures whose mechanism is unknown.
+struct FailureKind {  // Each kind gets one finding, and the findings are in this order.
+  bool needs_fault = false;
+  std::string property, mechanism;
+  auto operator<=>(const FailureKind&) const = default;
+};
+
 std::vector<std::vector<ViolatingRun>> group_failures(const std::vector<ViolatingRun>& failures) {
-  std::map<std::tuple<bool, std::string, std::string>, std::vector<ViolatingRun>> by_kind;
-  std::map<std::string, std::string> first_property;  // by mechanism; it sorts the groups
+  std::map<FailureKind, std::vector<ViolatingRun>> groups;
   for (const ViolatingRun& each : failures) {
-    first_property.try_emplace(each.mechanism, each.property);
-    const std::string& property =
-        each.mechanism.empty() ? each.property : first_property[each.mechanism];
-    by_kind[{each.has_fault, property, each.mechanism}].push_back(each);
+    FailureKind kind{each.has_fault, each.property, each.mechanism};
+    // A known mechanism can violate several properties. All its failures count for the first one.
+    if (!each.mechanism.empty())
+      kind.property = find_by(failures, &ViolatingRun::mechanism, each.mechanism)->property;
+    groups[kind].push_back(each);
   }
-  std::vector<std::vector<ViolatingRun>> groups;  // the fault-free groups come first
-  for (auto& entry : by_kind) groups.push_back(std::move(entry.second));
-  return groups;
+  return map_to_vector(groups, [](auto& entry) { return std::move(entry.second); });
 }
 
 // Makes one finding for a group of failures, from the shortest of its most severe runs.
@@ -237,11 +251,12 @@ Finding make_group_finding(const std::vector<ViolatingRun>& group, const std::st
     return std::pair(-static_cast<int>(each.severity), each.run.actions.size());
   });
   scenario::Scenario scenario =
-      make_scenario(generate_scenario(example.seed, dialect, example.has_fault));
+      make_scenario(generate_scenario(example.scenario_seed, dialect, example.has_fault));
   Finding finding = make_finding(make_target(scenario), example, options);
+  finding.seed = example.scenario_seed;
   for (const ViolatingRun& each : group) {
-    finding.occurrences[each.seed] =
-        describe_procedure_kinds(generate_scenario(each.seed, dialect, /*with_fault=*/false));
+    finding.occurrences[each.scenario_seed] = describe_procedure_kinds(
+        generate_scenario(each.scenario_seed, dialect, /*with_fault=*/false));
   }
   scenario.checks = {scenario.checks[*finding.result.selected_property]};
   scenario.expects = {{.check = scenario.checks.front().property,
@@ -297,6 +312,7 @@ FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
   const WalkSummary summary = summarize_walks(target, walked, options);
   if (!summary.failures.empty()) {
     result.findings.push_back(make_finding(std::move(target), summary.failures.front(), options));
+    result.findings.back().seed = options.seed;
   } else if (summary.statistics.runs > 0) {
     result.coverage_gap = describe_untested_part(target, walked, options);
   }

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "models/scenario/default_checks.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/crash_points/tools.h"
 #include "tools/analysis/fuzz/server/sampling.h"
 
@@ -190,15 +191,14 @@ void add_nodes(const GeneratedScenario& generated, scenario::Scenario& scenario)
     master.anchor = true;  // It owns an extra slot that is never migrated.
   }
   std::map<std::string, std::string> master_by_replica;
-  bool needs_new_master = false;
   for (const GeneratedProcedure& procedure : generated.procedures) {
     if (!migrates_slot(procedure.kind)) master_by_replica[procedure.to] = procedure.from;
-    if (procedure.to == kNewMaster) needs_new_master = true;
   }
   for (const auto& [replica, master] : master_by_replica) {
     add_node(generated, replica, scenario).replica_of.emplace().value = master;
   }
-  if (needs_new_master) add_node(generated, kNewMaster, scenario).epoch.emplace().value = 0;
+  if (contains(generated.procedures, kNewMaster, &GeneratedProcedure::to))
+    add_node(generated, kNewMaster, scenario).epoch.emplace().value = 0;
 }
 
 void add_client(const GeneratedScenario& generated, scenario::Scenario& scenario) {

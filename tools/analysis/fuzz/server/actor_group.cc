@@ -27,10 +27,9 @@ ActorGroup::ActorGroup(RunContext& context, Members members, sim::Random random,
       driver_(*this, list_processes(members_)) {}
 
 ActorGroup::Member& ActorGroup::find_member(const std::string& name) {
-  const auto entry =
-      std::ranges::find_if(members_, [&](const auto& each) { return each.second.name == name; });
-  SIM_ASSERT(entry != members_.end(), name);
-  return entry->second;
+  Member* member = find_by(std::views::values(members_), &Member::name, name);
+  SIM_ASSERT(member != nullptr, name);
+  return *member;
 }
 
 void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep&,

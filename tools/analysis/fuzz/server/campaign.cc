@@ -1,11 +1,7 @@
 // Runs many seeds on server binaries, and reduces their failures to a few findings:
-//   1. search() sorts the failures by signature: the violation, and its cause or else the kinds of
-//      operation in the run.
-//   2. shrink_unexplained_failures() removes operations from a run for as long as it still fails.
-//      The result "explains" each failure with the same violation and cause, and at least its
-//      operations: a key loss with {migration} explains one with {migration, crash}. Shrinking
-//      keeps the violation and cause, so a shrunk run always explains the run that it came from.
-//   3. collect_findings() repeats and records each shrunk run that no simpler one explains.
+//   1. search() executes the runs, and groups similar failures.
+//   2. shrink_failures() removes operations from failing runs for as long as they still fail.
+//   3. collect_findings() repeats and records each distinct shrunk run.
 #include "tools/analysis/fuzz/server/campaign.h"
 
 #include <fmt/format.h>
@@ -16,7 +12,7 @@
 #include "sim/os/clock.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/fuzz/server/coverage.h"
-#include "tools/analysis/fuzz/server/failure.h"
+#include "tools/analysis/fuzz/server/failure_groups.h"
 #include "tools/analysis/fuzz/server/scope.h"
 
 namespace slotlab::fuzz::server {
@@ -25,7 +21,6 @@ namespace {
 constexpr std::uint64_t kMaxGroupsPerWorker = 4;  // per batch
 // If a crash or hang remains larger than this, other runs with the same signature are shrunk too.
 constexpr std::size_t kTargetOperations = 6;
-constexpr std::size_t kMaxShrinkAttempts = 3;
 constexpr std::size_t kMaxDistinctTexts = 20;
 
 // The result of a task on a worker, which is a thread or an MPI rank. Errors are values, so that
@@ -94,6 +89,7 @@ RunSummary run_seed(const CampaignOptions& options, Runner& runner, std::uint64_
 }
 
 // A failure is reported if it is severe enough, and the old binaries, if any, do not have it.
+// Without old binaries, every failure keeps its default origin, which is `new_binary`.
 bool is_reportable(const CampaignOptions& options, const FailingRun& failure) {
   return failure.signature.severity >= options.fail_on && failure.origin == Origin::new_binary;
 }
@@ -126,14 +122,13 @@ void run_group(const CampaignOptions& options, std::uint64_t group, std::vector<
   for (; seed / kSeedsPerGroup == group && seed <= get_last_seed(options); ++seed) {
     options.budget.check();
     RunSummary run = run_seed(options, runner, seed);
-    bool has_reportable_failure = false;
     for (FailingRun& failure : run.failures) {
       if (!options.old_binaries.empty() && failure.signature.severity >= options.fail_on)
         failure.origin = find_cached_origin(options, failure, old_failures);
-      if (is_reportable(options, failure)) has_reportable_failure = true;
     }
     runs.push_back(std::move(run));
-    if (options.is_from_file() && has_reportable_failure) return;
+    const auto is_reported = [&](const FailingRun& each) { return is_reportable(options, each); };
+    if (options.is_from_file() && std::ranges::any_of(runs.back().failures, is_reported)) return;
   }
 }
 
@@ -146,7 +141,7 @@ class Campaign {
     describe_setup();
     if (options_.breakpoint) run_to_breakpoint(options_);
     if (options_.runs > 0) search();
-    while (shrink_unexplained_failures()) sort_and_prune_shrunk_runs();
+    shrink_failures();
     collect_findings();
     if (!result_.findings.empty()) {
       result_.status = Status::failed;
@@ -160,11 +155,6 @@ class Campaign {
   }
 
  private:
-  struct RunsWithSignature {
-    std::vector<FailingRun> examples;  // the first kMaxShrinkAttempts runs
-    std::uint64_t runs = 0;
-  };
-
   bool is_interrupted() const { return result_.stopped_by == sim::StopCause::interrupt; }
 
   // Lists the script steps whose errors are ignored and that failed in every run.
@@ -231,8 +221,7 @@ class Campaign {
   void add_failure(const FailingRun& failure) {
     const auto& [seed, violation, signature, origin] = failure;
     if (is_reportable(options_, failure)) {
-      RunsWithSignature& alike = failures_[signature];
-      if (++alike.runs <= kMaxShrinkAttempts) alike.examples.push_back(failure);
+      failures_.add_failure(failure);
     } else if (origin == Origin::both_binaries) {
       Signature without_operations = signature;  // The run is not shrunk, so most are irrelevant.
       without_operations.operations.clear();
@@ -257,7 +246,7 @@ class Campaign {
       context_.on_progress(fmt::format("{}, {} before shrinking", format_count(result_.runs, "run"),
                                        format_count(failures_.size(), "distinct failure")));
       // A scenario from a file runs only until its first failure, so a large batch may be wasted.
-      // Each batch is therefore as large as all earlier ones together, within limits.
+      // The batches therefore start small: each worker gets 1, 1, 2, 4, 4, ... groups of seeds.
       const std::uint64_t wanted = std::clamp(done, workers, workers * kMaxGroupsPerWorker);
       const std::uint64_t size = std::min(wanted, groups - done);
       const auto batch = run_tasks<std::vector<RunSummary>>(size, [&](std::size_t i, auto& runs) {
@@ -266,20 +255,21 @@ class Campaign {
       for (const auto& task : batch) {
         for (const RunSummary& run : task.value) add_run(run);
         propagate_error_or_stop(task);
-        if (options_.is_from_file() && !failures_.empty()) return;
+        if (options_.is_from_file() && failures_.size() > 0) return;
       }
       done += size;
     }
   }
 
-  // Sets `best` to the smallest shrunk run with the signature of `first`. It is an output parameter
-  // so that an interrupt keeps the result so far.
-  void shrink(const FailingRun& first, ShrunkRun& best) const {
+  // Sets `best` to the smallest shrunk example of the group. It is an output parameter so that an
+  // interrupt keeps the result so far.
+  void shrink(const FailureGroup& group, ShrunkRun& best) const {
+    const FailingRun& first = group.examples.front();
     best = {.original = first,  // At first, nothing is removed.
             .reduction = make_identity_reduction(options_.make_scenario(first.seed), first.seed),
             .signature = first.signature};
     if (is_interrupted()) return;
-    for (const FailingRun& example : failures_.at(first.signature).examples) {
+    for (const FailingRun& example : group.examples) {
       ShrunkRun shrunk = shrink_run(options_, example);
       const std::size_t size = shrunk.reduction.operations.size();
       if (size <= best.reduction.operations.size()) best = std::move(shrunk);
@@ -287,64 +277,27 @@ class Campaign {
     }
   }
 
-  // Among the failures that no shrunk run explains, shrinks the one with the fewest kinds of
-  // operation for each violation. Returns false if all failures are explained.
-  bool shrink_unexplained_failures() {
-    std::vector<const FailingRun*> round;  // the simplest failure of each violation
-    for (const auto& entry : failures_) {
-      const FailingRun& failure = entry.second.examples.front();
-      if (find_explaining_run(failure.signature)) continue;
-      // failures_ is sorted by signature, so failures with the same violation are adjacent.
-      if (round.empty() || !round.back()->violation.is_like(failure.violation)) {
-        round.push_back(&failure);
-      } else if (failure.signature.operations.size() < round.back()->signature.operations.size()) {
-        round.back() = &failure;
-      }
-    }
-    if (round.empty()) return false;
-    context_.on_progress(
-        fmt::format("shrinking, {} done", format_count(shrunk_runs_.size(), "failure")));
-    const auto batch = run_tasks<ShrunkRun>(
-        round.size(), [&](std::size_t i, ShrunkRun& shrunk) { shrink(*round[i], shrunk); });
-    for (const auto& task : batch) {
-      propagate_error_or_stop(task);
-      shrunk_runs_.push_back(task.value);
-    }
-    return true;
-  }
-
-  std::optional<std::size_t> find_explaining_run(const Signature& signature) const {
-    for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
-      if (shrunk_runs_[i].signature.explains(signature)) return i;
-    }
-    return std::nullopt;
-  }
-
-  // Sorts the shrunk runs, and removes those that a simpler one explains.
-  void sort_and_prune_shrunk_runs() {
-    std::ranges::stable_sort(shrunk_runs_, {}, [](const ShrunkRun& each) {
-      const RunViolation& violation = each.original.violation;
-      // Crashes and hangs first, then undocumented causes; within a check, the simplest first.
-      return std::tuple(!violation.is_server_failure(), violation.cause.is_documented(),
-                        each.signature.check, each.signature.operations.size());
-    });
-    for (ShrunkRun& each : std::exchange(shrunk_runs_, {})) {  // Compare with those kept so far.
-      if (!find_explaining_run(each.signature)) shrunk_runs_.push_back(std::move(each));
+  // One shrunk run often explains many groups, so this shrinks only a few groups at a time.
+  void shrink_failures() {
+    while (true) {
+      const std::vector<const FailureGroup*> groups = failures_.select_unexplained();
+      if (groups.empty()) return;
+      context_.on_progress(fmt::format("shrinking, {} done",
+                                       format_count(failures_.shrunk_runs().size(), "failure")));
+      const auto batch = run_tasks<ShrunkRun>(
+          groups.size(), [&](std::size_t i, ShrunkRun& shrunk) { shrink(*groups[i], shrunk); });
+      for (const auto& task : batch) propagate_error_or_stop(task);
+      failures_.add_shrunk_runs(map_to_vector(batch, &TaskResult<ShrunkRun>::value));
     }
   }
 
-  // Failing runs count for the finding shrunk from them, or else for the first that explains them.
   void collect_findings() {
-    result_.findings = sim::run_local_batch(workers_, shrunk_runs_.size(), [&](std::size_t i) {
-      return record_finding(options_, shrunk_runs_[i], result_.server);
+    const std::vector<ShrunkRun>& shrunk = failures_.shrunk_runs();
+    result_.findings = sim::run_local_batch(workers_, shrunk.size(), [&](std::size_t i) {
+      Finding finding = record_finding(options_, shrunk[i], result_.server);
+      finding.occurrences.runs = failures_.count_runs(shrunk[i]);
+      return finding;
     });
-    for (const auto& [signature, alike] : failures_) {
-      std::optional<std::size_t> position = find_explaining_run(signature);
-      for (std::size_t i = 0; i < shrunk_runs_.size(); ++i) {
-        if (shrunk_runs_[i].original.signature == signature) position = i;
-      }
-      result_.findings[position.value()].occurrences.runs += alike.runs;
-    }
   }
 
   const CampaignOptions& options_;
@@ -352,9 +305,8 @@ class Campaign {
   sim::Workers workers_{options_.threads, context_.communicator, /*is_pinned=*/true};
   CampaignResult result_;
   std::map<std::size_t, std::string> ignored_errors_;  // the first one of each script step
-  std::map<Signature, RunsWithSignature> failures_;    // reportable, by signature before shrinking
+  FailureGroups failures_;                             // the reportable ones
   bool has_unknown_origin_ = false;  // a failure may or may not exist in the old binaries
-  std::vector<ShrunkRun> shrunk_runs_;
 };
 }  // namespace
 

@@ -37,6 +37,23 @@ struct CampaignOptions {
   }
 };
 
+// Identifies a failure across runs and builds: by its cause (`detail`) or, if that is unknown, by
+// the kinds of operation in its run, as in {"no-key-loss", permanent, "", {"crash", "migration"}}.
+struct Signature {
+  std::string check;
+  sim::Severity severity = sim::Severity::permanent;
+  std::string detail;                        // such as the cause, or a failed assertion
+  std::vector<std::string> operations = {};  // sorted
+
+  // Returns true if `other` is the same violation, with at least these kinds of operation.
+  bool explains(const Signature& other) const {
+    return check == other.check && severity == other.severity && detail == other.detail &&
+           std::ranges::includes(other.operations, operations);
+  }
+  auto operator<=>(const Signature&) const = default;
+  auto members() { return std::tie(check, severity, detail, operations); }
+};
+
 struct Occurrences {
   std::uint64_t runs = 0;
   std::uint64_t seed = 0;  // of the first of these runs

@@ -97,7 +97,7 @@ Finding make_model_finding(const scenario::Scenario& scenario, const CheckTarget
   if (const std::optional<ViolationSummary>& summary = checked.violations[index]) {
     const char* why_known = "the scenario expects a violation";
     finding.violation = {summary->violation,
-                         {.text = summary->cause, .signature = kCause, .entry = why_known}};
+                         {.text = summary->cause, .mechanism = kCause, .entry = why_known}};
   }
   const char* search = property.found_by == sim::SearchStage::exhaustive ? "exhaustive" : "bounded";
   finding.trace =
@@ -154,7 +154,7 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
   const scenario::Scenario& scenario = *options.scenario;
   const cluster::ServerBinary& binary = binaries.at("");  // the default binary
   constexpr auto kViolated = scenario::Expectation::violated;
-  if (std::ranges::count(scenario.expects, kViolated, &scenario::ExpectSpec::expectation) == 0)
+  if (!contains(scenario.expects, kViolated, &scenario::ExpectSpec::expectation))
     return {Status::passed};
   if (!can_replay(scenario)) {
     const bool should_binary_fail = std::ranges::any_of(scenario.checks, [&](const auto& check) {

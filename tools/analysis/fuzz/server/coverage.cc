@@ -15,9 +15,9 @@
 namespace slotlab::fuzz::server {
 namespace {
 
-// Two kinds of step of an operator can do nothing without an error: a CLUSTER MEET whose handshake
-// fails, and a step such as SETSLOT NODE that moves a slot only `if` a condition holds. The slot's
-// new owner is the step's "conditional destination". Such a step has a goal of its own.
+// Two kinds of step of an operator can do nothing without an error, so their effect is a goal:
+//   {to: B, send: CLUSTER SETSLOT 7 NODE B, if: count is 0}   B, the destination, must get slot 7.
+//   {to: A, send: CLUSTER MEET B}                             The handshake must succeed.
 std::optional<Goal> find_effect_goal(const oper::Step& step) {
   if (!find_conditional_destination(step).empty()) return Goal{Goal::slot_moved, step.label.value};
   if (!step.send || scenario::find_command_action(*step.send) != "MEET") return std::nullopt;
@@ -85,7 +85,7 @@ std::vector<Goal> list_common_goals(const scenario::Scenario& scenario) {
   }
   for (const scenario::FaultSpec& rule : list_fault_rules(scenario))
     goals.push_back({Goal::fault_injected, scenario::format_fault_name(rule)});
-  // A run that reaches its end counts a check as evaluated, even if there was nothing to check.
+  // A run misses these goals if it ends early, or if a check has no result, as for an unread key.
   for (const auto& check : scenario.checks) goals.push_back({Goal::check_evaluated, check.name()});
   for (const std::string& check : properties::list_default_checks(properties::kServerFuzz))
     goals.push_back({Goal::check_evaluated, check});
@@ -104,7 +104,7 @@ void add_script_goals(const std::vector<scenario::ScriptStep>& steps, std::vecto
   for (std::size_t i = 0; i < steps.size(); ++i) {
     if (steps[i].ignores_errors) goals.push_back({Goal::step_well_formed, name_step(i)});
   }
-  goals.push_back({Goal::check_evaluated, properties::kWorkloadValues});
+  goals.push_back({Goal::check_evaluated, properties::kWorkloadValues});  // of workloads, if any
 }
 
 // Some run must reach each `sometimes` property, and none may if the scenario calls it unreachable.
@@ -120,6 +120,36 @@ std::string find_reachability_gap(const scenario::Scenario& scenario, const std:
     return "a run " + describe_goal(goal) + ", which should be unreachable";
   }
   return "";
+}
+
+std::string find_missed_goal(const std::vector<Goal>& goals, const CampaignResult& result) {
+  for (const Goal& goal : goals) {
+    if (!result.achieved.contains(goal)) return "no run " + describe_goal(goal);
+  }
+  return "";
+}
+
+// A generated step may fail, but one of many migrations of a kind must succeed.
+std::string find_gap_of_generator(const CampaignOptions& options, const CampaignResult& result) {
+  constexpr std::uint64_t kManyAttempts = 20;
+  std::vector<Goal> goals = list_common_goals(options.make_scenario(options.seed));
+  for (const char* kind : {kAtomicMigration, kManualMigration}) {
+    if (find_or_default(result.operations, kind) >= kManyAttempts)
+      goals.push_back({Goal::migration_completed, kind});
+  }
+  return find_missed_goal(goals, result);
+}
+
+std::string find_gap_of_file(const CampaignOptions& options, const CampaignResult& result) {
+  const scenario::Scenario& scenario = *options.scenario;
+  if (std::string ignored = describe_ignored_features(scenario); !ignored.empty()) return ignored;
+  std::vector<Goal> goals = list_common_goals(scenario);
+  if (scenario.script) add_script_goals(scenario.script->steps, goals);
+  if (std::string missed = find_missed_goal(goals, result); !missed.empty()) return missed;
+  if (const std::uint64_t runs = result.runs_without_verdict; runs > 0)
+    return format_count(runs, "run") + " did not reach the final state or a verdict";
+  const std::string& dialect = options.binaries.at("").dialect;  // "" names the default binary.
+  return find_reachability_gap(scenario, dialect, result.achieved);
 }
 
 }  // namespace
@@ -147,26 +177,8 @@ void record_operator_results(RunContext& context, const ActorGroup& actors) {
 }
 
 std::string find_coverage_gap(const CampaignOptions& options, const CampaignResult& result) {
-  const scenario::Scenario scenario = options.make_scenario(options.seed);
-  std::vector<Goal> goals = list_common_goals(scenario);
-  if (options.is_from_file()) {
-    if (std::string ignored = describe_ignored_features(scenario); !ignored.empty()) return ignored;
-    add_script_goals(scenario::script_steps(scenario), goals);
-  } else {  // A generated step may fail, but one of many migrations of a kind must succeed.
-    constexpr std::uint64_t kManyAttempts = 20;
-    for (const char* kind : {kAtomicMigration, kManualMigration}) {
-      if (result.operations.contains(kind) && result.operations.at(kind) >= kManyAttempts)
-        goals.push_back({Goal::migration_completed, kind});
-    }
-  }
-  for (const Goal& goal : goals) {
-    if (!result.achieved.contains(goal)) return "no run " + describe_goal(goal);
-  }
-  if (!options.is_from_file()) return "";
-  if (const std::uint64_t runs = result.runs_without_verdict; runs > 0)
-    return format_count(runs, "run") + " did not reach the final state or a verdict";
-  const std::string& dialect = options.binaries.at("").dialect;  // "" names the default binary.
-  return find_reachability_gap(scenario, dialect, result.achieved);
+  if (options.is_from_file()) return find_gap_of_file(options, result);
+  return find_gap_of_generator(options, result);
 }
 
 }  // namespace slotlab::fuzz::server

@@ -1,6 +1,9 @@
 // To learn what a command has written, the digests of its keys are compared before and after it.
 // The result goes into the key's register: the set of values that the monitor accepts when it reads
-// the key at the end of the run. A key without a register gets no such final read.
+// the key at the end of the run.
+//
+// That final read cannot show a loss before a write. So each key is also read before a command that
+// may write it, and this early check is reported if the command turns out to hide the old value.
 #include "tools/analysis/fuzz/server/direct_writes.h"
 
 #include <algorithm>
@@ -8,6 +11,7 @@
 #include "models/properties/names.h"
 #include "models/scenario/script.h"
 #include "sim/base/printable.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/key_reads.h"
 #include "tools/cluster/workload/workload.h"
@@ -39,23 +43,21 @@ DirectWrites::DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& 
       history_(history),
       ttls_(cluster, history),
       client_keys_(scenario::list_client_keys(scenario)) {
-  for (const auto& entry : values.registers) {
-    if (!client_keys_.contains(entry.first)) initial_keys_.insert(entry.first);
+  for (const std::string& key : std::views::keys(values.registers)) {
+    if (client_keys_.contains(key)) continue;
+    keys_[key] = {.state = TrackedKey::known_value, .is_initial = true};
   }
-  tracked_keys_ = initial_keys_;
 }
 
 DirectWrites::Digests DirectWrites::read_digests(const std::string& node,
                                                  const protocol::Args& args) const {
   if (!scenario::may_write_keys(args[0])) return {};
   std::vector<std::string> keys(args.begin() + 1, args.end());  // any argument may be a key
-  if (may_write_any_key(args)) std::ranges::copy(tracked_keys_, std::back_inserter(keys));
+  if (may_write_any_key(args)) std::ranges::copy(std::views::keys(keys_), std::back_inserter(keys));
   std::erase_if(keys, [&](const std::string& key) { return client_keys_.contains(key); });
-  const std::optional<cluster::StoredKeys> stored = cluster_.read_stored_keys(node, keys);
+  const auto stored = cluster_.read_stored_keys(node, keys).value_or(cluster::StoredKeys{});
   Digests digests;
-  for (const std::string& key : keys) {
-    digests[key] = stored && stored->contains(key) ? stored->at(key).digest : "";
-  }
+  for (const std::string& key : keys) digests[key] = find_or_default(stored, key).digest;
   return digests;
 }
 
@@ -66,11 +68,9 @@ cluster::Judgement DirectWrites::check_value(const std::string& node, const std:
       .unchecked = {{kNoLostWrites, "the value of " + printable(key) + " before a write"}}};
   const std::vector<cluster::Exchange> reads = read_on_serving_nodes(cluster_, {"EXISTS", key});
   if (reads.empty()) return unknown;
-  const auto on_node = std::ranges::find(reads, node, &cluster::Exchange::node);
-  const cluster::Exchange& exists = on_node != reads.end() ? *on_node : reads.front();
-  const bool must_only_exist =
-      values_.registers.at(key).possible_values().contains(cluster::kKeyExists);
-  if (must_only_exist && has_found_key(exists)) return {};
+  const cluster::Exchange* on_node = find_by(reads, &cluster::Exchange::node, node);
+  const cluster::Exchange& exists = on_node ? *on_node : reads.front();
+  if (keys_.at(key).state == TrackedKey::any_value && has_found_key(exists)) return {};
   // The key is missing, or must have a certain value. The monitor judges both by the reply to GET.
   const cluster::Exchange get = read_on_node(cluster_, exists.node, {"GET", key});
   if (!get.succeeded()) return unknown;
@@ -85,7 +85,7 @@ DirectWrites::KeysBefore DirectWrites::record_request(const std::string& node,
                                                       const protocol::Args& args) {
   KeysBefore before{.digests = read_digests(node, args), .value_checks = {}};
   for (const auto& [key, digest] : before.digests) {
-    if (has_register(key) && !may_have_expired(key)) {
+    if (keys_.contains(key) && keys_.at(key).is_checked() && !may_have_expired(key)) {
       before.value_checks[key] = check_value(node, key);
       if (pending_writes_[key] == 0) judgement_.merge(ttls_.check(key));
     }
@@ -109,7 +109,7 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
   if (is_call_of(args, "SELECT")) session.may_use_other_database = true;
   if (reply == protocol::Reply::status("QUEUED")) {
     session.queued.push_back(args);
-    for (const auto& [key, digest] : before.digests) tracked_keys_.insert(key);  // for the EXEC
+    for (const auto& [key, digest] : before.digests) keys_.try_emplace(key);  // for the EXEC
     return {};
   }
   if (!reply) record_unanswered(exchange, session, before);
@@ -148,16 +148,20 @@ DirectWrites::Effect DirectWrites::infer_effect(const protocol::Args& args, cons
   if (!before.contains(key)) return Effect::none;  // A concurrent command has introduced the key.
   if (before.at(key) == after.at(key)) return Effect::none;
   if (!after.at(key).empty()) return Effect::modified;
-  if (!tracked_keys_.contains(key)) return Effect::none;
-  // The key has left the node. After a command such as INCR, it may have migrated before the reply
-  // arrived. Its new digest is unknown then, so assume that the command has modified it.
+  return keys_.contains(key) ? explain_disappearance(args, key) : Effect::none;
+}
+
+// The node had the key before the command, and lacks it after the reply.
+DirectWrites::Effect DirectWrites::explain_disappearance(const protocol::Args& args,
+                                                         const std::string& key) const {
   const std::vector<cluster::Exchange> reads = read_on_serving_nodes(cluster_, {"EXISTS", key});
   const bool exists_elsewhere = std::ranges::any_of(reads, has_found_key);
+  // After INCR k on A, k may have migrated to B before the reply arrived.
   const bool may_have_migrated = exists_elsewhere || reads.empty();
   if (may_have_migrated && !may_delete_key(args)) return Effect::modified;
-  if (exists_elsewhere) return Effect::none;             // Only one of two copies was deleted.
-  if (initial_keys_.contains(key)) return Effect::none;  // The final read must report it as lost.
-  return Effect::deleted;
+  // DEL k after MIGRATE COPY removes only one of two copies. An initial key may never be deleted.
+  const bool must_still_exist = exists_elsewhere || keys_.at(key).is_initial;
+  return must_still_exist ? Effect::none : Effect::deleted;
 }
 
 std::vector<std::string> DirectWrites::record_answered(const cluster::Exchange& exchange,
@@ -179,54 +183,51 @@ std::vector<std::string> DirectWrites::record_answered(const cluster::Exchange& 
       expect_value(key, std::nullopt);
     } else if (effect == Effect::modified) {
       // Only the key's existence is checked, so only its first modification must survive.
-      if (!unknown_values_.contains(key)) written.push_back(key);
-      mark_value_unknown(key, args[0]);
-      values_.registers[key] = client::Register(cluster::kKeyExists);
+      if (!keys_[key].has_unknown_value()) written.push_back(key);
+      forget_value(key, TrackedKey::any_value, args[0]);
     }
-    // The final read cannot show a loss before this write, so the earlier check counts instead.
-    if (effect != Effect::none && before.value_checks.contains(key))
-      judgement_.merge(before.value_checks.at(key));
-    if (tracked_keys_.contains(key)) update_ttl(exchange, session, key, digest);
+    const cluster::Judgement* early_check = find_or_null(before.value_checks, key);
+    if (early_check && effect != Effect::none) judgement_.merge(*early_check);
+    if (keys_.contains(key)) update_ttl(exchange, session, key, digest);
   }
   return written;
 }
 
-// A command without a reply may have executed, or may still do so. After a SET, both the old and
-// the new value are therefore valid. After any other command, the key may even be gone, so it loses
-// its register.
+// A command without a reply may have executed, or may still do so.
 void DirectWrites::record_unanswered(const cluster::Exchange& exchange, const Session& session,
                                      const KeysBefore& before) {
   const ValuesByKey set_values = list_set_values(exchange, session);
   for (const auto& [key, digest] : read_digests(exchange.node, exchange.args)) {
-    if (!tracked_keys_.contains(key)) continue;
-    if (!set_values.contains(key)) {
-      mark_value_unknown(key, exchange.args[0]);
-      values_.registers.erase(key);
-    } else if (has_register(key)) {
-      cluster::record_write(values_.registers[key], set_values.at(key), /*reply=*/std::nullopt);
+    if (!keys_.contains(key)) continue;
+    const cluster::Judgement early_check = find_or_default(before.value_checks, key);
+    if (const std::string* value = find_or_null(set_values, key)) {
+      // The final read accepts both the old and the new value, so it could miss a wrong old one.
+      if (keys_.at(key).is_checked())
+        cluster::record_write(values_.registers.at(key), *value, /*reply=*/std::nullopt);
+      if (!early_check.violations.empty()) judgement_.merge(early_check);
+    } else {  // The key may even be gone, so the early check is its last one.
+      forget_value(key, TrackedKey::unanswered, exchange.args[0]);
+      judgement_.merge(early_check);
     }
     update_ttl(exchange, session, key, digest);
-  }
-  // The check before the command counts if the key has lost its register, and so its final read. It
-  // also counts if it has found a wrong value, since the command may overwrite that.
-  for (const auto& [key, check] : before.value_checks) {
-    const bool has_lost_register = !set_values.contains(key);
-    if (has_lost_register || !check.violations.empty()) judgement_.merge(check);
   }
 }
 
 void DirectWrites::expect_value(const std::string& key, const std::optional<std::string>& value) {
-  tracked_keys_.insert(key);
-  unknown_values_.erase(key);
+  keys_[key].state = TrackedKey::known_value;
   values_.registers[key] = client::Register(value);
   ttls_.expect_no_ttl(key);
 }
 
-void DirectWrites::mark_value_unknown(const std::string& key, const std::string& command) {
-  tracked_keys_.insert(key);
-  unknown_values_[key] = to_upper(command);
+// `state` is `any_value`, or `unanswered`, in which the key has no register and so no final read.
+void DirectWrites::forget_value(const std::string& key, TrackedKey::State state,
+                                const std::string& command) {
+  keys_[key].state = state;
+  keys_[key].command = to_upper(command);
+  values_.registers.erase(key);
+  if (state == TrackedKey::any_value) values_.registers.emplace(key, cluster::kKeyExists);
   // The command may have set a TTL. Ask the monitor to check that an initial key ends without one.
-  if (initial_keys_.contains(key)) values_.ttl_suspects.insert(key);
+  if (keys_[key].is_initial) values_.ttl_suspects.insert(key);
 }
 
 void DirectWrites::update_ttl(const cluster::Exchange& exchange, const Session& session,
@@ -234,20 +235,20 @@ void DirectWrites::update_ttl(const cluster::Exchange& exchange, const Session& 
   const bool is_on_node = !digest.empty();
   if (!is_on_node && may_delete_key(exchange.args)) return;  // A deletion leaves no TTL to read.
   // A known value stems from a plain SET and has no TTL, unless the same transaction has added one.
-  if (!unknown_values_.contains(key) && session.queued.empty()) return;
+  if (!keys_.at(key).has_unknown_value() && session.queued.empty()) return;
   ttls_.record_field_ttls(key, exchange.args);
   for (const protocol::Args& command : session.queued) ttls_.record_field_ttls(key, command);
   ttls_.expect_current_ttl(key, exchange.node, is_on_node);
 }
 
 cluster::Judgement DirectWrites::finish() {
-  for (const std::string& key : tracked_keys_) {
-    if (has_register(key)) {
+  for (const auto& [key, tracked] : keys_) {
+    if (tracked.is_checked()) {
       judgement_.merge(ttls_.check(key));
       if (!ttls_.can_check(key))
         judgement_.unchecked.emplace(kNoLostWrites, "the TTL of " + printable(key));
-    } else if (unknown_values_.contains(key)) {  // record_unanswered() has removed its register.
-      const std::string subject = key + " after an unanswered " + unknown_values_.at(key);
+    } else if (tracked.state == TrackedKey::unanswered) {
+      const std::string subject = key + " after an unanswered " + tracked.command;
       judgement_.unchecked.emplace(kNoLostWrites, printable(subject));
     }
   }

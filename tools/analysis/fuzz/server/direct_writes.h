@@ -21,6 +21,20 @@ namespace slotlab::fuzz::server {
 // leaving it with a TTL is a loss. Keys that the scenario's clients use are left to those clients.
 class DirectWrites {
  public:
+  struct TrackedKey {
+    enum State : std::uint8_t {
+      queued,       // Only a command inside MULTI has named it. Nothing is expected yet.
+      known_value,  // It must have a certain value, or be absent.
+      any_value,    // It must exist.
+      unanswered,   // A command without a reply may have done anything to it.
+    };
+    State state = queued;
+    bool is_initial = false;
+    std::string command = {};  // that has made its value unknown, such as "HSET"
+
+    bool is_checked() const { return state == known_value || state == any_value; }
+    bool has_unknown_value() const { return state == any_value || state == unanswered; }
+  };
   using Digests = std::map<std::string, std::string>;  // of values, by key; "" if absent
   // The keys that a command may write, at the time when it is sent. Their values are checked then,
   // because the write would hide an earlier loss.
@@ -43,8 +57,7 @@ class DirectWrites {
   // checks the final values.
   cluster::Judgement finish();
 
-  // Returns the keys whose value is unknown, each with the command that wrote it, such as "HSET".
-  const std::map<std::string, std::string>& unknown_values() const { return unknown_values_; }
+  const std::map<std::string, TrackedKey>& keys() const { return keys_; }
   bool may_have_expired(const std::string& key) const { return ttls_.may_have_expired(key); }
 
  private:
@@ -52,21 +65,22 @@ class DirectWrites {
     bool may_use_other_database = false;  // It has sent SELECT.
     std::vector<protocol::Args> queued;   // the commands of an open MULTI
   };
-  enum class Effect : std::uint8_t { none, set, modified, deleted };  // of a command on a key
+  // How a command changes what is expected of a key.
+  enum class Effect : std::uint8_t { none, set, modified, deleted };
   using ValuesByKey = std::map<std::string, std::string>;
 
-  bool has_register(const std::string& key) const { return values_.registers.contains(key); }
   Digests read_digests(const std::string& node, const protocol::Args& args) const;
   cluster::Judgement check_value(const std::string& node, const std::string& key);
   ValuesByKey list_set_values(const cluster::Exchange& exchange, const Session& session) const;
   Effect infer_effect(const protocol::Args& args, const std::string& key, const Digests& before,
                       const Digests& after) const;
+  Effect explain_disappearance(const protocol::Args& args, const std::string& key) const;
   std::vector<std::string> record_answered(const cluster::Exchange& exchange,
                                            const Session& session, const KeysBefore& before);
   void record_unanswered(const cluster::Exchange& exchange, const Session& session,
                          const KeysBefore& before);
   void expect_value(const std::string& key, const std::optional<std::string>& value);
-  void mark_value_unknown(const std::string& key, const std::string& command);
+  void forget_value(const std::string& key, TrackedKey::State state, const std::string& command);
   void update_ttl(const cluster::Exchange& exchange, const Session& session, const std::string& key,
                   const std::string& digest);
 
@@ -75,9 +89,8 @@ class DirectWrites {
   cluster::History& history_;     // tells whether a fault excuses a loss
   cluster::Judgement judgement_;  // the violations, and the checks without a result
   ExpectedTtls ttls_;
-  std::set<std::string> client_keys_, initial_keys_;
-  std::set<std::string> tracked_keys_;  // the initial keys, and those written or queued in MULTI
-  std::map<std::string, std::string> unknown_values_;
+  std::set<std::string> client_keys_;
+  std::map<std::string, TrackedKey> keys_;
   std::map<std::string, int> pending_writes_;  // by key, the commands that await their reply
   std::map<std::pair<std::string, std::uint32_t>, Session> sessions_;  // by node and connection
 };

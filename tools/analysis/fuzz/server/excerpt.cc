@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::fuzz::server {
@@ -11,7 +12,7 @@ namespace {
 // For "owner 7 A", that is the line of the actual owner. Only the `myself` line has open slots.
 bool is_relevant_node(const std::string& node, const std::string& view, oper::Condition condition) {
   using Test = oper::Condition::Test;
-  if (!condition.tests_slot()) return std::ranges::count(condition.nodes, node) > 0;
+  if (!condition.tests_slot()) return contains(condition.nodes, node);
   if (condition.test != Test::owner) condition.test = Test::myself;
   condition.nodes = {node};  // now it asks: is `node` the owner, or the `myself` line?
   return oper::matches({oper::StepResult::Status::ok, view}, condition);

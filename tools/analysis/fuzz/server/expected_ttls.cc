@@ -4,6 +4,7 @@
 
 #include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/key_reads.h"
 
@@ -50,7 +51,7 @@ void ExpectedTtls::expect_current_ttl(const std::string& key, const std::string&
 }
 
 void ExpectedTtls::record_field_ttls(const std::string& key, const protocol::Args& command) {
-  if (std::find(command.begin() + 1, command.end(), key) == command.end()) return;
+  if (!contains(std::span(command).subspan(1), key)) return;
   const std::string name_or_lua =
       to_upper(cluster::is_call_of(command, "EVAL") ? command[1] : command[0]);
   if (name_or_lua == "HEXPIRETIME" || name_or_lua == "HPEXPIRETIME") return;  // These only read.
@@ -60,8 +61,7 @@ void ExpectedTtls::record_field_ttls(const std::string& key, const protocol::Arg
 }
 
 bool ExpectedTtls::may_have_expired(const std::string& key) const {
-  if (!ttls_.contains(key)) return false;
-  const Ttl& ttl = ttls_.at(key);
+  const Ttl ttl = find_or_default(ttls_, key);
   return ttl.has_field_ttls || (ttl.expiry && *ttl.expiry <= cluster_.now());
 }
 

@@ -23,9 +23,7 @@ bool has_violation(const CampaignOptions& options, const RunOutcome& outcome,
   for (const RunViolation& each : outcome.violations) {
     if (!each.is_like(violation)) continue;  // compares property, severity and defect, not keys
     if (!options.is_from_file()) return true;
-    const auto is_listed = [&](const std::string& check) {
-      return std::ranges::count(each.other_checks, check) > 0;
-    };
+    const auto is_listed = [&](const auto& check) { return contains(each.other_checks, check); };
     const bool damages_its_keys = std::ranges::includes(each.damaged_keys, violation.damaged_keys);
     if (damages_its_keys && std::ranges::all_of(violation.other_checks, is_listed)) return true;
   }
@@ -90,13 +88,13 @@ Signature make_signature(const CampaignOptions& options, const RunViolation& vio
   const bool is_only_counted = violation.severity < options.fail_on;
   if (is_only_counted) return {violation.property, violation.severity, defect, {}};
   std::set<std::string> kinds;
-  if (defect.empty() && violation.cause.signature.empty()) {
+  if (defect.empty() && violation.cause.mechanism.empty()) {
     for (const std::string& kind : outcome.operations)
       kinds.insert(kMessageDelays.contains(kind) ? "message-delay" : kind);
     // The operations omit a file's operators and clients, so its title stands for them.
     if (options.is_from_file()) kinds.insert("scenario '" + options.scenario->title + "'");
   }
-  std::vector<std::string> parts = {defect, violation.cause.signature};
+  std::vector<std::string> parts = {defect, violation.cause.mechanism};
   // Listing the other checks keeps a known loss of a slot from hiding a new loss of a key.
   if (options.is_from_file() && !violation.other_checks.empty())
     parts.push_back(fmt::format("also violates {}", fmt::join(violation.other_checks, ", ")));
@@ -162,10 +160,10 @@ Finding record_finding(const CampaignOptions& options, const ShrunkRun& shrunk,
   request.records = true;
   Runner runner(original, options.binaries, reduction.seed / kSeedsPerGroup, /*interrupt=*/nullptr);
   RunOutcome outcome = runner.run(finding.scenario, request);
-  const auto violation = std::ranges::find_if(outcome.violations, [&](const RunViolation& each) {
+  const auto* violation = find_first_if(outcome.violations, [&](const RunViolation& each) {
     return each.is_like(shrunk.original.violation);
   });
-  finding.has_recurred = violation != outcome.violations.end();
+  finding.has_recurred = violation != nullptr;
   finding.violation = finding.has_recurred ? *violation : shrunk.original.violation;
   finding.logs = std::move(outcome.logs);
   sim::Trace& trace = finding.trace;

@@ -99,10 +99,7 @@ class ScriptGenerator {
       for (const auto& keys : node.keys) owners_[keys.slot.value] = shards_.size() - 1;
     }
     const std::uint64_t tag_count = random_.between(1, 3);
-    while (tags_.size() < tag_count) {
-      const std::string tag = sample(random_, kHashTags);
-      if (std::ranges::count(tags_, tag) == 0) tags_.push_back(tag);
-    }
+    while (tags_.size() < tag_count) append_if_absent(tags_, sample(random_, kHashTags));
     source_ = owners_.at(protocol::key_slot(tags_.front()));
     destination_ = sample_other_shard(source_);
     moving_node_ = sample_node();
@@ -124,8 +121,7 @@ class ScriptGenerator {
                                   std::holds_alternative<scenario::CliAction>(action);
       script.steps.push_back({action, wait, /*background=*/true, ignores_errors});
     }
-    const bool has_failovers = std::ranges::count(makers, &ScriptGenerator::make_failover) > 0;
-    add_permanent_crash(script, has_failovers);
+    add_permanent_crash(script, contains(makers, &ScriptGenerator::make_failover));
     return script;
   }
 

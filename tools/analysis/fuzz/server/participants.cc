@@ -46,16 +46,18 @@ const client::Clients& get_clients(const properties::ActorRoles& roles, const Ac
   return dynamic_cast<const client::Clients&>(actors.actor(roles.clients));
 }
 
-// Returns the register against which the key's final value is checked. After a violation, the
-// original rejects every value, even a correct one, so a new one is built. A write without a reply
-// may or may not have happened, so one such write for each correct value makes it accept them all.
-client::Register make_final_register(const client::Clients& clients, const std::string& key) {
-  if (const auto& original = clients.state().registers.at(key); !original.is_violated())
-    return original;
-  const std::set<client::RegisterValue> values = properties::list_final_values(clients, key);
+// Returns a register that accepts any of `values`, as it does after writes without a reply.
+client::Register make_register_accepting(const std::set<client::RegisterValue>& values) {
   client::Register result(*values.begin());
   for (const auto& value : values) cluster::record_write(result, value, /*reply=*/std::nullopt);
   return result;
+}
+
+// Returns the register against which the key's final value is checked.
+client::Register make_final_register(const client::Clients& clients, const std::string& key) {
+  const client::Register& original = clients.state().registers.at(key);
+  if (!original.is_violated()) return original;  // A violated one rejects even a correct value.
+  return make_register_accepting(properties::list_final_values(clients, key));
 }
 
 // Each write of a workload adds an element to a key. A crash or failover may excuse its loss.
@@ -78,8 +80,8 @@ void check_workload(cluster::Workload& workload, cluster::Monitor& monitor,
 std::optional<Violation> find_slot_left_open(const std::vector<LeftOpenSlot>& slots,
                                              const ClusterSnapshot& members) {
   for (const LeftOpenSlot& open : slots) {
-    const auto node = std::ranges::find(members.nodes, open.node, &NodeSnapshot::name);
-    if (node == members.nodes.end()) continue;
+    const NodeSnapshot* node = find_by(members.nodes, &NodeSnapshot::name, open.node);
+    if (node == nullptr) continue;
     properties::SnapshotResult found = properties::evaluate_property(
         properties::kNoOpenSlots, ClusterSnapshot{{*node}}, {{open.slot, open.slot}});
     if (found.verdict != Verdict::violated) continue;
@@ -101,7 +103,7 @@ RunParticipants::RunParticipants(RunContext& context, const ActorGroup& actors)
   for (const std::string& key : scenario::list_client_keys(context.scenario)) {
     monitor_.values().registers.try_emplace(key);  // The monitor watches each key with a register.
   }
-  rate_wrong_reads();  // there are none yet, but this initializes valid_values_
+  if (roles_.clients != sim::kNoActor) remember_valid_values();
 }
 
 // Returns the slots that some member has ever seen with an owner.
@@ -112,6 +114,15 @@ cluster::SlotRanges RunParticipants::list_assigned_slots(const ClusterSnapshot& 
     never_owned = intersect_ranges(never_owned, node.never_owned);
   }
   return subtract_ranges(protocol::kEverySlot, never_owned);
+}
+
+// A master's anchor is a slot that only gives it a vote. It needs no owner once the master is lost.
+bool RunParticipants::is_anchor_of_lost_master(protocol::SlotClass slot,
+                                               const ClusterSnapshot& members) const {
+  return std::ranges::any_of(members.nodes, [&](const NodeSnapshot& node) {
+    return node.status == sim::Status::permanently_down && context_.is_node(node.name) &&
+           roles_.directory[roles_.directory.by_name(node.name)].actor == roles_.anchor_owner[slot];
+  });
 }
 
 // Returns the slots that must have an owner: those that the scenario names or the run has assigned.
@@ -125,18 +136,13 @@ cluster::SlotRanges RunParticipants::list_slots(const ClusterSnapshot& members) 
       context_.scenario.servers.require_full_coverage && std::ranges::none_of(members.nodes, is_ok);
   if (has_created_cluster && is_cluster_down) return protocol::kEverySlot;
 
-  // A master's anchor is a slot that only gives it a vote. It is exempt once the master is lost.
-  std::set<sim::ActorId> lost;
-  for (const NodeSnapshot& node : members.nodes) {
-    if (node.status != sim::Status::permanently_down || !context_.is_node(node.name)) continue;
-    lost.insert(roles_.directory[roles_.directory.by_name(node.name)].actor);
-  }
+  // A slot class is a slot or a range that the scenario names.
   protocol::SlotRanges named, required;
   for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
     named.push_back(roles_.slots.range(slot));
-    if (!lost.contains(roles_.anchor_owner[slot])) required.push_back(named.back());
+    if (!is_anchor_of_lost_master(slot, members)) required.push_back(named.back());
   }
-  std::ranges::copy(subtract_ranges(assigned, named), std::back_inserter(required));
+  append_range(required, subtract_ranges(assigned, named));
   return required;
 }
 
@@ -148,16 +154,14 @@ std::optional<Violation> RunParticipants::find_actor_violation(std::string_view 
 // An operator aborts the migration of slot 7, which stays open. The monitor excuses such unfinished
 // work if the operator was interrupted. A slot that has not moved is unfinished work too.
 properties::LossFacts RunParticipants::describe_task(const std::string& property) const {
-  // Facts such as "an operator has aborted" are stored as properties that hold if they are true.
-  const auto is_true = [&](const char* predicate) { return !find_actor_violation(predicate); };
-  const bool has_aborted = is_true(properties::kOperatorAborted);
+  const bool has_aborted = holds(properties::kOperatorAborted);
   if (property == properties::kSlotsMoved) {
     // A slot that has not moved is no damage, so even a refused command or any fault excuses it.
-    const bool has_stopped = has_aborted || is_true(properties::kCommandRefused);
+    const bool has_stopped = has_aborted || holds(properties::kCommandRefused);
     return {.is_unfinished = true, .was_interrupted = has_stopped || context_.last_fault()};
   }
   // After an abort, the operator's recovery steps may still have finished the procedure.
-  return {.was_interrupted = has_aborted && !is_true(properties::kProcedureDone)};
+  return {.was_interrupted = has_aborted && !holds(properties::kProcedureDone)};
 }
 
 // Any lasting fault but a crash can hold up gossip, so the monitor cannot judge failure flags.
@@ -182,23 +186,27 @@ properties::SnapshotResult RunParticipants::evaluate(const properties::PropertyI
   return {Verdict::holds};
 }
 
+void RunParticipants::remember_valid_values() {
+  for (const auto& [key, key_register] : get_clients(roles_, actors_).state().registers) {
+    if (!key_register.has_invalid_read()) valid_values_[key] = key_register.possible_values();
+  }
+}
+
 // A client writes 2 to a key, and later reads the old value 1. The monitor knows whether a crash or
 // failover excuses that, but needs to know which values the read should have returned.
 void RunParticipants::rate_wrong_reads() {
   if (roles_.clients == sim::kNoActor) return;
   std::map<std::string, Violation>& wrong_reads = monitor_.values().wrong_reads;
   for (const auto& [key, key_register] : get_clients(roles_, actors_).state().registers) {
-    if (!key_register.has_invalid_read()) {
-      valid_values_[key] = key_register.possible_values();
-    } else if (!wrong_reads.contains(key)) {
-      // The clients can describe only the first wrong reply of the run. If several keys have wrong
-      // reads, they therefore share that description, but each gets its own severity.
-      wrong_reads[key] = find_actor_violation(properties::kLinearizable).value_or(Violation{});
-      const bool down_nodes_stay_down = false;  // They may still restart.
-      wrong_reads[key].set_rating(
-          monitor_.history().rate_wrong_read(key, valid_values_[key], down_nodes_stay_down));
-    }
+    if (!key_register.has_invalid_read() || wrong_reads.contains(key)) continue;
+    // The clients can describe only the first wrong reply of the run. If several keys have wrong
+    // reads, they therefore share that description, but each gets its own severity.
+    wrong_reads[key] = find_actor_violation(properties::kLinearizable).value_or(Violation{});
+    const bool down_nodes_stay_down = false;  // They may still restart.
+    wrong_reads[key].set_rating(
+        monitor_.history().rate_wrong_read(key, valid_values_[key], down_nodes_stay_down));
   }
+  remember_valid_values();
 }
 
 // Whether a new client still gives up on one of the keys after too many redirections.

@@ -41,7 +41,11 @@ class RunParticipants final : public cluster::Participants {
 
  private:
   cluster::SlotRanges list_assigned_slots(const properties::ClusterSnapshot& members) const;
+  bool is_anchor_of_lost_master(protocol::SlotClass slot,
+                                const properties::ClusterSnapshot& members) const;
   std::optional<properties::Violation> find_actor_violation(std::string_view property) const;
+  bool holds(std::string_view property) const { return !find_actor_violation(property); }
+  void remember_valid_values();
   bool has_redirection_loop() const;
 
   RunContext& context_;

@@ -1,4 +1,8 @@
 // The members are the nodes that belong to the checked cluster.
+//
+// A check can have no result, for example if a key cannot be read. The run then lists it for the
+// user in RunOutcome::unchecked, and misses its Goal::check_evaluated. The campaign can still pass
+// if another run achieves that goal. Only "P leads to Q" needs a result in every run.
 #include "tools/analysis/fuzz/server/property_checks.h"
 
 #include <fmt/format.h>
@@ -12,8 +16,20 @@ namespace {
 using properties::Violation;
 using sim::Verdict;
 
-// A campaign of many runs passes only if each check was evaluated in at least one of them.
-void record_evaluated_checks(RunContext& context, const cluster::FinalJudgement& result) {
+// Returns the checks without a result. A run that has found no violation may have missed the loss
+// of keys that were written outside the cluster, because these are not tracked.
+std::set<cluster::Unchecked> list_unchecked(RunContext& context,
+                                            const cluster::FinalJudgement& result) {
+  std::set<cluster::Unchecked> unchecked = result.unchecked;
+  if (!context.outcome.violations.empty()) return unchecked;
+  for (const std::string& node : context.list_members_with_untracked_keys()) {
+    unchecked.emplace(properties::kNoLostWrites,
+                      "the keys that " + node + " stored before it joined the cluster");
+  }
+  return unchecked;
+}
+
+void record_coverage(RunContext& context, const cluster::FinalJudgement& result) {
   std::vector<std::string> evaluated = properties::list_default_checks(properties::kServerFuzz);
   evaluated.emplace_back(properties::kWorkloadValues);
   // sample_sometimes_properties() records the `sometimes` checks itself.
@@ -23,7 +39,8 @@ void record_evaluated_checks(RunContext& context, const cluster::FinalJudgement&
   const bool has_damage = std::ranges::any_of(result.violations, [](const Violation& each) {
     return each.severity > sim::Severity::transient;
   });
-  for (const auto& [check, reason, is_slot_unserved] : result.unchecked) {
+  for (const auto& [check, reason, is_slot_unserved] : list_unchecked(context, result)) {
+    context.outcome.unchecked.insert(check + ": " + reason);
     // If lasting damage explains why a key cannot be read, the check still counts as evaluated.
     const bool is_explained = has_damage && is_slot_unserved;
     if (!is_explained) std::erase(evaluated, check);
@@ -32,16 +49,15 @@ void record_evaluated_checks(RunContext& context, const cluster::FinalJudgement&
     context.outcome.achieved.insert({Goal::check_evaluated, name});
 }
 
-void tell_user_what_is_unchecked(RunContext& context, const cluster::FinalJudgement& result) {
+// Tells the user what no check covers. These notes do not affect the verdict.
+void note_limits_of_checks(RunContext& context, const cluster::FinalJudgement& result) {
   RunOutcome& outcome = context.outcome;
   if (context.monitor.is_checked(properties::kNoLostWrites)) {
-    for (const auto& [key, command] : context.direct_writes.unknown_values()) {
+    for (const auto& [key, tracked] : context.direct_writes.keys()) {
+      if (!tracked.has_unknown_value()) continue;
       outcome.unchecked.insert(fmt::format("no-lost-writes: the value of {} after {}",
-                                           printable(key), printable(command)));
+                                           printable(key), printable(tracked.command)));
     }
-  }
-  for (const auto& [check, reason, is_slot_unserved] : result.unchecked) {
-    outcome.unchecked.insert(check + ": " + reason);
   }
   for (const std::string& node : result.foreign_nodes) {
     outcome.unchecked.insert(node + ", which belongs to another cluster");
@@ -51,7 +67,7 @@ void tell_user_what_is_unchecked(RunContext& context, const cluster::FinalJudgem
 bool has_undecided_leads_to(const RunContext& context, const cluster::FinalJudgement& result) {
   return std::ranges::any_of(context.monitor.checks(), [&](const scenario::CheckSpec& check) {
     return check.modality == sim::Modality::leads_to &&
-           std::ranges::count(result.unchecked, check.name(), &cluster::Unchecked::check) > 0;
+           contains(result.unchecked, check.name(), &cluster::Unchecked::check);
   });
 }
 
@@ -86,13 +102,12 @@ std::vector<std::string> list_damaged_keys(RunContext& context,
 // Reports the worst of `violations` and those in `result`, and names the equally severe checks.
 void report_worst(RunContext& context, const cluster::FinalJudgement& result,
                   std::vector<Violation> violations) {
-  violations.insert(violations.end(), result.violations.begin(), result.violations.end());
+  append_range(violations, result.violations);
   if (violations.empty()) return;
   RunViolation worst{*std::ranges::max_element(violations, {}, rank_violation)};
   for (const Violation& other : violations) {
     if (other.severity != worst.severity || other.property == worst.property) continue;
-    if (std::ranges::count(worst.other_checks, other.property) == 0)
-      worst.other_checks.push_back(other.property);
+    append_if_absent(worst.other_checks, other.property);
   }
   worst.damaged_keys = list_damaged_keys(context, violations, result.members);
   context.add_violation(std::move(worst));
@@ -100,11 +115,10 @@ void report_worst(RunContext& context, const cluster::FinalJudgement& result,
 
 // Makes the monitor's final checks, and those of the keys that scripts and operators have written.
 cluster::FinalJudgement judge_end_state(RunContext& context) {
-  // Clients avoid `foreign_nodes`, which have been outside the cluster at some time. One that is a
-  // member now may have the only copy of a key, so the final reads must be able to use it.
-  if (!context.loop.foreign_nodes.empty()) {
-    for (const properties::NodeSnapshot& node : context.monitor.take_members().nodes)
-      context.loop.foreign_nodes.erase(node.name);
+  // Clients avoid the nodes that have been outside the cluster at some time. One that is a member
+  // now may have the only copy of a key, so the final reads must be able to use it.
+  if (std::set<std::string>& avoided = context.loop.foreign_nodes; !avoided.empty()) {
+    for (const auto& node : context.monitor.take_members().nodes) avoided.erase(node.name);
   }
   cluster::FinalJudgement result = context.monitor.finish();
   std::erase_if(result.violations, [&](const Violation& each) {  // An expired key is not lost.
@@ -171,24 +185,16 @@ void check_end_state(RunContext& context, const cluster::Participants& participa
     return;
   }
   sample_sometimes_properties(context);
-  cluster::FinalJudgement result = judge_end_state(context);
-  // A run without a violation has a verdict only if it shows whether each "P leads to Q" holds.
-  context.outcome.is_complete = !has_undecided_leads_to(context, result);
+  const cluster::FinalJudgement result = judge_end_state(context);
   report_worst(context, result, sampled);
   // Defects are wrong CLUSTER SLOTS replies and failure flags. They are always reported.
   for (const Violation& defect : result.defects) context.add_violation({defect});
 
-  // Untracked keys may have been lost unnoticed, so no-lost-writes must not count as evaluated.
-  if (context.outcome.violations.empty()) {
-    for (const std::string& node : context.list_members_with_untracked_keys()) {
-      result.unchecked.emplace(properties::kNoLostWrites,
-                               "the keys that " + node + " stored before it joined the cluster");
-    }
-  }
-  if (participants.list_slots(result.members).empty())  // This is only a note for the user.
+  context.outcome.is_complete = !has_undecided_leads_to(context, result);
+  record_coverage(context, result);
+  note_limits_of_checks(context, result);
+  if (participants.list_slots(result.members).empty())
     context.outcome.unchecked.insert("the owners of slots: none was assigned");
-  record_evaluated_checks(context, result);
-  tell_user_what_is_unchecked(context, result);
 }
 
 }  // namespace slotlab::fuzz::server

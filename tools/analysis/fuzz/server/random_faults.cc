@@ -19,9 +19,8 @@ std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
 }
 
 sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::WindowSpec& spec) {
-  const auto owner = std::ranges::find(scenario.operators, Sourced<std::string>{spec.operator_name},
-                                       &scenario::OperatorSpec::name);
-  const oper::Plan& steps = owner->steps;
+  const Sourced<std::string> name{spec.operator_name};
+  const oper::Plan& steps = find_by(scenario.operators, &scenario::OperatorSpec::name, name)->steps;
   const auto find_step = [&](const Sourced<std::string>& label) {
     return static_cast<std::uint32_t>(std::ranges::find(steps, label, &oper::Step::label) -
                                       steps.begin());
@@ -32,8 +31,7 @@ sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::W
 
 std::vector<std::string> list_targets(const scenario::Scenario& scenario,
                                       const scenario::FaultSpec& rule) {
-  std::vector<std::string> names;
-  for (const auto& actor : rule.actors) names.push_back(actor.value);
+  std::vector<std::string> names = map_to_vector(rule.actors, &Sourced<std::string>::value);
   if (!rule.any) return names;  // otherwise the rule applies to every possible target
   if (!scenario::fault_syntax(rule.kind).targets_operators()) return scenario.node_names();
   for (const scenario::OperatorSpec& spec : scenario.operators) names.push_back(spec.name.value);
@@ -88,10 +86,6 @@ void RandomFaults::on_step() {
 
 void RandomFaults::trigger_remaining() {
   for (Injection& injection : injections_) trigger(injection);
-}
-
-bool RandomFaults::is_permanent(const sim::Fault& fault) const {
-  return std::ranges::count(permanent_, fault) > 0;
 }
 
 void RandomFaults::schedule(sim::Duration delay, std::function<void()> task) {

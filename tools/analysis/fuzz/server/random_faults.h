@@ -24,7 +24,7 @@ class RandomFaults {
   // Returns true if no injection or recovery is scheduled.
   bool is_idle() const { return scheduled_ == 0; }
   // Whether the fault was injected by a rule without recovery.
-  bool is_permanent(const sim::Fault& fault) const;
+  bool is_permanent(const sim::Fault& fault) const { return contains(permanent_, fault); }
 
  private:
   struct Injection {

@@ -182,10 +182,8 @@ void RunContext::track_writes(const cluster::Exchange& exchange, std::uint32_t c
   if (exchange.reply && key_count == 0) nodes_with_untracked_keys_.erase(node);
 }
 
-std::set<std::string> RunContext::list_members_with_untracked_keys() {
-  std::set<std::string> nodes = nodes_with_untracked_keys_;
-  std::erase_if(nodes, [&](const std::string& node) { return !is_member(node); });
-  return nodes;
+std::vector<std::string> RunContext::list_members_with_untracked_keys() {
+  return filter_to_vector(nodes_with_untracked_keys_, [&](auto& node) { return is_member(node); });
 }
 
 bool RunContext::is_member(const std::string& node) {
@@ -302,7 +300,7 @@ void RunContext::trace(sim::EventId id, const std::string& label) {
 }
 
 void RunContext::add_violation(RunViolation violation) {
-  if (std::ranges::count(scenario.skipped_checks, violation.property) > 0) return;
+  if (contains(scenario.skipped_checks, violation.property)) return;
   const auto is_alike = [&](const RunViolation& other) { return other.is_like(violation); };
   if (std::ranges::any_of(outcome.violations, is_alike)) return;
   violation.rename_nodes([&](const std::string& id) { return binding.replace_ids_with_names(id); });

@@ -80,7 +80,7 @@ class RunContext {
   void add_violation(RunViolation violation);  // unless it is skipped or like an earlier one
   // Writes to a node outside the tested cluster are not tracked. Returns the nodes that have stored
   // keys in that way, and have joined the cluster since.
-  std::set<std::string> list_members_with_untracked_keys();
+  std::vector<std::string> list_members_with_untracked_keys();
   // Replaces node IDs and addresses with names, and makes the text one short printable line.
   std::string summarize(const std::string& text) const;
 

@@ -17,9 +17,9 @@ namespace {
 Cause find_server_cause(const cause::History& history, const properties::Violation& violation) {
   const cause::OptionalMatch explanation = cause::explain(history, violation);
   if (!explanation) return {};
-  Cause found{resolve_mentions(explanation->text),
-              explanation->mechanism.name};  // plain node names
   const cause::DocEntry& entry = explanation->mechanism.entry;
+  Cause found{.text = resolve_mentions(explanation->text),  // plain node names
+              .mechanism = explanation->mechanism.name};
   found.entry = entry.page;
   if (entry.finding) found.entry += fmt::format(", finding {}", *entry.finding);
   std::set<std::string> edited;  // the nodes whose nodes.conf the script has changed
@@ -66,7 +66,7 @@ void explain_violations(RunContext& context) {
 
 std::string format_cause(const Cause& cause) {
   if (cause.text.empty()) return "unknown";
-  if (cause.signature.empty()) return "unknown. " + cause.text;  // only the last changes
+  if (cause.mechanism.empty()) return "unknown. " + cause.text;  // only the last changes
   if (cause.entry.empty()) return cause.text;
   return fmt::format("{} (Known: {}.)", cause.text, cause.entry);
 }

@@ -18,24 +18,23 @@ void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::
   const bool has_keys = std::ranges::any_of(
       options.scenario->nodes, [](const scenario::NodeSpec& node) { return !node.keys.empty(); });
   const std::vector<std::string> checks = list_checks(*options.scenario, /*is_generated=*/false);
-  const auto is_checked = [&](const char* check) { return std::ranges::count(checks, check) > 0; };
-  if (is_checked(properties::kNoKeyLoss) && has_keys)
+  if (contains(checks, properties::kNoKeyLoss) && has_keys)
     list.push_back({"untracked-keys", "no-key-loss covers only the initial keys"});
-  if (is_checked(properties::kNoKeyLoss) && !has_keys)
+  if (contains(checks, properties::kNoKeyLoss) && !has_keys)
     list.push_back({"no-keys", "no-key-loss covers only the initial keys, and there are none"});
   if (options.scenario->script) {
     const char* const scope = "no-lost-writes covers the keys that the script names in database 0";
-    list.push_back({"untracked-writes", is_checked(properties::kNoLostWrites)
+    list.push_back({"untracked-writes", contains(checks, properties::kNoLostWrites)
                                             ? scope
                                             : "no-lost-writes is not checked"});
   }
-  if (options.scenario->clients.sessions.empty() && is_checked(properties::kLinearizable)) {
+  if (options.scenario->clients.sessions.empty() && contains(checks, properties::kLinearizable)) {
     list.push_back({"no-clients", "no clients exist"});
   }
   const auto used =  // a node with a dialect runs the binary of that name
       scenario::list_binary_names(scenario::replace_dialects_with_binaries(*options.scenario));
   for (const auto& [name, binary] : options.binaries) {
-    if (name.empty() || std::ranges::count(used, name, &Sourced<std::string>::value)) continue;
+    if (name.empty() || contains(used, name, &Sourced<std::string>::value)) continue;
     list.push_back({"unused-" + name, "NO NODE RUNS the binary " + name});
   }
   for (const std::string& check : options.scenario->skipped_checks) {

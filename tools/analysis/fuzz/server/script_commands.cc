@@ -74,7 +74,7 @@ Patterns list_patterns(const Step& step, const std::string& text) {
       for (const std::string& form : forms) patterns.push_back(prefix + form);
     }
   }
-  patterns.push_back(literal);  // a word may only look like a node's name
+  patterns.push_back(literal);  // "B" may also be plain text, such as the value of a key
   return patterns;
 }
 
@@ -90,6 +90,45 @@ void fail_assertion(Step& step, const std::string& assertion, const std::string&
                                .kind = properties::Violation::Kind::failed_assertion,
                                .values = {step.name, assertion, outcome}}});
   step.fail("its assertion failed");
+}
+
+// A node's reply, or the lack of one.
+struct Answer {
+  std::string raw = {};          // as the server sent it
+  oper::StepResult result = {};  // with node names for IDs, as a script would write it
+
+  bool is_missing() const { return result.status == oper::StepResult::Status::no_reply; }
+  bool is_error() const { return result.status == oper::StepResult::Status::error; }
+};
+
+Answer read_answer(const RunContext& context, const std::optional<protocol::Reply>& reply) {
+  using enum oper::StepResult::Status;
+  if (!reply) return {};
+  const std::string raw = oper::flatten_reply(*reply);
+  return {raw, {reply->is_error() ? error : ok, context.binding.replace_ids_with_names(raw)}};
+}
+
+enum class AssertionResult : std::uint8_t {
+  holds,
+  violated,
+  vacuous,    // An error reply satisfies `lacks` or `is not`, which proves nothing.
+  no_old_id,  // It refers to A.old, but A still has its first ID.
+};
+
+AssertionResult test_assertion(const Step& step, const oper::Condition& assertion,
+                               const Answer& answer) {
+  using enum AssertionResult;
+  const Test test = assertion.test;
+  if (test == Test::contains || test == Test::lacks) {
+    if (answer.is_missing()) return violated;
+    if (lacks_old_id(step.context, assertion.text)) return no_old_id;
+    // Search the raw text: with names for IDs, `contains A` would also find the node A1.
+    const bool is_found = contains_any(answer.raw, list_patterns(step, assertion.text));
+    if (test == Test::contains ? !is_found : is_found) return violated;
+  } else if (!oper::matches(answer.result, use_node_names(step, assertion), step.script.epochs)) {
+    return violated;
+  }
+  return answer.is_error() && (test == Test::lacks || test == Test::is_not) ? vacuous : holds;
 }
 
 // The part of a `send` step for one node. Callbacks hold a copy of it.
@@ -112,49 +151,33 @@ struct CommandPart {
         step.script.effects.expect_effect_of(step, node, args);
         context.outcome.achieved.insert({Goal::any_step_completed});  // even if other parts fail
       }
-      on_reply(reply);
+      on_answer(read_answer(context, reply));
     });
   }
 
-  // `raw` is the server's text. `result` has it with names for IDs, as a script would write it.
-  void on_reply(const std::optional<protocol::Reply>& reply) const {
-    using enum oper::StepResult::Status;
-    const std::string raw = reply ? oper::flatten_reply(*reply) : "";
-    oper::StepResult result;  // by default, that of a missing reply
-    if (reply)
-      result = {reply->is_error() ? error : ok, context.binding.replace_ids_with_names(raw)};
-    // A later assertion may refer to the epoch in this reply, if it is one to CLUSTER NODES.
-    oper::record_reported_epoch(result.text, step.script.epochs);
-    const std::string outcome = node + (reply ? " replied " + result.text : " did not reply");
-    if (!action.assertion) return result.status == ok ? step.succeed() : step.fail(outcome, raw);
-
-    // `contains` and `lacks` search the raw text. All other tests use node names on both sides.
-    const oper::Condition condition = use_node_names(step, *action.assertion);
-    const Test test = condition.test;
-    const bool is_search = reply && (test == Test::contains || test == Test::lacks);
-    if (is_search && lacks_old_id(context, action.assertion->text))
-      return step.trace_and_fail(kNoOldId);
-    const bool holds =
-        is_search ? test_search(raw) : oper::matches(result, condition, step.script.epochs);
-    // An error reply satisfies any negative condition. That is neither a success nor a violation.
-    const bool holds_vacuously =
-        holds && result.status == error && (test == Test::lacks || test == Test::is_not);
-    if (holds && !holds_vacuously) return step.succeed();
-    if (context.cluster.now() < step.start + action.within)
-      return context.loop.schedule(kAssertionInterval, [*this] { send(); });
-    if (holds_vacuously) return step.fail(outcome, /*output=*/raw);
-
-    const std::string assertion =
-        action.command.command_text.value + ": " + oper::format_condition(*action.assertion);
-    const std::string excerpt = find_excerpt(result.text, condition).value_or(result.text);
-    fail_assertion(step, assertion,
-                   context.summarize(reply ? node + " replied " + excerpt : outcome));
+  std::string describe(const Answer& answer) const {
+    return node + (answer.is_missing() ? " did not reply" : " replied " + answer.result.text);
   }
 
-  // Tests `contains` or `lacks`. It searches for IDs, because the name A would also match A1.
-  bool test_search(const std::string& raw_reply) const {
-    const bool is_found = contains_any(raw_reply, list_patterns(step, action.assertion->text));
-    return action.assertion->test == Test::contains ? is_found : !is_found;
+  void on_answer(const Answer& answer) const {
+    // A later assertion may refer to the epoch in this reply, if it is one to CLUSTER NODES.
+    oper::record_reported_epoch(answer.result.text, step.script.epochs);
+    if (action.assertion) return check_assertion(*action.assertion, answer);
+    if (answer.is_missing() || answer.is_error()) return step.fail(describe(answer), answer.raw);
+    step.succeed();
+  }
+
+  void check_assertion(const oper::Condition& assertion, const Answer& answer) const {
+    const AssertionResult result = test_assertion(step, assertion, answer);
+    if (result == AssertionResult::holds) return step.succeed();
+    if (result == AssertionResult::no_old_id) return step.trace_and_fail(kNoOldId);
+    if (context.cluster.now() < step.start + action.within)
+      return context.loop.schedule(kAssertionInterval, [*this] { send(); });
+    if (result == AssertionResult::vacuous) return step.fail(describe(answer), answer.raw);
+    const auto excerpt = find_excerpt(answer.result.text, use_node_names(step, assertion));
+    fail_assertion(step,
+                   action.command.command_text.value + ": " + oper::format_condition(assertion),
+                   context.summarize(excerpt ? node + " replied " + *excerpt : describe(answer)));
   }
 };
 

@@ -43,8 +43,7 @@ MigrationJobs list_jobs(RunContext& context, protocol::Slot slot, const char* st
     if (context.cluster.binary(node).product == "valkey") query = {"CLUSTER", "GETSLOTMIGRATIONS"};
     const auto jobs = context.cluster.query(node, query);  // the newest comes first
     if (!jobs || !has_state(*jobs)) continue;  // An older job in that state does not count.
-    const auto job = std::ranges::find_if(jobs->items, has_state);
-    if (job != jobs->items.end()) found.emplace_back(node, *job);
+    if (const auto* job = find_first_if(jobs->items, has_state)) found.emplace_back(node, *job);
   }
   return found;
 }

@@ -67,7 +67,7 @@ struct ToolRun {
 
   void find_named_and_removed_nodes(const std::vector<std::string>& args) {
     for (const cluster::Endpoint& node : context.cluster.endpoints()) {
-      if (std::ranges::count(args, node.address()) > 0) named_nodes.push_back(node.name);
+      if (contains(args, node.address())) named_nodes.push_back(node.name);
     }
     if (subcommand == "del-node") {  // --cluster del-node ADDRESS ID
       const protocol::NodeId removed = context.binding.nodes.by_id(args.back());
@@ -84,17 +84,21 @@ struct ToolRun {
   }
 
   void await_exit() const {
-    const bool is_running = context.is_up(step.name);
-    if (is_running && context.cluster.now() < step.start + kToolTimeout)
+    if (!context.is_up(step.name)) return finish(/*has_timed_out=*/false);
+    if (context.cluster.now() < step.start + kToolTimeout)
       return context.loop.schedule(kToolPollInterval, [*this] { await_exit(); });
-    if (is_running) context.cluster.inject({.kind = sim::FaultKind::crash, .actor = step.name});
+    context.cluster.inject({.kind = sim::FaultKind::crash, .actor = step.name});
+    finish(/*has_timed_out=*/true);
+  }
+
+  void finish(bool has_timed_out) const {
     const cluster::ToolStatus status = context.cluster.tool_status(step.name);
     const int code = status.exit_status.value_or(-1);
     const std::string last_line =
-        is_running ? "" : context.summarize(find_last_line(status.output));
-    const std::string exit_text =
-        fmt::format("the tool exited with status {}: {}", code, last_line);
-    const std::string outcome = is_running ? "the tool timed out" : exit_text;
+        has_timed_out ? "" : context.summarize(find_last_line(status.output));
+    const std::string outcome =
+        has_timed_out ? "the tool timed out"
+                      : fmt::format("the tool exited with status {}: {}", code, last_line);
     step.trace("ends, " + outcome);
     if (context.request.records)  // this run keeps its events and logs
       context.outcome.logs[fmt::format("step.{}", step.number())] = status.output;
@@ -127,29 +131,35 @@ struct ToolRun {
     if (running.size() > 1) step.script.overlapping_tools.insert(running.begin(), running.end());
   }
 
+  // Who answers for a slot that is open when the tool ends, if it is still open after the run.
+  enum class Blame : std::uint8_t { this_tool, nobody, undecided };
+
+  Blame assign_blame(protocol::Slot slot, bool reports_success) const {
+    const bool was_open = open_at_start.contains(slot);
+    // A migration that reports its failure may leave the slots open that it has opened itself.
+    if (!reports_success) return is_fix || was_open ? Blame::undecided : Blame::nobody;
+    // Another tool or a SETSLOT may have opened the slot while this tool ran.
+    if (step.script.overlapping_tools.contains(step.name)) return Blame::undecided;
+    const sim::Instant* last_setslot = find_or_null(context.open_slots.last_setslot, slot);
+    if (last_setslot && *last_setslot >= step.start) return Blame::undecided;
+    // `fix` must close every slot, if it can reach the nodes.
+    const bool had_fault = !context.active_faults().empty() || context.last_fault() >= step.start;
+    if (is_fix) return had_fault ? Blame::undecided : Blame::this_tool;
+    // Other tools must close only the slots that they have opened. If A got SETSLOT 7 MIGRATING
+    // and was paused when the tool started, slot 7 was open although `open_at_start` lacks it.
+    const bool may_have_been_open = was_open || (last_setslot && had_fault);
+    return may_have_been_open ? Blame::undecided : Blame::this_tool;
+  }
+
   void end_slot_moves(bool reports_success, const std::string& last_line) const {
     step.script.slot_moving_tools.erase(step.name);
     const std::string tool = fmt::format("{} (--cluster {})", step.name, subcommand);
+    OpenSlotBlame& record = context.open_slots;
     for (const auto& [node, slot] : list_open_slots(context.cluster)) {
-      if (reports_success && should_have_closed(slot))
-        context.open_slots.left_by_tools.push_back({node, slot, tool, last_line});
-      // A migration that reports its failure may leave the slots open that it has opened itself.
-      if (!reports_success && !is_fix && !open_at_start.contains(slot))
-        context.open_slots.excused.push_back({.first = slot, .last = slot});
+      const Blame blame = assign_blame(slot, reports_success);
+      if (blame == Blame::this_tool) record.left_by_tools.push_back({node, slot, tool, last_line});
+      if (blame == Blame::nobody) record.excused.push_back({.first = slot, .last = slot});
     }
-  }
-
-  bool should_have_closed(protocol::Slot slot) const {
-    // Another tool or a SETSLOT may have opened the slot while this tool ran.
-    if (step.script.overlapping_tools.contains(step.name)) return false;
-    const bool ever_got_setslot = context.open_slots.last_setslot.contains(slot);
-    if (ever_got_setslot && context.open_slots.last_setslot.at(slot) >= step.start) return false;
-    const bool had_fault = !context.active_faults().empty() || context.last_fault() >= step.start;
-    if (is_fix) return !had_fault;  // it must close every slot, if it can reach the nodes
-    // Other tools must close only the slots that they have opened. `open_at_start` can miss a slot
-    // that an earlier SETSLOT has opened, if a fault kept its node from replying at the start.
-    const bool may_have_been_open = open_at_start.contains(slot) || (ever_got_setslot && had_fault);
-    return !may_have_been_open;
   }
 };
 

@@ -1,6 +1,6 @@
 // After each event, update() reads the new log lines and the nodes.conf (the view) of each server
 // that has run. The view shows what has changed, and the log shows why. So a line such as "Failover
-// election won" is kept in Server::evidence until the view changes.
+// election won" is kept as evidence until the view changes.
 //
 // Two clusters merge when a node of one learns of a node of the other. To tell an accident from a
 // deliberate merge, `merges_` records each request to meet: a CLUSTER MEET, or a run of a tool.
@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/key_reads.h"
 
@@ -34,7 +35,7 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
     servers_.push_back({.host = cluster.host(name),
                         .log_offset = cluster.log(name).size(),
                         .address = cluster.endpoint(name).address()});
-    if (const cause::SharedView view = read_view(node)) set_view(node, view);
+    if (const cause::SharedView view = read_view(node)) History::set_view(node, view);
     names_by_id_[cluster.initial_id(name)] = name;
   }
   for (const scenario::NodeSpec& spec : scenario.nodes) {
@@ -64,10 +65,9 @@ bool Timeline::has_met(const std::string& node, const protocol::Args& meet,
                        sim::Instant since) const {
   const std::string address = meet[2] + ":" + meet[3];
   const cause::SharedView& view = find_node(node)->view;  // nodes.conf omits pending handshakes
-  if (view && std::ranges::count(view->nodes, address, format_line_address) > 0) return true;
+  if (view && contains(view->nodes, address, format_line_address)) return true;
   if (cluster_.find_name(address) == node) return true;  // a MEET with itself
-  const auto listed = known_until_.find({node, address});
-  return listed != known_until_.end() && listed->second > since;
+  return find_or_default(known_until_, std::pair(node, address)) > since;
 }
 
 void Timeline::update() {
@@ -108,7 +108,7 @@ void Timeline::record_power_loss(const std::string& name) {
 
 void Timeline::record_edit(const std::string& name) {
   Node& node = *find_mutable_node(name);
-  add(node, {.kind = Change::Kind::edit});
+  History::add(node, {.kind = Change::Kind::edit});
   record_view_changes(node, /*is_edit=*/true);
 }
 
@@ -120,10 +120,10 @@ void Timeline::record_other_databases(const std::string& key) {
       const auto value = cluster_.query(node.name, {"GET", key});
       cluster_.query(node.name, {"SELECT", "0"});
       if (!value || value->type != protocol::Reply::Type::bulk) continue;
-      add(node, {.kind = Change::Kind::other_database,
-                 .lost_keys = {key},
-                 .database = database,
-                 .value = value->text});
+      History::add(node, {.kind = Change::Kind::other_database,
+                          .lost_keys = {key},
+                          .database = database,
+                          .value = value->text});
     }
   }
 }
@@ -179,41 +179,40 @@ bool Timeline::read_log(Node& node) {
 // This is the only place where a log line becomes a change, or the reason for the next one.
 // SOURCE: the messages of Redis 6.2.6 to 8.8.0, and of Valkey 9.0.3 and 9.1.0.
 void Timeline::read_log_line(Node& node, std::string_view line) {
-  using enum Change::Reason;
   Server& server = get_server(node);
   const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
   const auto add_line = [&](Change::Kind kind, protocol::Epoch epoch = 0) {
-    add(node, {.kind = kind, .election_epoch = epoch, .log_line = std::string(line)});
+    History::add(node, {.kind = kind, .election_epoch = epoch, .log_line = std::string(line)});
   };
   if (has("Ready to accept connections")) {
     record_restart(node);
   } else if (has("sync: Finished with success") || has("Successful partial resync")) {
     node.sync = cause::Sync::done;
-    add(node, {.kind = has("partial") ? Change::Kind::partial_sync : Change::Kind::full_sync});
-    observe_keys(node, protocol::kEverySlot);  // a sync may change any key
+    History::add(node,
+                 {.kind = has("partial") ? Change::Kind::partial_sync : Change::Kind::full_sync});
+    History::observe_keys(node, protocol::kEverySlot);  // a sync may change any key
   } else if (has("failover") && has(" request accepted")) {
-    server.attempt.kind = has("Forced") ? forced : manual;
+    server.failover.record_request(has("Forced"));
   } else if (has("Manual failover timed out")) {
-    server.attempt.kind = election;  // Any later failover is an automatic one.
+    server.failover.record_request_timeout();
     add_line(Change::Kind::logged_error);
   } else if (has("Currently unable to failover: Disconnected")) {
-    add(node, {.kind = Change::Kind::stale_data});
+    History::add(node, {.kind = Change::Kind::stale_data});
   } else if (has("Starting a failover election")) {
-    server.attempt.has_open_election = true;
+    server.failover.record_election_start();
     add_line(Change::Kind::candidacy);
   } else if (has("Failover election won")) {
-    // A replica can win without starting an election, with the votes left from an earlier one.
-    server.evidence.failover = server.attempt.has_open_election ? server.attempt.kind : old_votes;
+    server.failover.record_victory();
   } else if (has("Taking over the ")) {
-    server.evidence.failover = takeover;
+    server.failover.record_takeover();
   } else if (has("configEpoch collision")) {
     server.evidence.has_collision = true;
   } else if (has("is ready to takeover slots") || has("completed successfully. This node")) {
     server.evidence.has_atomic_import = true;
   } else if (has("New slot import job created")) {
-    add(node, {.kind = Change::Kind::atomic_import});
+    History::add(node, {.kind = Change::Kind::atomic_import});
   } else if (has("successfully received slot snapshot")) {
-    add(node, {.kind = Change::Kind::snapshot_end});
+    History::add(node, {.kind = Change::Kind::snapshot_end});
   } else if (has("Write pause timeout") || has("Write loss risk")) {
     add_line(Change::Kind::pause_timeout);
   } else if (has("payload version or checksum are wrong")) {
@@ -234,12 +233,12 @@ void Timeline::read_log_line(Node& node, std::string_view line) {
 
 void Timeline::record_restart(Node& node) {
   Server& server = get_server(node);
-  server.attempt = {};
+  server.failover.record_restart();
   // At a new address, the node may be mistaken for a member of another cluster and join it. That is
   // an accident even if an old MEET once asked for it in vain, so such requests expire now.
   const std::string address = cluster_.endpoint(node.name).address();
   if (std::exchange(server.address, address) != address) merges_.expire_requests(now());
-  record_start(node);
+  History::record_start(node);
 }
 
 cause::SharedView Timeline::read_view(Node& node) {
@@ -260,17 +259,20 @@ cause::SharedView Timeline::read_view(Node& node) {
 void Timeline::record_view_changes(Node& node, bool is_edit) {
   const cause::SharedView view = read_view(node);
   if (!view) return;
-  const cause::SharedView before = set_view(node, view);
+  const cause::SharedView before = History::set_view(node, view);
   if (!before) return;  // this is the node's first view
   for (const auto& line : before->nodes)
     known_until_[{node.name, format_line_address(line)}] = now();
   if (before->myself().id != view->myself().id) {
     merges_.record_reset(node);
-    return record_new_id(node, before, cluster::name_old_identity(node.name));
+    return History::record_new_id(node, before, cluster::name_old_identity(node.name));
   }
   record_merges(node, before, is_edit);
-  clear_attempt_if_role_changed(node, before->myself());  // needs the evidence, so it comes first
-  record_differences(node, before, consume_evidence(node, before->myself()));
+  Server& server = get_server(node);
+  cause::Evidence evidence = std::exchange(server.evidence, {});
+  evidence.failover = server.failover.result();
+  server.failover.record_view(before->myself(), view->myself());
+  History::record_differences(node, before, evidence);
 }
 
 // Tests each peer that is new in the node's view for a merge of two clusters.
@@ -280,30 +282,8 @@ void Timeline::record_merges(const Node& node, const cause::SharedView& before, 
     const Node* const peer = find_node(find_name(line.id));
     if (peer == nullptr || peer == &node || !peer->view) continue;
     if (auto merge = merges_.record_new_peer(node, *before, *peer, is_edit))
-      add(node, *merge, before);
+      History::add(node, *merge, before);
   }
-}
-
-// A promotion ends any manual failover. An election ends when the node wins it, or becomes a
-// replica again. A takeover needs no votes, so it does not decide an election that is open.
-void Timeline::clear_attempt_if_role_changed(const Node& node, const protocol::NodeLine& old_self) {
-  Server& server = get_server(node);
-  const bool is_promoted = old_self.replica && node.view->myself().master;
-  const bool is_elected = is_promoted && server.evidence.failover != Change::Reason::takeover;
-  const bool is_demoted = old_self.master && !node.view->myself().master_id.empty();
-  if (is_promoted) server.attempt.kind = Change::Reason::election;
-  if (is_elected || is_demoted) server.attempt.has_open_election = false;
-}
-
-// Returns the evidence for the node's new view, and clears it. Only the evidence of a failover is
-// kept until a view shows its result, which is a master with a new role or a new config epoch.
-cause::Evidence Timeline::consume_evidence(const Node& node, const protocol::NodeLine& old_self) {
-  const protocol::NodeLine& self = node.view->myself();
-  const bool shows_failover = self.master && (old_self.replica || old_self.epoch != self.epoch);
-  cause::Evidence& evidence = get_server(node).evidence;
-  const cause::Evidence consumed = std::exchange(evidence, {});
-  if (!shows_failover) evidence.failover = consumed.failover;
-  return consumed;
 }
 
 std::optional<std::set<std::string>> Timeline::read_keys(const Node& node,

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "tools/analysis/fuzz/server/failover_tracker.h"
 #include "tools/analysis/fuzz/server/timeline_merges.h"
 #include "tools/cluster/monitor/monitor.h"
 #include "tools/cluster/process/process_cluster.h"
@@ -56,10 +57,6 @@ class Timeline : public cause::History {
   bool has_address(const Node& node, const protocol::NodeLine& line) const override;
 
  private:
-  struct FailoverAttempt {  // what the log of a replica has shown before its promotion
-    Change::Reason kind = Change::Reason::election;  // automatic, or else `manual` or `forced`
-    bool has_open_election = false;
-  };
   // What has been read from the process, log and files of one node.
   struct Server {
     sim::process::HostId host = 0;
@@ -67,9 +64,9 @@ class Timeline : public cause::History {
     sim::Instant update_time = {};
     std::size_t log_offset = 0;
     std::string config = {}, address = {};  // its nodes.conf and address when last read
-    // What its log says about the reason for the next change of its view, such as a won election.
+    // What its log says about the reason for the next change of its view, such as a collision.
     cause::Evidence evidence = {};
-    FailoverAttempt attempt = {};
+    FailoverTracker failover = {};
   };
 
   sim::Instant now() const override { return cluster_.now(); }
@@ -85,8 +82,6 @@ class Timeline : public cause::History {
   cause::SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
   void record_view_changes(Node& node, bool is_edit = false);  // from its nodes.conf
   void record_merges(const Node& node, const cause::SharedView& before, bool is_edit);
-  void clear_attempt_if_role_changed(const Node& node, const protocol::NodeLine& old_self);
-  cause::Evidence consume_evidence(const Node& node, const protocol::NodeLine& old_self);
   void record_restart(Node& node);
   void record_moved_keys(Node& source, const protocol::Args& migrate);
 

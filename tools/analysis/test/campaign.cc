@@ -198,16 +198,13 @@ class Campaign {
   }
 
   Status compute_status() const {
-    Status worst =
-        result_.missing > 0 || result_.exceeds_budget ? Status::inconclusive : Status::passed;
-    for (const std::vector<TestRun>* runs : {&result_.baselines, &result_.runs}) {
-      for (const TestRun& run : *runs) {
-        const Status status = run.outcome.compute_status(options_.fail_on);
-        if (status == Status::failed) return status;
-        if (status == Status::inconclusive) worst = status;
-      }
-    }
-    return worst;
+    const auto has_run = [&](Status status) {
+      const auto judge = [&](auto& run) { return run.outcome.compute_status(options_.fail_on); };
+      return contains(result_.baselines, status, judge) || contains(result_.runs, status, judge);
+    };
+    if (has_run(Status::failed)) return Status::failed;
+    const bool is_incomplete = result_.missing > 0 || result_.exceeds_budget;
+    return is_incomplete || has_run(Status::inconclusive) ? Status::inconclusive : Status::passed;
   }
 
   const ToolTestOptions& options_;

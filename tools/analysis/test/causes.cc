@@ -23,11 +23,12 @@ bool is_accepted(std::span<const ToolCommand> commands, const ToolCommand& comma
   });
 }
 
+using Transaction = std::vector<ToolCommand>;  // or a single command
+
 // Returns command `number` (1-based). An EXEC is preceded by its transaction's last commands.
-std::vector<ToolCommand> list_transaction(const TestRun& run, std::uint64_t number) {
-  if (number == 0) return {};
+Transaction list_transaction(const TestRun& run, std::uint64_t number) {
   const ToolCommand& command = run.commands.at(number - 1);
-  std::vector<ToolCommand> commands = {command};
+  Transaction commands = {command};
   if (!command.is("EXEC")) return commands;
   constexpr std::uint64_t kMaxTransactionShown = 6;
   for (std::uint64_t n = number - 1; n > 0 && number - n <= kMaxTransactionShown; --n) {
@@ -39,50 +40,63 @@ std::vector<ToolCommand> list_transaction(const TestRun& run, std::uint64_t numb
   return commands;
 }
 
-std::string describe_transaction(const std::vector<ToolCommand>& commands) {
+std::string describe_transaction(const Transaction& commands) {
   std::string text;
   for (const ToolCommand& each : commands)
     text += text.empty() ? each.describe() : ", " + each.text();
   return text;
 }
 
-// Returns the number of the command that resolves the same violation in the fault-free run, or 0.
-std::uint64_t find_resolving_command(const TestViolation& violation, const TestRun& run,
-                                     const TestRun& baseline) {
-  if (run.request.faults.empty()) return violation.until;
-  for (const TestViolation& each : baseline.resolved) {
-    if (each.property != violation.property || each.origin != violation.origin) continue;
-    if (each.origin == TestViolation::Origin::initial_state) return each.until;
+// Returns the violation of the fault-free run that began in the same way, or null.
+const TestViolation* find_in_baseline(const TestViolation& violation, const TestRun& run,
+                                      const TestRun& baseline) {
+  if (&run == &baseline) return &violation;
+  return find_first_if(baseline.resolved, [&](const TestViolation& each) {
+    if (each.property != violation.property || each.origin != violation.origin) return false;
+    if (each.origin == TestViolation::Origin::initial_state) return true;
     const ToolCommand& trigger = run.commands.at(violation.since - 1);
-    if (baseline.commands.at(each.since - 1).is_same_request(trigger)) return each.until;
-  }
-  return 0;
+    return baseline.commands.at(each.since - 1).is_same_request(trigger);
+  });
 }
 
-// The `trigger` command starts the violation, and the `resolver` command should end it.
+// Returns the transaction after which the violation ends in the fault-free run, if it does.
+std::optional<Transaction> find_resolver(const TestViolation& violation, const TestRun& run,
+                                         const TestRun& baseline) {
+  const TestViolation* same = find_in_baseline(violation, run, baseline);
+  if (same == nullptr || !same->has_ended()) return std::nullopt;
+  return list_transaction(baseline, same->until);
+}
+
+// For example, SETSLOT NODE on the source (the trigger) leaves slot 7 without an owner, until
+// SETSLOT NODE on the destination (the resolver) follows.
+std::string describe_trigger(const TestViolation& violation, const TestRun& run,
+                             const std::optional<Transaction>& resolver) {
+  const Transaction trigger = list_transaction(run, violation.since);
+  const std::string first = describe_transaction(trigger);
+  // The two are equal if the violation ends by itself, before the program's next change.
+  if (!resolver || std::ranges::equal(*resolver, trigger, &ToolCommand::is_same_request))
+    return fmt::format("{} is violated after {}", violation.property, first);
+  const std::string second = describe_transaction(*resolver);
+  if (is_accepted(run.commands, resolver->back(), /*after=*/violation.since))
+    return fmt::format("{} was executed before {}", first, second);
+  return fmt::format("{} was executed, but {} did not follow", first, second);
+}
+
 std::string describe_cause(const TestViolation& violation, const TestRun& run,
                            const TestRun& baseline) {
   if (violation.kind == TestViolation::Kind::promoted_without_slot)
     return "the owner failed before its replica had learned that it owns the slot";
-  const auto trigger_commands = list_transaction(run, violation.since);
-  const std::string trigger = describe_transaction(trigger_commands);
   if (violation.origin == TestViolation::Origin::after_exit) {
-    return "the violation arises after the program exits" +
-           (violation.since == 0 ? "" : "; its last change was " + trigger);
+    if (!violation.follows_mutation()) return "the violation arises after the program exits";
+    return "the violation arises after the program exits; its last change was " +
+           describe_transaction(list_transaction(run, violation.since));
   }
-  const std::uint64_t number = find_resolving_command(violation, run, baseline);
-  const auto resolver_commands = list_transaction(baseline, number);
-  const std::string resolver = describe_transaction(resolver_commands);
-  if (violation.origin == TestViolation::Origin::initial_state) {
-    return violation.property + " is violated in the initial state" +
-           (number == 0 ? "" : ", and " + resolver + " did not follow");
-  }
-  if (number == 0 ||
-      std::ranges::equal(resolver_commands, trigger_commands, &ToolCommand::is_same_request))
-    return violation.property + " is violated after " + trigger;
-  const bool is_late = is_accepted(run.commands, baseline.commands[number - 1], violation.since);
-  if (is_late) return fmt::format("{} was executed before {}", trigger, resolver);
-  return fmt::format("{} was executed, but {} did not follow", trigger, resolver);
+  const std::optional<Transaction> resolver = find_resolver(violation, run, baseline);
+  if (violation.origin == TestViolation::Origin::command)
+    return describe_trigger(violation, run, resolver);
+  if (!resolver) return violation.property + " is violated in the initial state";
+  return fmt::format("{} is violated in the initial state, and {} did not follow",
+                     violation.property, describe_transaction(*resolver));
 }
 
 // Describes the first mutating command that was never executed, although the program continued.
@@ -109,7 +123,7 @@ std::set<CommandError> list_errors(const TestRun& run) {
 
 bool was_resent_after_redirection(const ToolCommand& command, std::span<const ToolCommand> later) {
   return protocol::parse_redirection(command.error) &&
-         std::ranges::find(later, command.args, &ToolCommand::args) != later.end();
+         contains(later, command.args, &ToolCommand::args);
 }
 
 // Returns the last command with an error reply, or null. In a run with faults, skips errors that
@@ -165,12 +179,10 @@ std::optional<std::string> find_extra_opening(std::span<const ToolCommand> comma
     open.erase({command.node, args[2]});
     if (action == "IMPORTING" || action == "MIGRATING") open[{command.node, args[2]}] = &command;
   }
-  for (const auto& entry : open) {
-    const ToolCommand& opening = *entry.second;
-    const auto is_same = [&](const ToolCommand& each) { return each.is_same_request(opening); };
-    if (std::ranges::none_of(baseline.faultable_commands(), is_same)) {
-      return "it never undid " + opening.describe();
-    }
+  for (const ToolCommand* opening : std::views::values(open)) {
+    const auto is_same = [&](const ToolCommand& each) { return each.is_same_request(*opening); };
+    if (std::ranges::none_of(baseline.faultable_commands(), is_same))
+      return "it never undid " + opening->describe();
   }
   return std::nullopt;
 }
@@ -178,24 +190,21 @@ std::optional<std::string> find_extra_opening(std::span<const ToolCommand> comma
 std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline) {
   std::vector<std::string> out;
   if (run.commands.empty() || run.outcome.violations.empty()) return out;
-  const auto add = [&](std::string message) {
-    if (std::ranges::find(out, message) == out.end()) out.push_back(std::move(message));
-  };
   for (const TestViolation& violation : run.outcome.violations) {   // explains only the most severe
     if (violation.origin == TestViolation::Origin::none) continue;  // no single command began it
-    if (violation.severity == run.outcome.severity()) add(describe_cause(violation, run, baseline));
+    if (violation.severity == run.outcome.severity())
+      append_if_absent(out, describe_cause(violation, run, baseline));
   }
-  if (const auto message = find_ignored_failure(run)) add(*message);
+  if (const auto message = find_ignored_failure(run)) out.push_back(*message);
   if (const ToolCommand* last = find_last_error(run, baseline)) {
-    add(fmt::format("{} failed: {}", last->describe(), last->error));
+    out.push_back(fmt::format("{} failed: {}", last->describe(), last->error));
   }
-  const auto last_change =
-      std::ranges::find_if(run.commands.rbegin(), run.commands.rend(), &ToolCommand::is_mutating);
-  if (last_change == run.commands.rend()) {
-    add("the program sent only read-only commands");
+  const ToolCommand* last_change = find_last_if(run.commands, &ToolCommand::is_mutating);
+  if (last_change == nullptr) {
+    out.push_back("the program sent only read-only commands");
   } else if (out.empty()) {
-    add("the program's last change was " + last_change->describe() +
-        (last_change->executed ? "" : ", which got no reply"));
+    out.push_back("the program's last change was " + last_change->describe() +
+                  (last_change->executed ? "" : ", which got no reply"));
   }
   return out;
 }

@@ -12,7 +12,7 @@
 namespace slotlab::test {
 
 // Returns one message per distinct cause, or none if the run has no violation. `baseline` is the
-// fault-free run.
+// fault-free run, which may be `run` itself.
 std::vector<std::string> find_causes(const TestRun& run, const TestRun& baseline);
 
 // Describes a mutating command among `commands` that failed, unlike in the fault-free run.

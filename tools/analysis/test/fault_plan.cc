@@ -75,7 +75,7 @@ std::string describe_shape(const ToolCommand& command) {
 bool lists_nodes(const ToolCommand& command) {
   if (command.args.size() < 2 || !command.is("CLUSTER")) return false;
   constexpr std::string_view kNames[] = {"nodes", "shards", "slots", "replicas", "slaves"};
-  return std::ranges::count(kNames, to_lower(command.args[1])) > 0;
+  return contains(kNames, to_lower(command.args[1]));
 }
 
 struct FaultPoint {

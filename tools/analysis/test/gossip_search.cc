@@ -74,7 +74,7 @@ properties::SnapshotResult GossipSearch::search(const ClusterSnapshot& members,
   const std::string key =
       std::to_string(slot) + encode_topology(members) + encode_epochs_and_flags(members);
   std::unique_lock lock(mutex_);
-  if (results_.contains(key)) return results_.at(key);
+  if (const auto* known = find_or_null(results_, key)) return *known;
   lock.unlock();  // Other threads may search meanwhile. The first result for a key is kept.
   std::vector<scenario::NodesTable> tables;
   for (const NodeSnapshot& node : members.nodes) {

@@ -3,12 +3,10 @@
 namespace slotlab::test {
 
 std::vector<scenario::CheckSpec> list_named_checks(const scenario::Scenario& scenario) {
-  std::vector<scenario::CheckSpec> checks = scenario.checks;
-  std::erase_if(checks, [](const scenario::CheckSpec& check) {
-    const bool is_default = check.property.at.line == 0;  // it has no position in the file
-    return is_default || check.modality == sim::Modality::sometimes;
+  return filter_to_vector(scenario.checks, [](const scenario::CheckSpec& check) {
+    const bool is_in_file = check.property.at.line != 0;  // a default check has no position
+    return is_in_file && check.modality != sim::Modality::sometimes;
   });
-  return checks;
 }
 
 bool is_testable(const scenario::CheckSpec& check) {
@@ -28,7 +26,7 @@ InvariantMonitor::InvariantMonitor(const std::vector<scenario::CheckSpec>& check
 }
 
 void InvariantMonitor::observe(const ClusterSnapshot& members, RunPosition position) {
-  if (slots_ != protocol::kEverySlot) slots_ = add_assigned_slots(std::move(slots_), members);
+  if (slots_ != protocol::kEverySlot) slots_ = list_assigned_slots(members, std::move(slots_));
   if (slots_.empty()) return;
   const auto results = properties::evaluate_properties(properties_, members, slots_);
   for (std::size_t i = 0; i < properties_.size(); ++i) {

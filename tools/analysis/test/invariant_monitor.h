@@ -44,6 +44,9 @@ class InvariantMonitor {
 
   const std::vector<protocol::SlotRange>& slots() const { return slots_; }        // assigned so far
   const std::map<std::string, TestViolation>& active() const { return active_; }  // by property
+  const TestViolation* find_active(const std::string& property) const {
+    return find_or_null(active_, property);
+  }
   const std::vector<TestViolation>& resolved() const { return resolved_; }
 
  private:

@@ -23,8 +23,7 @@ using protocol::Args;
 // Whether the command becomes a step: a mutating CLUSTER command, or a modelled write (flag 'w').
 bool is_step(const ToolCommand& command) {
   if (command.is("CLUSTER")) return command.is_mutating;
-  const auto specs = node::command_specs();
-  return std::ranges::any_of(specs, [&](const node::CommandSpec& spec) {
+  return std::ranges::any_of(node::command_specs(), [&](const node::CommandSpec& spec) {
     return spec.name == to_lower(command.args[0]) && spec.has('w');
   });
 }
@@ -36,13 +35,13 @@ std::optional<oper::MigrateKeys> parse_migrate(const std::string& from, const Ar
   // The key is args[2] or, if that is empty, the argument after KEYS.
   const auto keys = std::ranges::find(args.begin() + 5, args.end(), "KEYS", to_upper);
   const std::ranges::subrange options(args.begin() + 5, keys);
-  if (std::ranges::count(options, "COPY", to_upper) > 0) return std::nullopt;
+  if (contains(options, "COPY", to_upper)) return std::nullopt;
   const bool has_key_list = args[2].empty() && args.end() - keys > 1;
   const std::string& key = has_key_list ? *std::next(keys) : args[2];
   return oper::MigrateKeys{.slot = {.value = protocol::key_slot(key), .at = {}},
                            .from = {.value = from, .at = {}},
                            .to = {.value = args[1], .at = {}},
-                           .replace = std::ranges::count(options, "REPLACE", to_upper) > 0};
+                           .replace = contains(options, "REPLACE", to_upper)};
 }
 
 // Whether both steps migrate keys of one slot between the same nodes, and so can be merged.

@@ -41,18 +41,20 @@ std::string format_invocation(const Invocation& invocation) {
                                                {Ending::spinning, "stopped in an endless loop"},
                                                {Ending::stalled, "stopped without progress"},
                                                {Ending::goal_reached, "stopped at the goal"}};
-  return texts.contains(invocation.ending) ? texts.at(invocation.ending) : "stopped early";
+  return find_or_default(texts, invocation.ending, "stopped early");
 }
 
 }  // namespace
 
 Supervisor::Supervisor(const ToolTestOptions& options, serve::SocketFrontend& frontend,
-                       CommandLog& log, RunChecks& checks, TestRun& run)
+                       CommandLog& log, ClusterObserver& observer, const ProgramGoal& goal,
+                       TestRun& run)
     : options_(options),
       frontend_(frontend),
       server_(frontend.server()),
       log_(log),
-      checks_(checks),
+      observer_(observer),
+      goal_(goal),
       run_(run),
       watchdog_(server_) {
   for (const TestFault& fault : run.request.faults) {
@@ -74,7 +76,7 @@ Invocation Supervisor::invoke(const std::vector<std::string>& args) {
   Invocation invocation{.status = result.status};
   if (result.outcome == Outcome::killed) invocation.ending = ending_.value_or(Ending::killed);
   if (result.outcome == Outcome::timed_out) invocation.ending = classify_timeout(result.busy_time);
-  checks_.record_exit();
+  observer_.record_exit();
   TestOutcome& outcome = run_.outcome;
   if (!outcome.termination.empty()) outcome.termination += ", then ";
   outcome.termination += format_invocation(invocation);
@@ -98,8 +100,8 @@ bool Supervisor::admit_command(std::size_t node, const protocol::Args& args) {
 }
 
 void Supervisor::prepare_command(const protocol::Args& args) {
-  checks_.try_sample();  // first, so that a violation is attributed to an earlier command
-  checks_.record_command(server_.command_count(), *current_, args);
+  observer_.try_sample();  // first, so that a violation is attributed to an earlier command
+  observer_.record_command(server_.command_count(), *current_, args);
   if (const auto slot = find_command_slot(args)) last_slot_ = slot;
 }
 
@@ -113,7 +115,7 @@ void Supervisor::record_faults(std::uint64_t command) {
       const auto* action = std::get_if<serve::InjectFault>(&trigger.action);
       const bool affects_node = action != nullptr && !action->fault.actor.empty();
       if (!affects_node || action->fault.recovery) continue;
-      checks_.record_fault();
+      observer_.observe_views_and_keys();  // while the node still replies
       recoveries_.push_back(action->fault);
       recoveries_.back().recovery = true;  // turns a crash into a restart, for example
     }
@@ -149,7 +151,7 @@ void Supervisor::advance_cluster(sim::Duration time) {
   const sim::Instant end = watchdog_.now() + time;
   for (auto step = sim::milliseconds(1); watchdog_.now() + step < end; step = step + step) {
     server_.run_nodes_for(step);
-    if (!checks_.try_sample()) break;  // it has taken enough samples since the last mutation
+    if (!observer_.try_sample()) break;  // it has taken enough samples since the last mutation
   }
   if (watchdog_.now() < end) server_.run_nodes_for(end - watchdog_.now());
   // The clock of model nodes stops early if they have no pending timer.
@@ -168,13 +170,13 @@ void Supervisor::supervise() {
   if (ending_) frontend_.kill_program();
 }
 
-// The faults of other programs end at their exit, but a controller never exits.
+// The faults of a tool end at its exit. A controller never exits, so its faults end by schedule:
+// nodes recover after the time for a failover, and stalled gossip resumes after some commands.
 void Supervisor::end_faults_when_due() {
-  if (watchdog_.now() >= recovery_due_ && recover_nodes()) watchdog_.record_fault_or_recovery();
-  // The fault "gossip stalls" sets the time per command to zero. Without it, this changes nothing.
   constexpr std::uint64_t kGossipStallCommands = 30;
-  const std::uint64_t end_of_gossip_stall = last_fault_command_ + kGossipStallCommands;
-  if (server_.command_count() == end_of_gossip_stall) server_.set_pace(kTimePerCommand);
+  if (watchdog_.now() >= recovery_due_ && recover_nodes()) watchdog_.record_fault_or_recovery();
+  if (has_faults() && server_.command_count() == last_fault_command_ + kGossipStallCommands)
+    server_.set_pace(kTimePerCommand);  // A fault stalls gossip by setting this time to zero.
 }
 
 // A controller keeps its goal for as long as the goal holds and the topology stays the same.
@@ -183,7 +185,7 @@ void Supervisor::sample_goal() {
   const bool may_have_lost_goal = watchdog_.is_at_goal() && follows_mutation;
   if (watchdog_.now() < next_goal_sample_ && !may_have_lost_goal) return;
   next_goal_sample_ = watchdog_.now() + sim::milliseconds(20);
-  watchdog_.record_topology_at_goal(checks_.encode_topology_if_at_goal());
+  watchdog_.record_topology_at_goal(goal_.encode_topology_if_reached());
 }
 
 // To save time, a long run may stop kShortenedTail commands after its last fault. This must not
@@ -191,23 +193,30 @@ void Supervisor::sample_goal() {
 bool Supervisor::should_shorten() const {
   const std::uint64_t count = server_.command_count();
   if (!run_.request.shorten || count < last_fault_command_ + kShortenedTail) return false;
-  checks_.observe_views();  // updates is_violated()
-  if (checks_.is_violated(properties::kSlotHasOwner)) return false;
-  return !checks_.is_violated(properties::kNoOpenSlots) ||
+  observer_.observe_views();
+  if (observer_.violations().find_active(properties::kSlotHasOwner)) return false;
+  return !observer_.violations().find_active(properties::kNoOpenSlots) ||
          count >= last_fault_command_ + 2 * kShortenedTail;
+}
+
+// A program with real timers may be waiting for one, however much cluster time has passed.
+bool Supervisor::has_stalled() const {
+  const sim::Duration limit = sim::seconds(120) + options_.node_timeouts(10);
+  return !run_.outcome.used_real_time() && watchdog_.has_made_no_progress_for(limit);
 }
 
 std::optional<Ending> Supervisor::find_reason_to_stop() const {
   if (server_.command_count() >= kMaxRunCommands) return Ending::too_many_commands;
   if (server_.command_count() < last_fault_command_) return std::nullopt;  // a fault is still due
   if (should_shorten()) return Ending::shortened;
-  if (!awaits_recovery() && watchdog_.has_kept_goal_for(sim::seconds(10)))
-    return Ending::goal_reached;  // Only a controller can be at its goal.
-  if (!must_progress() || watchdog_.is_idle_because_done()) return std::nullopt;
-  // A program with real timers may be waiting for one, however much cluster time has passed.
-  if (run_.outcome.used_real_time()) return std::nullopt;
-  const sim::Duration stall_period = sim::seconds(120) + options_.node_timeouts(10);
-  if (watchdog_.has_made_no_progress_for(stall_period)) return Ending::stalled;
+  if (options_.controller) {
+    if (!awaits_recovery() && watchdog_.has_kept_goal_for(sim::seconds(10)))
+      return Ending::goal_reached;
+    // A controller that rests at its goal has nothing to do, so it need not make progress.
+    if (has_stalled() && !watchdog_.is_resting_at_goal()) return Ending::stalled;
+  } else if (has_faults() && has_stalled()) {  // Without faults, a tool may take any time.
+    return Ending::stalled;
+  }
   return std::nullopt;
 }
 
@@ -218,11 +227,12 @@ Ending Supervisor::classify_timeout(sim::Duration cpu_time) const {
   // The fault-free run may just be slow, so it must also have used several seconds of CPU time.
   const bool is_busy = reaches_half_timeout(cpu_time, options_);
   if (is_busy && (has_faults() || cpu_time >= sim::seconds(5))) return Ending::spinning;
-  if (awaits_recovery()) return Ending::timed_out;  // The controller cannot be judged yet.
-  if (watchdog_.is_idle_because_done()) return Ending::goal_reached;
   // A silent program may be waiting for a timer. It is stuck only if it has polled in vain.
   const bool is_stuck = watchdog_.has_only_polled_for(compute_failover_time(options_));
-  return must_progress() && is_stuck ? Ending::stalled : Ending::timed_out;
+  if (!options_.controller) return has_faults() && is_stuck ? Ending::stalled : Ending::timed_out;
+  if (awaits_recovery()) return Ending::timed_out;  // The controller cannot be judged yet.
+  if (watchdog_.is_resting_at_goal()) return Ending::goal_reached;
+  return is_stuck ? Ending::stalled : Ending::timed_out;
 }
 
 }  // namespace slotlab::test

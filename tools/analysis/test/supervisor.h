@@ -1,13 +1,13 @@
-// Follows a program through one test run. It reports the program's commands and sleeps to
-// RunChecks, ends the injected faults, and stops a program that has finished or is stuck. A
-// controller is a program that need not exit, and instead must keep the cluster at a goal.
+// Follows a program through one test run. It reports the program's commands and sleeps to the
+// observer, ends the injected faults, and stops a program that has finished or is stuck. A tool is
+// a program that exits; a controller need not exit, and instead must keep the cluster at a goal.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "tools/analysis/test/run_checks.h"
+#include "tools/analysis/test/program_goal.h"
 #include "tools/analysis/test/watchdog.h"
 #include "tools/cluster/serve/socket_frontend.h"
 
@@ -35,7 +35,7 @@ struct Invocation {
 class Supervisor {
  public:
   Supervisor(const ToolTestOptions& options, serve::SocketFrontend& frontend, CommandLog& log,
-             RunChecks& checks, TestRun& run);
+             ClusterObserver& observer, const ProgramGoal& goal, TestRun& run);
 
   // Runs the program once, and records its termination and output in the run.
   Invocation invoke(const std::vector<std::string>& args);
@@ -53,8 +53,6 @@ class Supervisor {
  private:
   std::uint64_t next_command() const { return server_.command_count() + 1; }
   bool has_faults() const { return last_fault_command_ > 0; }
-  // A controller, or a program after a fault, may wait forever, so it is stopped as `stalled`.
-  bool must_progress() const { return options_.controller || has_faults(); }
   bool awaits_recovery() const { return options_.controller && !recoveries_.empty(); }
   void record_faults(std::uint64_t command);
   void on_real_wait(sim::Duration real_time);  // a wait that, unlike a sleep, cannot be skipped
@@ -63,6 +61,7 @@ class Supervisor {
   void end_faults_when_due();
   void sample_goal();
   bool should_shorten() const;
+  bool has_stalled() const;
   std::optional<Ending> find_reason_to_stop() const;
   Ending classify_timeout(sim::Duration cpu_time) const;
 
@@ -70,7 +69,8 @@ class Supervisor {
   serve::SocketFrontend& frontend_;
   serve::ClusterServer& server_;
   CommandLog& log_;
-  RunChecks& checks_;
+  ClusterObserver& observer_;
+  const ProgramGoal& goal_;
   TestRun& run_;
   const ToolCommand* current_ = nullptr;  // the last admitted command
   std::optional<Ending> ending_;          // set once this class has stopped the program

@@ -12,6 +12,7 @@
 
 #include "models/properties/violation.h"
 #include "models/protocol/resp.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/property/severity.h"
 #include "tools/analysis/context.h"
@@ -62,6 +63,8 @@ struct TestViolation : properties::Violation {
   bool follows_success = false;   // the program exited with status 0 despite the violation
   std::string skipped_work = {};  // what the program had left undone at that exit, if anything
 
+  bool follows_mutation() const { return since > 0; }
+  bool has_ended() const { return until > 0; }  // while the program ran
   auto members() {
     return std::tuple_cat(Violation::members(),
                           std::tie(origin, since, until, follows_success, skipped_work));
@@ -85,16 +88,14 @@ struct TestOutcome {
   bool used_real_time() const { return real_wait_us > 0; }
   // Keeps the first of the most severe violations of each property.
   void add(TestViolation violation) {
-    const auto known = std::ranges::find(violations, violation.property, &TestViolation::property);
-    if (known == violations.end()) {
+    TestViolation* known = find_by(violations, &TestViolation::property, violation.property);
+    if (known == nullptr) {
       violations.push_back(std::move(violation));
     } else if (known->severity < violation.severity) {
       *known = std::move(violation);
     }
   }
-  void add_inconclusive(std::string reason) {
-    if (std::ranges::count(inconclusive, reason) == 0) inconclusive.push_back(std::move(reason));
-  }
+  void add_inconclusive(std::string reason) { append_if_absent(inconclusive, std::move(reason)); }
   // Returns the worst severity, or nullopt if there is no violation.
   std::optional<sim::Severity> severity() const {
     if (violations.empty()) return std::nullopt;

@@ -7,6 +7,7 @@
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/server_text.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::test {
 namespace {
@@ -17,7 +18,7 @@ protocol::SlotRanges list_exclusive_slots(const NodeSnapshot& owner, const Clust
   for (const NodeSnapshot& node : all.nodes) {
     if (node.status == sim::Status::down) continue;
     if (!node.view) return {};  // this node may claim any slot
-    std::ranges::copy(node.view->myself().slots, std::back_inserter(served));
+    append_range(served, node.view->myself().slots);
   }
   return protocol::subtract_ranges(owner.view->myself().slots, served);
 }
@@ -40,13 +41,11 @@ std::string encode_topology(const ClusterSnapshot& snapshot) {
   return out;
 }
 
-protocol::SlotRanges add_assigned_slots(protocol::SlotRanges slots,
-                                        const ClusterSnapshot& snapshot) {
+protocol::SlotRanges list_assigned_slots(const ClusterSnapshot& snapshot,
+                                         protocol::SlotRanges slots) {
   for (const NodeSnapshot& node : snapshot.nodes) {
     if (!node.view) continue;
-    for (const protocol::NodeLine& line : node.view->nodes) {
-      std::ranges::copy(line.slots, std::back_inserter(slots));
-    }
+    for (const protocol::NodeLine& line : node.view->nodes) append_range(slots, line.slots);
   }
   return intersect_ranges(protocol::kEverySlot, slots);  // sorts and merges the ranges
 }
@@ -54,10 +53,10 @@ protocol::SlotRanges add_assigned_slots(protocol::SlotRanges slots,
 std::vector<std::string> list_masters(const ClusterSnapshot& snapshot) {
   std::vector<std::string> masters;
   for (const NodeSnapshot& node : snapshot.nodes) {
-    const auto master = std::ranges::find_if(snapshot.nodes, [&](const NodeSnapshot& peer) {
+    const auto* master = find_first_if(snapshot.nodes, [&](const NodeSnapshot& peer) {
       return node.view && peer.view && node.view->myself().master_id == peer.view->myself().id;
     });
-    masters.push_back(master == snapshot.nodes.end() ? "" : master->name);
+    masters.push_back(master ? master->name : "");
   }
   return masters;
 }
@@ -95,9 +94,9 @@ bool are_all_running(const ClusterSnapshot& snapshot) {
 
 std::ptrdiff_t count_copies_on_masters(const std::string& key, const ClusterSnapshot& snapshot) {
   return std::ranges::count_if(snapshot.nodes, [&](const NodeSnapshot& node) {
-    const auto keys = node.keys.find(protocol::key_slot(key));
-    return node.view && node.view->myself().master && keys != node.keys.end() &&
-           std::ranges::binary_search(keys->second, key);
+    const auto* keys = find_or_null(node.keys, protocol::key_slot(key));
+    return node.view && node.view->myself().master && keys &&
+           std::ranges::binary_search(*keys, key);
   });
 }
 
@@ -108,7 +107,7 @@ std::vector<properties::Violation> find_unserved_slots(const ClusterSnapshot& sn
     const protocol::SlotRanges slots = list_exclusive_slots(owner, snapshot);
     if (slots.empty()) continue;
     // A promoted replica owns slots, but the last view of `owner` still lists it as its replica.
-    const auto successor = std::ranges::find_if(snapshot.nodes, [&](const NodeSnapshot& peer) {
+    const auto* successor = find_first_if(snapshot.nodes, [&](const NodeSnapshot& peer) {
       if (peer.status != sim::Status::up || peer.view->myself().slots.empty()) return false;
       const protocol::NodeLine* seen_by_owner = owner.view->find_node(peer.view->myself().id);
       return seen_by_owner != nullptr && seen_by_owner->master_id == owner.view->myself().id;
@@ -117,7 +116,7 @@ std::vector<properties::Violation> find_unserved_slots(const ClusterSnapshot& sn
                    .kind = properties::Violation::Kind::unserved_slot,
                    .slots = protocol::SlotRange{slots.front().first, slots.front().first},
                    .nodes = {owner.name}});
-    if (successor == snapshot.nodes.end()) continue;
+    if (successor == nullptr) continue;
     out.back().kind = properties::Violation::Kind::promoted_without_slot;
     out.back().nodes.push_back(successor->name);
   }

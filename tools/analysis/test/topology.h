@@ -16,9 +16,9 @@ using properties::NodeSnapshot;
 // keys. The result is only meant to be compared with another one of the same cluster.
 std::string encode_topology(const ClusterSnapshot& snapshot);
 
-// Returns `slots` and the slots that any view assigns, as ascending, disjoint ranges.
-protocol::SlotRanges add_assigned_slots(protocol::SlotRanges slots,
-                                        const ClusterSnapshot& snapshot);
+// Returns the slots that any view assigns, together with `slots`, as ascending, disjoint ranges.
+protocol::SlotRanges list_assigned_slots(const ClusterSnapshot& snapshot,
+                                         protocol::SlotRanges slots = {});
 
 // Returns the name of each node's master, or "" for a node that is not known to be a replica.
 std::vector<std::string> list_masters(const ClusterSnapshot& snapshot);

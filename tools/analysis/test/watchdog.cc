@@ -60,7 +60,7 @@ bool Watchdog::has_kept_goal_for(sim::Duration period) const {
 
 // A program makes no progress either because it is done, or because it is in a cycle that only
 // passes through the goal. It counts as done if the goal has held for at least half of that time.
-bool Watchdog::is_idle_because_done() const {
+bool Watchdog::is_resting_at_goal() const {
   const sim::Duration without_progress = now() - last_progress_.time;
   return is_at_goal() && 2 * (now() - at_goal_since_.time).us >= without_progress.us;
 }

@@ -34,7 +34,7 @@ class Watchdog {
 
   bool is_at_goal() const { return topology_at_goal_.has_value(); }
   bool has_kept_goal_for(sim::Duration period) const;
-  bool is_idle_because_done() const;  // whether being done explains its lack of progress
+  bool is_resting_at_goal() const;  // the goal has held for half of the time without progress
   std::uint64_t commands_before_goal() const { return at_goal_since_.commands; }
 
  private:

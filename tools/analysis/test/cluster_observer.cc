@@ -1,0 +1,92 @@
+#include "tools/analysis/test/cluster_observer.h"
+
+namespace slotlab::test {
+namespace {
+
+using properties::Violation;
+using Origin = TestViolation::Origin;
+
+// A command such as CLUSTER FAILOVER or MIGRATESLOTS takes effect some time after its reply.
+constexpr unsigned kSamplesPerMutation = 12;
+// If more slots have keys, try_sample() does not list keys. That affects causes, not the verdict.
+constexpr std::size_t kMaxMonitoredKeySlots = 16;
+
+}  // namespace
+
+ClusterObserver::ClusterObserver(const ToolTestOptions& options, serve::ClusterServer& server,
+                                 TestOutcome& outcome)
+    : server_(server),
+      monitor_(server.cluster(), server.scenario(), properties::kToolTest,
+               filter_to_vector(list_named_checks(options.scenario), is_testable)),
+      violations_(monitor_.checks()),
+      traffic_(options, server.cluster(), monitor_, position_, outcome),
+      initial_state_(snapshot_with_keys()),
+      participants_(violations_, traffic_, list_assigned_slots(initial_state_).empty()) {
+  monitor_.set_participants(participants_);
+  observe_views_and_keys();
+  position_.origin = Origin::none;  // later violations are not part of the initial state
+}
+
+ClusterSnapshot ClusterObserver::observe_views() {
+  ClusterSnapshot members = monitor_.take_members(/*key_slots=*/{});
+  violations_.observe(members, position_);
+  return members;
+}
+
+void ClusterObserver::observe_views_and_keys() {
+  using properties::kNoKeyLoss, properties::kNoOrphanedKeys;
+  const ClusterSnapshot members = monitor_.take_members(traffic_.key_slots());
+  violations_.observe(members, position_);
+  if (!are_all_running(members)) return;  // a key may be on a node that cannot be read
+  const properties::SnapshotResult orphan = monitor_.evaluate(kNoOrphanedKeys, members);
+  std::optional<Violation> orphaned;
+  if (orphan.verdict == sim::Verdict::violated) orphaned = orphan.violation;
+  violations_.record(kNoOrphanedKeys, orphaned, position_);
+  const std::optional<std::string> key = traffic_.find_missing_key(members);
+  // If the missing key is no longer the same, end its violation, so that a new one begins here.
+  const TestViolation* earlier = violations_.find_active(kNoKeyLoss);
+  if (earlier && earlier->key != key) violations_.record(kNoKeyLoss, std::nullopt, position_);
+  if (key)
+    violations_.record(kNoKeyLoss, Violation{.property = kNoKeyLoss, .key = *key}, position_);
+}
+
+bool ClusterObserver::may_last_mutation_affect_keys() const {
+  return !last_slot_ || std::ranges::binary_search(traffic_.key_slots(), *last_slot_);
+}
+
+void ClusterObserver::record_command(std::uint64_t number, const ToolCommand& command,
+                                     const protocol::Args& args) {
+  if (!command.is_mutating) return;
+  position_ = {Origin::command, number};
+  last_slot_ = find_command_slot(args);
+  const bool may_set_ttl = !command.is_migrate() && !command.is("CLUSTER");
+  if (may_set_ttl) traffic_.watch_ttls();
+  remaining_samples_ = may_last_mutation_affect_keys() ? kSamplesPerMutation : 1;
+  // A model node turns SHUTDOWN into an injected crash, so it is not recorded as a command too.
+  if (server_.has_model_nodes() && command.is("SHUTDOWN")) return;
+  monitor_.record_command(command.node, args);
+}
+
+bool ClusterObserver::try_sample() {
+  if (remaining_samples_ == 0) return false;
+  --remaining_samples_;
+  if (may_last_mutation_affect_keys() && traffic_.key_slots().size() <= kMaxMonitoredKeySlots) {
+    observe_views_and_keys();
+  } else {
+    observe_views();
+  }
+  if (may_last_mutation_affect_keys()) traffic_.run_round(last_slot_);
+  return true;
+}
+
+void ClusterObserver::record_exit() {
+  observe_views_and_keys();
+  position_.origin = Origin::after_exit;
+}
+
+cluster::FinalJudgement ClusterObserver::finish(bool must_finish) {
+  participants_.set_interrupted(!must_finish);
+  return monitor_.finish();
+}
+
+}  // namespace slotlab::test

@@ -46,6 +46,7 @@ struct CallResult {
 struct StoredKey {
   std::string digest;                     // equal for equal values
   std::optional<std::string> value = {};  // known only for model nodes
+  bool has_ttl = false;                   // likewise
 };
 using StoredKeys = std::map<std::string, StoredKey>;
 

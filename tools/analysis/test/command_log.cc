@@ -4,6 +4,7 @@
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
+#include "models/scenario/script.h"
 #include "sim/base/printable.h"
 
 namespace slotlab::test {
@@ -108,6 +109,23 @@ void CommandLog::record_reply(const serve::LogEntry& entry) {
   command.is_unmodelled = entry.is_unmodelled;
   if (entry.reply.starts_with('-'))
     command.error = printable(substitute_names(entry.reply.substr(1)));
+  const bool may_have_written = command.is_mutating && command.error.empty();
+  if (!may_have_written || !scenario::may_write_keys(command.args[0])) return;
+  protocol::Args& operands = operands_[entry.connection];  // Any of them may be a key.
+  append_range(operands, std::span(entry.args).subspan(1));
+  if (entry.reply != "+QUEUED") update_stored_keys(command.node, std::exchange(operands, {}));
+}
+
+void CommandLog::update_stored_keys(const std::string& node, const std::vector<std::string>& keys) {
+  const std::optional<cluster::StoredKeys> stored = server_.cluster().read_stored_keys(node, keys);
+  if (!stored) return;
+  for (const std::string& key : keys) stored_keys_.erase(key);
+  for (const auto& [key, content] : *stored) {
+    server_.cluster().query(node, {"ASKING"});
+    const auto ttl = server_.cluster().query(node, {"PTTL", key});  // A model node does not reply.
+    const bool has_ttl = ttl ? ttl->number > 0 : content.has_ttl;
+    if (!has_ttl) stored_keys_.insert(key);
+  }
 }
 
 }  // namespace slotlab::test

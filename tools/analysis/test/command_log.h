@@ -24,14 +24,19 @@ class CommandLog {
   const ToolCommand& append(std::size_t node, const protocol::Args& args);
   void record_reply(const serve::LogEntry& entry);
   const std::vector<ToolCommand>& commands() const { return commands_; }
+  // The keys that existed without a TTL after the last write that named them.
+  const std::set<std::string>& stored_keys() const { return stored_keys_; }
   std::string substitute_names(std::string text) const;  // for node IDs and addresses
 
  private:
   std::optional<std::size_t> find_node(const std::string& host, const std::string& port) const;
+  void update_stored_keys(const std::string& node, const std::vector<std::string>& keys);
 
   serve::ClusterServer& server_;
   std::vector<protocol::Identity> identities_;
   std::vector<ToolCommand> commands_;
+  std::map<serve::ConnectionId, protocol::Args> operands_;  // of the writes of a transaction
+  std::set<std::string> stored_keys_;
 };
 
 }  // namespace slotlab::test

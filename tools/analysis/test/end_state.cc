@@ -65,20 +65,6 @@ bool is_successor(std::string from, const std::string& to, const cluster::Histor
   return from == to;
 }
 
-// Returns the keys that the program's last change has stored without a TTL, as SET or RPUSH does.
-std::set<std::string> list_stored_keys(const std::vector<ToolCommand>& commands) {
-  static const std::set<std::string> kWrites = {"APPEND", "HSET", "INCR",  "LPUSH", "MSET", "RPUSH",
-                                                "SADD",   "SET",  "SETNX", "XADD",  "ZADD"};
-  std::set<std::string> keys;
-  for (const ToolCommand& each : commands) {
-    if (!each.is_mutating || each.is_migrate() || !each.executed || !each.error.empty()) continue;
-    for (const std::string& arg : each.args) keys.erase(arg);  // It may have deleted that key.
-    const bool may_expire = each.is("SET") && each.args.size() > 3;
-    if (kWrites.contains(to_upper(each.args[0])) && !may_expire) keys.insert(each.args.at(1));
-  }
-  return keys;
-}
-
 }  // namespace
 
 // Adds the position at which the property was last seen to become false, and the names of nodes.
@@ -163,7 +149,8 @@ void EndState::check_moved_slots_have_keys(const ClusterSnapshot& snapshot) cons
 
 // The monitor does not know the program's own keys, so it cannot rate their loss.
 void EndState::check_program_keys() const {
-  for (const std::string& key : list_stored_keys(log.commands())) {
+  for (const std::string& key : log.stored_keys()) {
+    if (observer.monitor().values().registers.contains(key)) continue;  // not the program's own
     const auto count = observer.traffic().finish().read_even_if_down({"EXISTS", key});
     if (count && count->number == 1) continue;
     run.outcome.add_inconclusive("the program wrote " + quote_input(key) + ", but it is gone");

@@ -103,7 +103,9 @@ std::optional<StoredKeys> SimulatedCluster::read_stored_keys(const std::string& 
     const node::Keys& stored =
         model.state().keys[*model.settings().slots.find_class(protocol::key_slot(key))];
     const auto entry = stored.find(key);
-    if (entry != stored.end()) result[key] = {.digest = entry->second, .value = entry->second};
+    if (entry == stored.end()) continue;
+    result[key] = {.digest = entry->second, .value = entry->second};
+    result[key].has_ttl = model.state().expires.contains(key);
   }
   return result;
 }

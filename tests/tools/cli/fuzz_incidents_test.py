@@ -505,6 +505,20 @@ def test_write_that_races_with_a_migration_raises_no_alarm(slotlab, live_options
     slotlab.output("fuzz", path, "--server", live_options.server, "--runs", 100, "--threads", 1)
 
 
+def test_node_without_the_key_does_not_make_it_expire(run):
+    steps = [
+        *send("A", "INCR b"),
+        *send("[B, C, D]", "CLUSTER SETSLOT 3300 IMPORTING A"),
+        OPEN[1],
+        *send("A", "MIGRATE B b 0 1000 COPY", "MIGRATE C b 0 1000"),
+        *send("D", "ASKING", "PERSIST b"),
+        *send("[B, C]", "FLUSHALL"),
+        *send("[A, B, C, D]", "CLUSTER SETSLOT 3300 STABLE"),
+    ]
+    (finding,) = run(*steps, cluster=NO_KEYS.replace("3", "4"), status=1)["findings"]
+    assert finding["property"] == "no-lost-writes"
+
+
 def test_unanswered_write_is_not_a_pass(run):
     steps = [*send("B", "SET c 1"), "{crash: B}", "{to: B, send: INCR c, on-error: continue}"]
     assert "unanswered INCR" in str(run(*steps, "{restart: B}", status=3)["unchecked"])

@@ -29,8 +29,8 @@ bool is_valid_expiry(std::optional<sim::Instant> found, std::optional<sim::Insta
 }  // namespace
 
 // The key may have migrated since the write, so this takes the TTL of the copy that clients see.
-// If they see several copies, or miss the one on the written node, that node decides. If the key
-// exists nowhere, its previous TTL remains, and tells whether it has expired or is lost.
+// If they see several copies or none, the copy on the written node decides. Without that, the key's
+// previous TTL remains, and tells whether it has expired or is lost.
 void ExpectedTtls::expect_current_ttl(const std::string& key, const std::string& node,
                                       bool is_on_node) {
   const std::vector<cluster::Exchange> reads = read_on_serving_nodes(cluster_, {"PTTL", key});
@@ -39,7 +39,7 @@ void ExpectedTtls::expect_current_ttl(const std::string& key, const std::string&
   std::optional<cluster::Exchange> chosen;
   if (visible_copies == 1) {
     chosen = *std::ranges::find_if(reads, has_key);
-  } else if (visible_copies > 1 || is_on_node) {
+  } else if (is_on_node) {
     chosen = read_on_node(cluster_, node, {"PTTL", key});
   }
   if (chosen && chosen->succeeded()) {

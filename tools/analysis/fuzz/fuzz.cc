@@ -2,13 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <tuple>
-#include <utility>
-
 #include "models/scenario/write.h"
-#include "sim/base/assert.h"
-#include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/parallel/batch.h"

@@ -3,13 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-#include <memory>
-#include <utility>
-
 #include "models/scenario/requests.h"
 #include "sim/base/quantities.h"
-#include "sim/os/stopwatch.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/test/fault_plan.h"
 #include "tools/analysis/test/test_runner.h"

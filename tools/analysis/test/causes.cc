@@ -4,10 +4,7 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <map>
 #include <set>
-#include <tuple>
 
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/server_text.h"

@@ -3,10 +3,6 @@
 // their faults, if any, and in their seed, which determines the order of CLUSTER NODES.
 #include "tools/analysis/test/fault_plan.h"
 
-#include <array>
-#include <map>
-
-#include "models/properties/registry.h"
 #include "sim/random/random.h"
 
 namespace slotlab::test {

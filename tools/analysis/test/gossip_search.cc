@@ -5,7 +5,6 @@
 #include "models/properties/violation_kinds.h"
 #include "models/scenario/import.h"
 #include "sim/base/quantities.h"
-#include "sim/system/world.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/test/topology.h"
 #include "tools/cluster/monitor/membership.h"

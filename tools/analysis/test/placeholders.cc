@@ -3,9 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <cctype>
-#include <map>
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"

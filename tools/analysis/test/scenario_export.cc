@@ -3,16 +3,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
 #include "models/node/modules.h"
-#include "models/properties/names.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
-#include "sim/base/input_error.h"
-#include "sim/base/text.h"
 #include "tools/cluster/serve/cluster_server.h"
 
 namespace slotlab::test {

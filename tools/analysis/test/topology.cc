@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/server_text.h"

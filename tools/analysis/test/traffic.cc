@@ -2,11 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <map>
-#include <set>
-#include <utility>
-
 #include "models/protocol/key_slot.h"
 #include "tools/cluster/workload/workload.h"
 

@@ -1,8 +1,5 @@
 #include "tools/analysis/test/watchdog.h"
 
-#include <functional>
-#include <utility>
-
 namespace slotlab::test {
 
 void Watchdog::record_start() {

@@ -1,7 +1,5 @@
 #include "tools/analysis/fuzz/server/actor_group.h"
 
-#include <utility>
-
 namespace slotlab::fuzz::server {
 namespace {
 

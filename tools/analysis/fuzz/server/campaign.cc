@@ -6,8 +6,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/quantities.h"
 #include "sim/os/clock.h"
 #include "sim/parallel/batch.h"

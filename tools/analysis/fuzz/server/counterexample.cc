@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/quantities.h"
 #include "sim/os/clock.h"
 #include "sim/os/pinned_workers.h"

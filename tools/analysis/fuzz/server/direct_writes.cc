@@ -6,9 +6,6 @@
 // may write it, and this early check is reported if the command turns out to hide the old value.
 #include "tools/analysis/fuzz/server/direct_writes.h"
 
-#include <algorithm>
-
-#include "models/properties/names.h"
 #include "models/scenario/script.h"
 #include "sim/base/printable.h"
 #include "sim/base/ranges.h"

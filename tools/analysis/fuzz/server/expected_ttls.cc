@@ -1,7 +1,5 @@
 #include "tools/analysis/fuzz/server/expected_ttls.h"
 
-#include <algorithm>
-
 #include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
 #include "sim/base/ranges.h"

@@ -1,7 +1,5 @@
 #include "tools/analysis/fuzz/server/key_reads.h"
 
-#include <algorithm>
-
 #include "sim/base/text.h"
 
 namespace slotlab::fuzz::server {

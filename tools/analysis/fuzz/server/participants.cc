@@ -4,7 +4,6 @@
 
 #include "models/client/client.h"
 #include "models/properties/clients.h"
-#include "models/properties/violation_kinds.h"
 
 namespace slotlab::fuzz::server {
 namespace {

@@ -7,7 +7,6 @@
 
 #include <fmt/format.h>
 
-#include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
 
 namespace slotlab::fuzz::server {

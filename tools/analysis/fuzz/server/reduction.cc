@@ -1,10 +1,5 @@
 #include "tools/analysis/fuzz/server/reduction.h"
 
-#include <algorithm>
-#include <utility>
-
-#include "models/scenario/script.h"
-
 namespace slotlab::fuzz::server {
 namespace {
 

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "models/properties/names.h"
 #include "models/protocol/node_names.h"
 #include "models/scenario/fault_syntax.h"
 #include "sim/base/printable.h"

@@ -1,10 +1,8 @@
 // A violation in a run on server binaries, with its cause.
 #pragma once
 
-#include <algorithm>
 #include <string>
 #include <tuple>
-#include <utility>
 #include <vector>
 
 #include "models/properties/names.h"

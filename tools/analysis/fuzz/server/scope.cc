@@ -2,10 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <set>
-
-#include "models/properties/names.h"
 #include "models/scenario/server_options.h"
 
 namespace slotlab::fuzz::server {

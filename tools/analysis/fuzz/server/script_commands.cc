@@ -4,7 +4,6 @@
 // each of its nodes. Step::succeed() and fail() end one part; a failure alone is no violation.
 #include <fmt/format.h>
 
-#include "models/properties/violation_kinds.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/excerpt.h"
 #include "tools/analysis/fuzz/server/script_runner.h"

@@ -6,9 +6,6 @@
 // deliberate merge, `merges_` records each request to meet: a CLUSTER MEET, or a run of a tool.
 #include "tools/analysis/fuzz/server/timeline.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/key_reads.h"

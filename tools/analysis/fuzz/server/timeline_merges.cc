@@ -1,6 +1,5 @@
 #include "tools/analysis/fuzz/server/timeline_merges.h"
 
-#include <algorithm>
 #include <ranges>
 
 namespace slotlab::fuzz::server {

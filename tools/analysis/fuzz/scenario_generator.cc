@@ -25,8 +25,8 @@ constexpr const char* kOperators[] = {"first", "second", "third"};
 const std::vector<std::string> kMasters = {"A", "B", "C"};
 constexpr const char* kNewMaster = "N";  // A master that starts without slots.
 
-bool migrates_slot(ProcedureKind kind) {
-  return kind != ProcedureKind::failover && kind != ProcedureKind::takeover;
+bool migrates_slot(const GeneratedProcedure& procedure) {
+  return procedure.kind != ProcedureKind::failover && procedure.kind != ProcedureKind::takeover;
 }
 
 std::vector<ProcedureKind> list_supported_kinds(const protocol::Dialect& dialect) {
@@ -52,7 +52,7 @@ std::vector<GeneratedProcedure> generate_procedures(sim::Random& random,
     procedure.kind = server::sample(random, list_supported_kinds(dialect));
     procedure.slot_index = used_slots;
     procedure.waits_for_previous = &procedure != &procedures.front() && random.bernoulli(1, 3);
-    if (!migrates_slot(procedure.kind)) {
+    if (!migrates_slot(procedure)) {
       procedure.from = server::sample(random, kMasters);
       procedure.to = procedure.from + "1";  // The replica of A is A1.
       continue;
@@ -160,7 +160,7 @@ scenario::NodeSpec& add_node(const GeneratedScenario& generated, const std::stri
   node.name.value = view.node.value = name;
   std::set<std::size_t> seen;
   for (const GeneratedProcedure& procedure : generated.procedures) {
-    if (!migrates_slot(procedure.kind) || !seen.insert(procedure.slot_index).second) continue;
+    if (!migrates_slot(procedure) || !seen.insert(procedure.slot_index).second) continue;
     const protocol::Slot slot = kTaggedSlots[procedure.slot_index].number;
     const Sourced<protocol::SlotRange> range{{slot, slot}, {}};
     scenario::KeysInSlot keys{.slot = {slot, {}}, .names = {}};
@@ -191,7 +191,7 @@ void add_nodes(const GeneratedScenario& generated, scenario::Scenario& scenario)
   }
   std::map<std::string, std::string> master_by_replica;
   for (const GeneratedProcedure& procedure : generated.procedures) {
-    if (!migrates_slot(procedure.kind)) master_by_replica[procedure.to] = procedure.from;
+    if (!migrates_slot(procedure)) master_by_replica[procedure.to] = procedure.from;
   }
   for (const auto& [replica, master] : master_by_replica) {
     add_node(generated, replica, scenario).replica_of.emplace().value = master;
@@ -201,9 +201,8 @@ void add_nodes(const GeneratedScenario& generated, scenario::Scenario& scenario)
 }
 
 void add_client(const GeneratedScenario& generated, scenario::Scenario& scenario) {
-  const auto first =
-      std::ranges::find_if(generated.procedures, migrates_slot, &GeneratedProcedure::kind);
-  if (first == generated.procedures.end()) return;
+  const auto* first = find_first_if(generated.procedures, migrates_slot);
+  if (first == nullptr) return;
   // In a partly migrated slot, use the key that is already on the destination.
   const std::string key = make_key(*first, first->kind == ProcedureKind::fix ? 3 : 1);
   const client::ProgramItem read{.commands = {client::Args{"GET", key}}};
@@ -228,7 +227,7 @@ std::string describe_procedures(const GeneratedScenario& generated) {
   for (const GeneratedProcedure& procedure : generated.procedures) {
     if (!text.empty()) text += procedure.waits_for_previous ? ", then " : ", concurrently with ";
     text += format_procedure_kind(procedure.kind);
-    if (migrates_slot(procedure.kind)) {
+    if (migrates_slot(procedure)) {
       text += fmt::format(" of slot {}", kTaggedSlots[procedure.slot_index].number);
     }
     text += fmt::format(" from {} to {}", procedure.from, procedure.to);

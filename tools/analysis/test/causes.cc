@@ -8,6 +8,7 @@
 
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/server_text.h"
+#include "tools/cluster/cluster.h"
 
 namespace slotlab::test {
 namespace {
@@ -170,7 +171,7 @@ std::optional<std::string> find_extra_opening(std::span<const ToolCommand> comma
   std::map<std::pair<std::string, std::string>, const ToolCommand*> open;  // by node and slot
   for (const ToolCommand& command : commands) {
     const protocol::Args& args = command.args;
-    if (args.size() < 4 || to_upper(args[0] + " " + args[1]) != "CLUSTER SETSLOT") continue;
+    if (!cluster::is_call_of(args, "CLUSTER SETSLOT", /*min_operands=*/2)) continue;
     if (!command.executed || !command.error.empty()) continue;
     const std::string action = to_upper(args[3]);  // args[2] is the slot
     open.erase({command.node, args[2]});

@@ -4,7 +4,6 @@ namespace slotlab::test {
 namespace {
 
 using properties::Violation;
-using Origin = TestViolation::Origin;
 
 // A command such as CLUSTER FAILOVER or MIGRATESLOTS takes effect some time after its reply.
 constexpr unsigned kSamplesPerMutation = 12;
@@ -24,7 +23,8 @@ ClusterObserver::ClusterObserver(const ToolTestOptions& options, serve::ClusterS
       participants_(violations_, traffic_, list_assigned_slots(initial_state_).empty()) {
   monitor_.set_participants(participants_);
   observe_views_and_keys();
-  position_.origin = Origin::none;  // later violations are not part of the initial state
+  position_.origin =
+      TestViolation::Origin::none;  // later violations are not part of the initial state
 }
 
 ClusterSnapshot ClusterObserver::observe_views() {
@@ -57,7 +57,7 @@ bool ClusterObserver::may_last_mutation_affect_keys() const {
 void ClusterObserver::record_command(std::uint64_t number, const ToolCommand& command,
                                      const protocol::Args& args) {
   if (!command.is_mutating) return;
-  position_ = {Origin::command, number};
+  position_ = {TestViolation::Origin::command, number};
   last_slot_ = find_command_slot(args);
   const bool may_set_ttl = !command.is_migrate() && !command.is("CLUSTER");
   if (may_set_ttl) traffic_.watch_ttls();
@@ -81,7 +81,7 @@ bool ClusterObserver::try_sample() {
 
 void ClusterObserver::record_exit() {
   observe_views_and_keys();
-  position_.origin = Origin::after_exit;
+  position_.origin = TestViolation::Origin::after_exit;
 }
 
 cluster::FinalJudgement ClusterObserver::finish(bool must_finish) {

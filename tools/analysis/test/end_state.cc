@@ -32,8 +32,7 @@ std::optional<Violation> find_stopped_member(const ClusterSnapshot& members) {
 bool can_migration_correct(const Violation& read, const ClusterSnapshot& members) {
   const protocol::Slot slot = protocol::key_slot(read.key);
   const auto check = properties::evaluate_property(kNoOpenSlots, members, {{slot, slot}});
-  const bool is_slot_open = check.verdict == Verdict::violated;
-  if (!is_slot_open) return false;
+  if (check.verdict != Verdict::violated) return false;  // The slot is not known to be open.
   if (read.kind != Violation::Kind::wrong_read)
     return cluster::has_copy(read.key, members).value_or(false);
   return count_copies_on_masters(read.key, members) >= 2;

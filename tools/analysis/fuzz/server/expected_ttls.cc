@@ -33,9 +33,8 @@ void ExpectedTtls::expect_current_ttl(const std::string& key, const std::string&
                                       bool is_on_node) {
   const std::vector<cluster::Exchange> reads = read_on_serving_nodes(cluster_, {"PTTL", key});
   const auto has_key = [](const auto& read) { return read.reply->number != kNoSuchKey; };
-  const auto visible_copies = std::ranges::count_if(reads, has_key);
   std::optional<cluster::Exchange> chosen;
-  if (visible_copies == 1) {
+  if (std::ranges::count_if(reads, has_key) == 1) {
     chosen = *std::ranges::find_if(reads, has_key);
   } else if (is_on_node) {
     chosen = read_on_node(cluster_, node, {"PTTL", key});

@@ -52,13 +52,6 @@ client::Register make_register_accepting(const std::set<client::RegisterValue>& 
   return result;
 }
 
-// Returns the register against which the key's final value is checked.
-client::Register make_final_register(const client::Clients& clients, const std::string& key) {
-  const client::Register& original = clients.state().registers.at(key);
-  if (!original.is_violated()) return original;  // A violated one rejects even a correct value.
-  return make_register_accepting(properties::list_final_values(clients, key));
-}
-
 // Each write of a workload adds an element to a key. A crash or failover may excuse its loss.
 void check_workload(cluster::Workload& workload, cluster::Monitor& monitor,
                     cluster::Judgement& result) {
@@ -239,7 +232,10 @@ std::optional<properties::Rating> RunParticipants::rate(const std::string& prope
 cluster::RoutingClient& RunParticipants::prepare_reads() {
   if (reader_) return *reader_;
   for (const std::string& key : scenario::list_client_keys(context_.scenario)) {
-    monitor_.values().registers[key] = make_final_register(get_clients(roles_, actors_), key);
+    const client::Clients& clients = get_clients(roles_, actors_);
+    client::Register& copy = monitor_.values().registers[key] = clients.state().registers.at(key);
+    if (copy.is_violated())  // It would reject even a correct final value.
+      copy = make_register_accepting(properties::list_final_values(clients, key));
   }
   return reader_.emplace(context_.loop, [this](const auto& each) { context_.observe_reply(each); });
 }

@@ -49,6 +49,10 @@ class RunContext {
   sim::Duration node_timeout() const { return node_timeout_; }  // the longest on any node so far
   sim::Random make_random(std::string_view purpose) const;
   bool is_node(const std::string& name) const { return scenario.node(name) != nullptr; }
+  std::string find_node_name(const std::string& id) const {  // "" if the ID is unknown
+    const protocol::NodeId node = binding.nodes.by_id(id);
+    return node == protocol::kNoNode ? "" : binding.nodes[node].name;
+  }
   bool is_up(const std::string& node) const { return cluster.status(node) == sim::Status::up; }
   bool is_down(const std::string& node) const { return cluster.status(node) == sim::Status::down; }
 

@@ -12,11 +12,6 @@ namespace {
 constexpr std::uint32_t kMigrateTimeoutMs = 12'000;
 constexpr sim::Duration kMaxCommandPause = sim::microseconds(200);
 
-std::string find_node_name(const RunContext& context, const std::string& id) {
-  const protocol::NodeId node = context.binding.nodes.by_id(id);
-  return node == protocol::kNoNode ? "" : context.binding.nodes[node].name;
-}
-
 std::optional<properties::LocalView> query_view(RunContext& context, const std::string& node) {
   if (!context.is_node(node) || !context.is_up(node)) return std::nullopt;
   return context.cluster.snapshot_node(node).view;
@@ -69,12 +64,12 @@ oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction
   std::string to = migrate.to;
   std::optional<properties::LocalView> view = query_view(context, to);
   if (view && view->myself().replica) {  // after a failover, the slots go to its new master
-    to = find_node_name(context, view->myself().master_id);
+    to = context.find_node_name(view->myself().master_id);
     view = query_view(context, to);
   }
   if (!view) return {{}, "the destination is unavailable"};
   const protocol::NodeLine* owner = view->find_owner(migrate.slots.first);
-  const std::string from = owner == nullptr ? "" : find_node_name(context, owner->id);
+  const std::string from = owner == nullptr ? "" : context.find_node_name(owner->id);
   if (!context.is_node(from)) return {{}, to + " knows no owner of the slot"};
   if (from == to) return {{}, to + " already owns the slot"};
   oper::Plan plan;

@@ -51,7 +51,10 @@ struct ToolRun {
     // Any tool but del-node may move keys unseen, so the monitor first reads where they are.
     if (subcommand != "del-node") context.monitor.history().observe_all();
     if (moves_slots) begin_slot_moves();
-    find_named_and_removed_nodes(args);
+    for (const cluster::Endpoint& node : context.cluster.endpoints()) {
+      if (contains(args, node.address())) named_nodes.push_back(node.name);
+    }
+    if (subcommand == "del-node") removed_node = context.find_node_name(/*id=*/args.back());
     if (subcommand == "call" && args.size() > 3)  // --cluster call ADDRESS COMMAND...
       expect_effect_on_all_nodes(protocol::Args(args.begin() + 3, args.end()));
     // The timeline reports nodes that meet by accident, so it must know which the tool may join.
@@ -63,16 +66,6 @@ struct ToolRun {
     // `fix` prompts despite --cluster-yes, once for each of three kinds of uncovered slot.
     context.cluster.start_tool(step.name, args, "yes\nyes\nyes\n");
     await_exit();
-  }
-
-  void find_named_and_removed_nodes(const std::vector<std::string>& args) {
-    for (const cluster::Endpoint& node : context.cluster.endpoints()) {
-      if (contains(args, node.address())) named_nodes.push_back(node.name);
-    }
-    if (subcommand == "del-node") {  // --cluster del-node ADDRESS ID
-      const protocol::NodeId removed = context.binding.nodes.by_id(args.back());
-      if (removed != protocol::kNoNode) removed_node = context.binding.nodes[removed].name;
-    }
   }
 
   // The replies to a `call` are not visible, so its command is assumed to be accepted.
@@ -132,12 +125,12 @@ struct ToolRun {
   }
 
   // Who answers for a slot that is open when the tool ends, if it is still open after the run.
-  enum class Blame : std::uint8_t { this_tool, nobody, undecided };
+  enum class Blame : std::uint8_t { this_tool, excused, undecided };
 
   Blame assign_blame(protocol::Slot slot, bool reports_success) const {
     const bool was_open = open_at_start.contains(slot);
     // A migration that reports its failure may leave the slots open that it has opened itself.
-    if (!reports_success) return is_fix || was_open ? Blame::undecided : Blame::nobody;
+    if (!reports_success) return is_fix || was_open ? Blame::undecided : Blame::excused;
     // Another tool or a SETSLOT may have opened the slot while this tool ran.
     if (step.script.overlapping_tools.contains(step.name)) return Blame::undecided;
     const sim::Instant* last_setslot = find_or_null(context.open_slots.last_setslot, slot);
@@ -158,7 +151,7 @@ struct ToolRun {
     for (const auto& [node, slot] : list_open_slots(context.cluster)) {
       const Blame blame = assign_blame(slot, reports_success);
       if (blame == Blame::this_tool) record.left_by_tools.push_back({node, slot, tool, last_line});
-      if (blame == Blame::nobody) record.excused.push_back({.first = slot, .last = slot});
+      if (blame == Blame::excused) record.excused.push_back({.first = slot, .last = slot});
     }
   }
 };

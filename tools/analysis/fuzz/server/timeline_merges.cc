@@ -1,6 +1,6 @@
 #include "tools/analysis/fuzz/server/timeline_merges.h"
 
-#include <ranges>
+#include "sim/base/ranges.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -23,8 +23,7 @@ protocol::SlotRanges list_contested_slots(const properties::LocalView& view,
   protocol::SlotRanges slots;
   for (const protocol::NodeLine& own : view.nodes) {
     for (const protocol::NodeLine& other : peer.nodes) {
-      if (own.id == other.id) continue;
-      std::ranges::copy(intersect_ranges(own.slots, other.slots), std::back_inserter(slots));
+      if (own.id != other.id) append_range(slots, intersect_ranges(own.slots, other.slots));
     }
   }
   return slots;

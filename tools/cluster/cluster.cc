@@ -1,17 +1,13 @@
 #include "tools/cluster/cluster.h"
 
-#include <algorithm>
-
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cluster {
 
 properties::ClusterSnapshot Cluster::snapshot(const std::vector<protocol::Slot>& key_slots) {
-  properties::ClusterSnapshot result;
-  for (const Endpoint& endpoint : endpoints()) {
-    result.nodes.push_back(snapshot_node(endpoint.name, key_slots));
-  }
-  return result;
+  const auto take = [&](const Endpoint& node) { return snapshot_node(node.name, key_slots); };
+  return {.nodes = map_to_vector(endpoints(), take)};
 }
 
 const std::vector<ServerFailure>& Cluster::failures() {
@@ -20,14 +16,20 @@ const std::vector<ServerFailure>& Cluster::failures() {
 }
 
 std::string Cluster::find_name(const std::string& address) const {
-  const auto it = std::ranges::find(endpoints(), address, &Endpoint::address);
-  return it == endpoints().end() ? "" : it->name;
+  const Endpoint* const node = find_by(endpoints(), &Endpoint::address, address);
+  return node ? node->name : "";
 }
 
 std::size_t Cluster::node_index(const std::string& node) const {
-  const auto it = std::ranges::find(endpoints(), node, &Endpoint::name);
-  if (it == endpoints().end()) throw FaultError("unknown node '" + node + "'");
-  return static_cast<std::size_t>(it - endpoints().begin());
+  if (const auto position = find_index(endpoints(), node, &Endpoint::name)) return *position;
+  throw FaultError("unknown node '" + node + "'");
+}
+
+std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,
+                                         const std::string& name) {
+  const auto reply = cluster.query(node, {"CONFIG", "GET", name});
+  if (!reply || reply->items.size() != 2) return std::nullopt;
+  return reply->items[1].text;
 }
 
 bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line) {

@@ -177,6 +177,10 @@ class Cluster {
   const Endpoint& endpoint(const std::string& node) const { return endpoints()[node_index(node)]; }
 };
 
+// Returns a server's setting, or nullopt for a model node or if the server does not reply.
+std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,
+                                         const std::string& name);
+
 // Whether the node at the address in this line of CLUSTER NODES is down or paused.
 bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line);
 

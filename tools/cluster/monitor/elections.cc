@@ -1,9 +1,8 @@
 #include "tools/cluster/monitor/elections.h"
 
-#include <algorithm>
-
 #include "models/properties/violation_kinds.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::cluster {
 
@@ -21,10 +20,10 @@ void Elections::record(const NodeEvent& event, Cluster& cluster) {
   const auto masters = static_cast<std::size_t>(std::ranges::count_if(view->nodes, can_vote));
   const std::size_t votes = voters_[{epoch, id}].size();
   // An earlier winner counts only if this node knows it: separate clusters have their own epochs.
-  const auto winner = std::ranges::find_if(winners_, [&](const auto& earlier) {
+  const auto* const winner = find_first_if(winners_, [&](const auto& earlier) {
     return earlier.first == epoch && view->find_node(earlier.second.id) != nullptr;
   });
-  if (winner != winners_.end()) {
+  if (winner) {
     violation_ = properties::Violation{.property = properties::kValidElections,
                                        .kind = properties::Violation::Kind::second_winner,
                                        .nodes = {event.node, winner->second.name},

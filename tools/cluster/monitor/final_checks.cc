@@ -112,83 +112,12 @@ struct FinalChecks {
   Cluster& cluster;
   const scenario::Scenario& scenario;
   Monitor& monitor;
-  const Verdicts& evaluator;
+  const Verdicts& verdicts;
   const ClusterSnapshot& members;
-
-  Judgement check_properties() const {
-    Judgement result;
-    for (const scenario::CheckSpec& check : monitor.checks()) {
-      // The clients of `slotlab test` may delete keys, so a missing key is not necessarily lost.
-      // The reads of no-lost-writes tell the difference.
-      if (evaluator.is_tool_test() && check.name() == properties::kNoKeyLoss) continue;
-      Judgement found = check_one(check);
-      for (Violation& violation : found.violations) {
-        violation = find_worse_violation(violation).value_or(violation);
-        violation.report_as(check.name());  // even if another property has detected it
-      }
-      result.merge(found);
-    }
-    // A key that is about to expire counts as lost, even if clients may delete keys.
-    if (monitor.is_checked(properties::kNoKeyLoss)) result.merge(check_ttls());
-    evaluator.participants().add_own_checks(members, result);
-    return result;
-  }
-
-  Judgement check_one(const scenario::CheckSpec& check) const {
-    if (check.name() == properties::kNoLostWrites && check.modality != sim::Modality::sometimes) {
-      RoutingClient& client = evaluator.participants().prepare_reads();  // a snapshot has no values
-      return monitor.values().read_all(client, members, evaluator.do_down_nodes_stay_down());
-    }
-    auto [verdict, violation, reason] = evaluator.evaluate_check(check, members);
-    if (verdict == sim::Verdict::inconclusive)
-      return {.unchecked = {Unchecked{check.name(), reason}}};
-    if (verdict != sim::Verdict::violated) return {};
-    violation.set_rating(evaluator.find_rating(violation, members));
-    return {.violations = {violation}};
-  }
-
-  // Suppose that a scenario checks only for open slots, and an open slot has an excuse. The run
-  // would look harmless even if it had also lost a write, so this checks the basic properties.
-  std::optional<Violation> find_worse_violation(const Violation& violation) const {
-    const bool may_damage_on_purpose = scenario.script || !scenario.views.empty();
-    if (violation.excuse.empty() || may_damage_on_purpose) return std::nullopt;
-    using properties::kNoLostWrites, properties::kSlotHasOwner, properties::kViewsAgree;
-    for (const char* name : {kNoLostWrites, kSlotHasOwner, kViewsAgree}) {
-      if (monitor.is_checked(name)) continue;
-      const Judgement found = check_one({.property = {name}, .then = {}});
-      for (const Violation& other : found.violations) {
-        if (other.severity > violation.severity) return other;
-      }
-    }
-    return std::nullopt;
-  }
-
-  // A TTL suspect is a key that must never expire, but to which a command may have given a TTL.
-  Judgement check_ttls() const {
-    Judgement result;
-    for (const std::string& key : monitor.values().ttl_suspects) {
-      RoutingClient& client = evaluator.participants().prepare_reads();
-      if (const auto ttl = client.read_even_if_down({"PTTL", key})) {  // in spite of CLUSTERDOWN
-        result.add(Values::check_ttl(key, ttl));
-      } else {
-        result.unchecked.insert(explain_failed_read(properties::kNoKeyLoss, key, members,
-                                                    evaluator.do_down_nodes_stay_down()));
-      }
-    }
-    return result;
-  }
-
-  // Finds a node in cluster_state:fail, unless a missing owner or a partition explains it.
-  std::optional<Violation> find_needless_outage() const {
-    auto ok = evaluator.evaluate_node_property(properties::kStateOk, members, protocol::kEverySlot);
-    if (ok.verdict != sim::Verdict::violated || !has_reachable_owners()) return std::nullopt;
-    ok.violation.kind = Violation::Kind::needless_outage;
-    return ok.violation;
-  }
 
   // Whether all slots that the servers require have running owners that can reach each other.
   bool has_reachable_owners() const {
-    const SlotRanges slots = evaluator.participants().list_slots(members);  // those in use
+    const SlotRanges slots = verdicts.participants().list_slots(members);  // those in use
     ClusterSnapshot running = members;
     std::erase_if(running.nodes, [](const auto& node) { return node.status != sim::Status::up; });
     if (slots.empty() || running.nodes.empty()) return false;
@@ -206,8 +135,85 @@ struct FinalChecks {
         if (!line.slots.empty() && !running_ids.contains(line.id)) return false;
       }
     }
-    const auto views = evaluator.evaluate_node_property(properties::kViewsAgree, running, required);
-    return views.verdict == sim::Verdict::holds;
+    return is_satisfied(verdicts.check_views(properties::kViewsAgree, running, required));
+  }
+
+  // Checks that no node is in cluster_state:fail without a reason, and that replicas have all keys.
+  Judgement check_outage_and_replicas() const {
+    Judgement result;
+    SnapshotResult state =
+        verdicts.check_views(properties::kStateOk, members, protocol::kEverySlot);
+    if (is_violated(state) && has_reachable_owners()) {
+      state.violation.kind = Violation::Kind::needless_outage;
+      result.add(state.violation);
+    }
+    result.merge(check_replicas(cluster, members));
+    return result;
+  }
+
+  // A TTL suspect is a key that must never expire, but to which a command may have given a TTL.
+  Judgement check_ttls() const {
+    Judgement result;
+    for (const std::string& key : monitor.values().ttl_suspects) {
+      RoutingClient& client = verdicts.participants().prepare_reads();
+      if (const auto ttl = client.read_even_if_down({"PTTL", key})) {  // in spite of CLUSTERDOWN
+        result.add(Values::check_ttl(key, ttl));
+      } else {
+        result.unchecked.insert(explain_failed_read(properties::kNoKeyLoss, key, members,
+                                                    verdicts.do_down_nodes_stay_down()));
+      }
+    }
+    return result;
+  }
+
+  Judgement check_property(const scenario::CheckSpec& check) const {
+    if (check.name() == properties::kNoLostWrites && check.modality != sim::Modality::sometimes) {
+      RoutingClient& client = verdicts.participants().prepare_reads();  // a snapshot has no values
+      return monitor.values().read_all(client, members, verdicts.do_down_nodes_stay_down());
+    }
+    auto [verdict, violation, reason] = verdicts.evaluate_check(check, members);
+    if (verdict == sim::Verdict::inconclusive)
+      return {.unchecked = {Unchecked{check.name(), reason}}};
+    if (verdict != sim::Verdict::violated) return {};
+    // Only its own history can excuse a lost key. For anything else, the cluster's state may do so.
+    if (violation.excuse.empty() && violation.detected_by() != properties::kNoKeyLoss)
+      violation.set_rating(monitor.rate(violation.detected_by(), members));
+    return {.violations = {violation}};
+  }
+
+  // Suppose that a scenario checks only for open slots, and an open slot has an excuse. The run
+  // would look harmless even if it had also lost a write. So this returns a more severe violation
+  // of a basic property if there is one, and otherwise `excused` itself.
+  Violation escalate(const Violation& excused) const {
+    // A script may remove keys or slots on purpose, and `views` makes nodes disagree from the
+    // start.
+    if (scenario.script || !scenario.views.empty()) return excused;
+    using properties::kNoLostWrites, properties::kSlotHasOwner, properties::kViewsAgree;
+    for (const char* name : {kNoLostWrites, kSlotHasOwner, kViewsAgree}) {
+      if (monitor.is_checked(name)) continue;  // so it is reported anyway
+      for (const Violation& other : check_property({.property = {name}, .then = {}}).violations) {
+        if (other.severity > excused.severity) return other;
+      }
+    }
+    return excused;
+  }
+
+  // The property no-key-loss has two parts: each initial key still exists, and none is about to
+  // expire. `slotlab test` checks only the second, because its clients may delete keys.
+  Judgement check_properties() const {
+    Judgement result;
+    for (const scenario::CheckSpec& check : monitor.checks()) {
+      if (verdicts.is_tool_test() && check.name() == properties::kNoKeyLoss) continue;
+      Judgement found = check_property(check);
+      for (Violation& violation : found.violations) {
+        if (!violation.excuse.empty()) violation = escalate(violation);
+        violation.report_as(check.name());
+      }
+      result.merge(found);
+    }
+    if (monitor.is_checked(properties::kNoKeyLoss)) result.merge(check_ttls());
+    verdicts.participants().add_own_checks(members, result);
+    return result;
   }
 };
 
@@ -216,20 +222,19 @@ struct FinalChecks {
 FinalJudgement Monitor::finish() {
   const ClusterSnapshot members = take_final_members();
   const FinalChecks final_checks{cluster_, scenario_, *this, verdicts_, members};
-  // Wrong topology replies are separate bugs of the server, so they are returned in their own list.
-  const Judgement replies = remove_skipped(
-      check_topology_replies(cluster_, members, verdicts_.participants()), scenario_);
-  Judgement built_in = check_failovers(cluster_, *this);
-  built_in.add(final_checks.find_needless_outage());
-  built_in.merge(check_replicas(cluster_, members));
-
+  const Judgement replies = check_topology_replies(cluster_, members, verdicts_.participants());
+  const Judgement failovers = check_failovers(cluster_, *this);
+  const Judgement outage_and_replicas = final_checks.check_outage_and_replicas();
   // The properties are checked last, because reading the keys advances time. They are listed first,
   // because they say most about the cause.
   Judgement result = final_checks.check_properties();
-  result.merge(built_in);
+  result.merge(failovers);
+  result.merge(outage_and_replicas);
+  // Wrong topology replies are separate bugs of the server, so they are returned in their own list.
   result.merge({.unchecked = replies.unchecked});
-  return {remove_skipped(result, scenario_), /*defects=*/replies.violations, members,
-          membership_.find_foreign_nodes(cluster_, members)};
+  const std::vector<Violation> defects = remove_skipped(replies, scenario_).violations;
+  const std::set<std::string> foreign_nodes = membership_.find_foreign_nodes(cluster_, members);
+  return {remove_skipped(result, scenario_), defects, members, foreign_nodes};
 }
 
 // Returns false if waiting may still improve the result of finish(): a property is violated without
@@ -238,14 +243,13 @@ bool Monitor::is_healthy() {
   const ClusterSnapshot members = take_final_members();
   for (const scenario::CheckSpec& check : checks_) {
     const auto found = verdicts_.evaluate_check(check, members);
-    if (found.verdict == sim::Verdict::violated && found.violation.excuse.empty()) return false;
+    if (is_violated(found) && found.violation.excuse.empty()) return false;
   }
   const FinalChecks final_checks{cluster_, scenario_, *this, verdicts_, members};
   Judgement built_in = check_topology_replies(cluster_, members, verdicts_.participants());
-  built_in.add(final_checks.find_needless_outage());
-  built_in.merge(check_replicas(cluster_, members));
+  built_in.merge(final_checks.check_outage_and_replicas());
   const std::vector<Violation> violations = remove_skipped(built_in, scenario_).violations;
-  return std::ranges::count(violations, sim::Severity::permanent, &Violation::severity) == 0;
+  return !contains(violations, sim::Severity::permanent, &Violation::severity);
 }
 
 }  // namespace slotlab::cluster

@@ -1,6 +1,6 @@
 #include "tools/cluster/monitor/membership.h"
 
-#include <algorithm>
+#include "sim/base/ranges.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -16,7 +16,7 @@ std::optional<std::string> find_best_connected_owner(std::vector<NodeSnapshot> n
 }  // namespace
 
 bool is_member(const std::string& name, const ClusterSnapshot& members) {
-  return std::ranges::count(members.nodes, name, &NodeSnapshot::name) > 0;
+  return contains(members.nodes, name, &NodeSnapshot::name);
 }
 
 Membership::Membership(const scenario::Scenario& scenario) {
@@ -27,41 +27,36 @@ Membership::Membership(const scenario::Scenario& scenario) {
   }
 }
 
-bool Membership::is_expected_outside(const NodeSnapshot& node) const {
-  return unjoined_.contains(node.name) || removed_.contains(node.name);
+bool Membership::is_core(const NodeSnapshot& node) const {
+  return !unjoined_.contains(node.name) && !removed_.contains(node.name);
 }
 
-bool Membership::is_in_other_cluster(const NodeSnapshot& node,
-                                     const ClusterSnapshot& snapshot) const {
-  if (!node.view || !is_expected_outside(node)) return false;
-  const bool is_new = !removed_.contains(node.name);
-  std::set<std::string> outside_ids;
+// What is unknown counts as a link, so that the node is checked.
+bool Membership::is_linked_to_core(const NodeSnapshot& node,
+                                   const ClusterSnapshot& snapshot) const {
+  if (!node.view) return true;
+  std::set<std::string> non_core_ids;
   for (const NodeSnapshot& peer : snapshot.nodes) {
-    if (!peer.view) continue;
-    if (is_expected_outside(peer)) {
-      outside_ids.insert(peer.view->myself().id);
-    } else if (is_new && peer.view->find_node(node.view->myself().id)) {
-      return false;  // A member knows the new node, so it has begun to join.
-    }
+    if (peer.view && !is_core(peer)) non_core_ids.insert(peer.view->myself().id);
   }
-  return std::ranges::all_of(node.view->nodes, [&](const protocol::NodeLine& line) {
-    return line.handshake || outside_ids.contains(line.id);
+  const bool knows_core = std::ranges::any_of(node.view->nodes, [&](const auto& line) {
+    return !line.handshake && !non_core_ids.contains(line.id);
   });
+  const bool is_known_to_core = std::ranges::any_of(snapshot.nodes, [&](const auto& peer) {
+    return is_core(peer) && peer.view && peer.view->find_node(node.view->myself().id);
+  });
+  // A new node that the core knows has begun to join. A removed one is just not forgotten yet.
+  return knows_core || (is_known_to_core && !removed_.contains(node.name));
 }
 
 ClusterSnapshot Membership::select_members(ClusterSnapshot snapshot) const {
-  // Removes the nodes for which `is_outside` holds, unless that would leave nothing to check.
-  const auto remove_if = [&](const auto& is_outside) {
-    std::set<std::string> names;
-    for (const NodeSnapshot& node : snapshot.nodes) {
-      if (is_outside(node)) names.insert(node.name);
-    }
-    if (names.size() == snapshot.nodes.size()) return;
-    std::erase_if(snapshot.nodes, [&](const auto& node) { return names.contains(node.name); });
+  const auto keep_if = [&](const auto& condition) {
+    if (std::ranges::all_of(snapshot.nodes, condition)) return;  // the usual case needs no copy
+    std::vector<NodeSnapshot> kept = filter_to_vector(snapshot.nodes, condition);
+    if (!kept.empty()) snapshot.nodes = std::move(kept);
   };
-  remove_if([&](const auto& node) { return is_in_other_cluster(node, snapshot); });
-  // Rule 2: the node has no slots, and there is no owner such that the two know each other.
-  remove_if([&](const auto& node) { return properties::is_outside_cluster(node, snapshot); });
+  keep_if([&](const auto& node) { return is_core(node) || is_linked_to_core(node, snapshot); });
+  keep_if([&](const auto& node) { return !is_outside_cluster(node, snapshot); });  // condition 2
   return snapshot;
 }
 
@@ -77,32 +72,25 @@ void Membership::mark_promised_nodes_joined() {
   }
 }
 
+// One owner in the new cluster becomes a core node. The rest of that cluster is linked to it.
 void Membership::adopt_new_cluster(Cluster& cluster, const scenario::Scenario& scenario) {
   const auto is_remaining_member = [&](const scenario::NodeSpec& node) {
     return node.joined && !removed_.contains(node.name.value) &&
            cluster.status(node.name.value) < sim::Status::down;  // up or paused
   };
   if (std::ranges::any_of(scenario.nodes, is_remaining_member)) return;
-  const bool had_initial_cluster = std::ranges::any_of(scenario.nodes, &scenario::NodeSpec::joined);
-  if (had_initial_cluster) return adopt_cluster_of_removed_nodes(cluster.snapshot().nodes);
-  exclude_all_but_largest_cluster(cluster.snapshot().nodes);
-}
-
-// The run has dissolved the initial cluster, and may have built another from the removed nodes. It
-// suffices to take back one of them. The others know that one, and so they are members too.
-void Membership::adopt_cluster_of_removed_nodes(std::vector<NodeSnapshot> nodes) {
-  std::erase_if(nodes, [&](const NodeSnapshot& node) {
-    return !removed_.contains(node.name) || node.status != sim::Status::up;
-  });
-  if (const auto owner = find_best_connected_owner(nodes)) removed_.erase(*owner);
-}
-
-// The run began with lone nodes, and may have formed several clusters. All nodes but one owner in
-// the largest cluster are now expected outside. Those that know this owner remain members.
-void Membership::exclude_all_but_largest_cluster(const std::vector<NodeSnapshot>& nodes) {
-  const auto owner = find_best_connected_owner(nodes);
-  for (const NodeSnapshot& node : nodes) {
-    if (owner && node.name != *owner) unjoined_.insert(node.name);
+  const std::vector<NodeSnapshot> nodes = cluster.snapshot().nodes;
+  if (std::ranges::any_of(scenario.nodes, &scenario::NodeSpec::joined)) {
+    // The run has dissolved the initial cluster, and may have built another from the removed nodes.
+    const auto candidates = filter_to_vector(nodes, [&](const NodeSnapshot& node) {
+      return removed_.contains(node.name) && node.status == sim::Status::up;
+    });
+    if (const auto core = find_best_connected_owner(candidates)) removed_.erase(*core);
+  } else if (const auto only_core = find_best_connected_owner(nodes)) {
+    // The run began with lone nodes, all of them core nodes, and may have formed several clusters.
+    for (const NodeSnapshot& node : nodes) {
+      if (node.name != *only_core) unjoined_.insert(node.name);
+    }
   }
 }
 

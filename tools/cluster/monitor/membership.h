@@ -1,9 +1,9 @@
 // Decides which nodes are members of the checked cluster; the others are not judged.
 //
-// A node is expected outside if it has not joined the cluster yet, or was removed from it. Suppose
-// that this holds for D and E. A node is a member unless one of two rules excludes it:
-//   1. D and E are excluded while they know only each other, since they form another cluster.
-//   2. Any node without slots is excluded, unless it and some owner of slots know each other.
+// A run can have several clusters. The checked one is that of the core nodes, which are all nodes
+// but those that have not joined yet or were removed. A member meets two conditions:
+//   1. It is a core node, or is linked to one.
+//   2. It owns slots, or it and some owner of slots know each other.
 #pragma once
 
 #include <set>
@@ -21,7 +21,7 @@ bool is_member(const std::string& name, const ClusterSnapshot& members);
 
 class Membership {
  public:
-  Membership() = default;  // no node is expected outside
+  Membership() = default;  // all nodes are core nodes
   explicit Membership(const scenario::Scenario& scenario);
 
   void record_removal(const std::string& node) { removed_.insert(node); }
@@ -34,18 +34,16 @@ class Membership {
   // Treats the nodes that were promised to join as joined, so the checks notice if they have not.
   void mark_promised_nodes_joined();
 
-  // Returns the snapshot without the nodes that the two rules above exclude.
+  // Returns the snapshot of the members. Ignores a condition that no node meets.
   ClusterSnapshot select_members(ClusterSnapshot snapshot) const;
   // Returns the nodes that have never joined `members`, but own slots in another cluster.
   std::set<std::string> find_foreign_nodes(Cluster& cluster, const ClusterSnapshot& members) const;
 
  private:
-  void adopt_cluster_of_removed_nodes(std::vector<NodeSnapshot> nodes);
-  void exclude_all_but_largest_cluster(const std::vector<NodeSnapshot>& nodes);
-  bool is_expected_outside(const NodeSnapshot& node) const;
-  bool is_in_other_cluster(const NodeSnapshot& node, const ClusterSnapshot& snapshot) const;
+  bool is_core(const NodeSnapshot& node) const;
+  bool is_linked_to_core(const NodeSnapshot& node, const ClusterSnapshot& snapshot) const;
 
-  std::set<std::string> unjoined_, removed_;  // the nodes that are expected outside
+  std::set<std::string> unjoined_, removed_;  // all other nodes are core nodes
   std::vector<std::vector<std::string>> joins_;
 };
 

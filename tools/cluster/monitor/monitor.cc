@@ -1,7 +1,5 @@
-// Records a run and takes snapshots of it. final_checks.cc has is_healthy() and finish().
+// Records a run and takes snapshots of it. final_checks.cc and ratings.cc judge its final state.
 #include "tools/cluster/monitor/monitor.h"
-
-#include <algorithm>
 
 #include "models/protocol/key_slot.h"
 #include "sim/base/text.h"
@@ -24,7 +22,7 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, Subcomman
       checks_(std::move(named)),
       history_(cluster, scenario),
       values_(scenario, history_),
-      verdicts_(cluster, scenario, history_, subcommand) {
+      verdicts_(scenario, history_, subcommand) {
   for (const std::string& name : properties::list_default_checks(subcommand)) {
     const properties::PropertyInfo& property = *properties::find_property(name);
     // finish() has its own code for cluster_state:ok and for the properties of a whole run.
@@ -43,7 +41,7 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, Subcomman
 }
 
 bool Monitor::is_checked(const std::string& name) const {
-  return std::ranges::count(checks_, name, &scenario::CheckSpec::name) > 0;
+  return contains(checks_, name, &scenario::CheckSpec::name);
 }
 
 std::optional<Violation> Monitor::record_reply(const Exchange& exchange) {
@@ -53,8 +51,11 @@ std::optional<Violation> Monitor::record_reply(const Exchange& exchange) {
 
 void Monitor::record_command(const std::string& node, const protocol::Args& args) {
   if (is_call_of(args, "CLUSTER FORGET")) has_forgotten_node_ = true;
-  if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE"))
-    verdicts_.record_addslots();
+  if (is_call_of(args, "CLUSTER ADDSLOTS") || is_call_of(args, "CLUSTER ADDSLOTSRANGE")) {
+    for (const Endpoint& peer : cluster_.endpoints()) {
+      if (cluster_.status(peer.name) >= sim::Status::down) down_at_addslots_.insert(peer.name);
+    }
+  }
   if (is_call_of(args, "CONFIG SET")) {
     for (std::size_t i = 3; i < args.size(); i += 2) {
       if (hides_log_notices(args[i - 1], args[i])) incomplete_logs_.insert(node);
@@ -123,18 +124,17 @@ ClusterSnapshot Monitor::take_snapshot(const std::vector<protocol::Slot>& key_sl
   for (NodeSnapshot& node : snapshot.nodes) {
     if (!node.view || node.keys.empty()) continue;  // it has not answered for any slot
     if (node.in_sync.value_or(false)) continue;     // such a replica is judged by its master's keys
-    std::vector<std::string> candidates;
-    for (const std::string& key : history_.keys()) {
-      const auto listed = node.keys.find(protocol::key_slot(key));
-      if (listed != node.keys.end() && listed->second.empty()) candidates.push_back(key);
-    }
+    const auto candidates = filter_to_vector(history_.keys(), [&](const std::string& key) {
+      const auto* const listed = find_or_null(node.keys, protocol::key_slot(key));
+      return listed && listed->empty();
+    });
     const std::optional<StoredKeys> hidden = cluster_.read_stored_keys(node.name, candidates);
     if (!hidden) node.error = kUnknownKeys;
     for (const auto& entry : hidden.value_or(StoredKeys{})) {
       node.keys[protocol::key_slot(entry.first)].push_back(entry.first);
     }
   }
-  snapshot.nodes.insert(snapshot.nodes.end(), old_identities_.begin(), old_identities_.end());
+  append_range(snapshot.nodes, old_identities_);
   return snapshot;
 }
 

@@ -62,6 +62,8 @@ class Monitor {
   SnapshotResult evaluate(const std::string& property, const ClusterSnapshot& members) const {
     return verdicts_.evaluate_property(property, members);
   }
+  // Returns the severity and the excuse of a property that is violated in the final state.
+  Rating rate(const std::string& property, const ClusterSnapshot& members) const;
   // Call after each step and fault. Records which checks `P leads to Q` now await Q.
   void sample_premises();
 
@@ -81,8 +83,9 @@ class Monitor {
   std::vector<scenario::CheckSpec> checks_;
   History history_;
   Values values_;
-  Verdicts verdicts_;  // evaluates one property, and finds the severity of its violation
+  Verdicts verdicts_;                         // evaluates one property
   std::set<std::string> incomplete_logs_;     // see has_incomplete_log()
+  std::set<std::string> down_at_addslots_;    // the nodes that were down when ADDSLOTS was sent
   std::vector<NodeSnapshot> old_identities_;  // see record_new_identity()
   bool has_forgotten_node_ = false;  // it may return when the ban of CLUSTER FORGET expires
 };

@@ -1,9 +1,7 @@
-// Records what a node stores, so that History can tell what a crash or a failover has destroyed.
-// The contents of a key are the facts about it that can be lost separately. After two APPENDs, a
-// key with the value "a b" has four: that it exists (kKeyExists), "a b", "a" and "b". A missing key
-// has one, kKeyAbsent, which is lost if a deleted key reappears.
+#include "tools/cluster/monitor/node_observer.h"
+
+#include "models/client/program.h"
 #include "models/protocol/key_slot.h"
-#include "tools/cluster/monitor/history.h"
 #include "tools/cluster/workload/workload.h"
 
 namespace slotlab::cluster {
@@ -16,13 +14,6 @@ KeyContents list_key_contents(const protocol::Reply& value) {
 }
 
 }  // namespace
-
-std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,
-                                         const std::string& name) {
-  const auto reply = cluster.query(node, {"CONFIG", "GET", name});
-  if (!reply || reply->items.size() != 2) return std::nullopt;
-  return reply->items[1].text;
-}
 
 bool ObservedNode::holds(const std::string& key, const KeyContent& content) const {
   return keys.contains(key) ? keys.at(key).contains(content) : content == kKeyAbsent;
@@ -37,11 +28,23 @@ bool ObservedNode::owns_or_imports(const std::string& key) const {
   return owns(key) || contains_slot(view->myself().importing, protocol::key_slot(key));
 }
 
-// Returns what would be lost with this node. If it does not serve the key, clients already cannot
-// read the value, so only the existence of the key counts.
 KeyContents ObservedNode::list_losable_contents(const std::string& key) const {
-  if (owns_or_imports(key)) return keys.contains(key) ? keys.at(key) : KeyContents{kKeyAbsent};
+  if (owns_or_imports(key)) return find_or_default(keys, key, KeyContents{kKeyAbsent});
   return keys.contains(key) ? KeyContents{KeyContent(kKeyExists)} : KeyContents();
+}
+
+NodeObserver::NodeObserver(Cluster& cluster, const scenario::Scenario& scenario)
+    : cluster_(cluster) {
+  for (const scenario::NodeSpec& spec : scenario.nodes) {
+    ObservedNode& node = nodes_[spec.name.value];
+    node.is_master = !spec.replica_of;
+    for (const scenario::KeysInSlot& slot : spec.keys) {
+      for (const auto& key : slot.names) {
+        node.keys[key.value] = {KeyContent(kKeyExists), KeyContent(client::kInitialValue)};
+        add_key({"GET", key.value});
+      }
+    }
+  }
 }
 
 void NodeObserver::add_key(const protocol::Args& read_command) {
@@ -49,12 +52,11 @@ void NodeObserver::add_key(const protocol::Args& read_command) {
   if (read_commands_.try_emplace(key, read_command).second) keys_.push_back(key);
 }
 
-// Updates `node` with the current view and `keys` of the node `name`. Returns false if that fails.
-bool NodeObserver::refresh(ObservedNode& node, const std::string& name,
-                           const std::vector<std::string>& keys) {
+bool NodeObserver::refresh(const std::string& name, const std::vector<std::string>& keys) {
   if (cluster_.status(name) != sim::Status::up) return false;
   auto view = cluster_.snapshot_node(name).view;
   if (!view) return false;
+  ObservedNode& node = nodes_.at(name);
   node.view = std::move(view);
   node.is_master = node.view->myself().master;
   const std::optional<StoredKeys> stored = cluster_.read_stored_keys(name, keys);
@@ -66,7 +68,7 @@ bool NodeObserver::refresh(ObservedNode& node, const std::string& name,
     node.unreadable.erase(key);
     if (!stored->contains(key)) {
       node.keys.erase(key);
-    } else if (auto contents = find_contents(name, key, stored->at(key), node.is_master)) {
+    } else if (auto contents = find_contents(name, key, stored->at(key))) {
       node.keys[key] = std::move(*contents);
     } else {  // The value is unknown, so keep the last known contents, and mark them as uncertain.
       node.keys[key].insert(kKeyExists);
@@ -80,10 +82,10 @@ bool NodeObserver::refresh(ObservedNode& node, const std::string& name,
 // key. A replica's value is therefore recognized by its digest, once it has been read on a master.
 std::optional<KeyContents> NodeObserver::find_contents(const std::string& name,
                                                        const std::string& key,
-                                                       const StoredKey& stored, bool is_master) {
+                                                       const StoredKey& stored) {
   if (stored.value) return list_key_contents(protocol::Reply::bulk(*stored.value));  // a model node
   if (contents_by_digest_.contains(stored.digest)) return contents_by_digest_.at(stored.digest);
-  if (!is_master) return std::nullopt;
+  if (!node(name).is_master) return std::nullopt;
   auto reply = cluster_.query(name, read_commands_.at(key));
   if (reply && reply->is_error() && cluster_.query(name, {"ASKING"})) {
     reply = cluster_.query(name, read_commands_.at(key));  // the node may be importing the slot

@@ -1,11 +1,8 @@
 #include "tools/cluster/monitor/quiescence.h"
 
 #include <algorithm>
-#include <map>
-#include <vector>
 
 #include "sim/base/text.h"
-#include "tools/cluster/monitor/history.h"
 
 namespace slotlab::cluster {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/cluster/monitor/history.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -134,9 +134,8 @@ bool has_failure_quorum(const properties::LocalView& view, const NodesById& node
   for (const protocol::NodeLine& line : view.nodes) {
     if (!line.master || line.slots.empty()) continue;
     ++voters;
-    const auto voter = nodes.find(line.id);
-    if (voter == nodes.end() || voter->second->status != sim::Status::up) continue;
-    if (voter->second->view->find_node(failed_id) != nullptr) ++reports;
+    const properties::NodeSnapshot* const voter = find_or_default(nodes, line.id);
+    if (voter && voter->status == sim::Status::up && voter->view->find_node(failed_id)) ++reports;
   }
   return 2 * reports > voters;
 }
@@ -168,7 +167,7 @@ std::optional<Violation> check_redirection(Cluster& cluster, const Exchange& exc
   const Endpoint& sender = cluster.endpoint(exchange.node);
   if (redirection->address == sender.address()) return make_violation(redirection_to_itself);
   protocol::Args query = {"COMMAND", "GETKEYS"};
-  query.insert(query.end(), exchange.args.begin(), exchange.args.end());
+  append_range(query, exchange.args);
   const auto keys = cluster.query(exchange.node, query);
   if (!keys || keys->items.empty()) return std::nullopt;
   if (protocol::key_slot(keys->items.front().text) != redirection->slot) {

@@ -1,15 +1,10 @@
 #include "tools/cluster/monitor/values.h"
 
-#include <algorithm>
-
 #include "models/client/program.h"
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
 
 namespace slotlab::cluster {
-
-using properties::Violation;
-
 namespace {
 
 // Whether the state of this slot explains why its keys cannot be read: it has no running owner, the
@@ -41,9 +36,9 @@ std::optional<bool> has_copy(const std::string& key, const properties::ClusterSn
   for (const properties::NodeSnapshot& node : members.nodes) {
     // A replica that is in sync is skipped: a key that its master lacks is only a leftover.
     if (node.status == sim::Status::permanently_down || node.in_sync.value_or(false)) continue;
-    const auto keys = node.keys.find(protocol::key_slot(key));
-    if (keys != node.keys.end() && std::ranges::binary_search(keys->second, key)) return true;
-    if (keys == node.keys.end() || !node.error.empty()) is_known = false;
+    const auto* const keys = find_or_null(node.keys, protocol::key_slot(key));
+    if (keys && std::ranges::binary_search(*keys, key)) return true;
+    if (!keys || !node.error.empty()) is_known = false;
   }
   return is_known ? std::optional(false) : std::nullopt;
 }

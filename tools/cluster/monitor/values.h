@@ -22,14 +22,14 @@ struct Unchecked {
 };
 
 struct Judgement {
-  std::vector<properties::Violation> violations = {};  // with severities, in the checks' order
+  std::vector<Violation> violations = {};  // with severities, in the checks' order
   std::set<Unchecked> unchecked = {};
 
-  void add(const std::optional<properties::Violation>& violation) {
+  void add(const std::optional<Violation>& violation) {
     if (violation) violations.push_back(*violation);
   }
   void merge(const Judgement& other) {
-    violations.insert(violations.end(), other.violations.begin(), other.violations.end());
+    append_range(violations, other.violations);
     unchecked.insert(other.unchecked.begin(), other.unchecked.end());
   }
 };
@@ -50,11 +50,11 @@ class Values {
   // Returns the slots of all keys in `registers` and `ttl_suspects`, ascending.
   std::vector<protocol::Slot> list_slots() const;
   // Checks the reply to a successful GET.
-  std::optional<properties::Violation> check_read(const std::string& key,
-                                                  const protocol::Reply& reply, bool is_final);
+  std::optional<Violation> check_read(const std::string& key, const protocol::Reply& reply,
+                                      bool is_final);
   // Checks a reply to PTTL for a key that should never expire.
-  static std::optional<properties::Violation> check_ttl(const std::string& key,
-                                                        const std::optional<protocol::Reply>& ttl);
+  static std::optional<Violation> check_ttl(const std::string& key,
+                                            const std::optional<protocol::Reply>& ttl);
   // Evaluates the property no-lost-writes by reading every key in `registers` with `reader`.
   Judgement read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,
                      bool is_final);
@@ -62,7 +62,7 @@ class Values {
   // Clients record their writes here, by key. The value kKeyExists stands for any value.
   std::map<std::string, client::Register> registers;
   // By key, the first non-linearizable result that a client of the scenario saw during the run.
-  std::map<std::string, properties::Violation> wrong_reads;
+  std::map<std::string, Violation> wrong_reads;
   std::set<std::string> ttl_suspects;  // keys that should never expire, but may have got a TTL
 
  private:

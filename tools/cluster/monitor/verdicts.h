@@ -1,6 +1,6 @@
 // Evaluates properties on a snapshot of the `members`, the nodes that belong to the checked
-// cluster, and rates their violations. A rating is a severity and an excuse, if there is one. An
-// excuse is documented behaviour: a slot has no owner because its master died without a replica.
+// cluster. A violation has an excuse if it is documented behaviour, like a slot that an interrupted
+// migration has left open. Its rating is its severity and that excuse.
 #pragma once
 
 #include "models/protocol/slot_ranges.h"
@@ -16,6 +16,13 @@ using protocol::SlotRanges;
 using Subcommand = properties::Backends;
 inline constexpr const char* kUnknownKeys = "the keys of a node are unknown";
 
+inline bool is_satisfied(const SnapshotResult& it) { return it.verdict == sim::Verdict::holds; }
+inline bool is_violated(const SnapshotResult& it) { return it.verdict == sim::Verdict::violated; }
+inline bool is_down(const NodeSnapshot& node) { return node.status >= sim::Status::down; }
+
+// Finds a key that a master stores in a slot that, in its own view, it does not own.
+SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRanges& ignored = {});
+
 // Each subcommand implements this, to answer the questions of the checks about the run's operators
 // and clients (the actors), and about the task that they perform, such as a migration.
 class Participants {
@@ -30,7 +37,7 @@ class Participants {
   // Evaluates a property of the actors, or a reachability goal.
   virtual SnapshotResult evaluate(const properties::PropertyInfo& property,
                                   const ClusterSnapshot& members) const = 0;
-  // Returns the rating of a violated property, or nullopt to leave that to Verdicts.
+  // Returns the rating of a violated property, or nullopt to leave that to the Monitor.
   virtual std::optional<Rating> rate(const std::string&) { return std::nullopt; }
   // Returns the slots whose migration has stopped without reporting success. They may stay open.
   virtual SlotRanges list_interrupted_slots() const { return {}; }
@@ -45,55 +52,35 @@ class Participants {
 
 class Verdicts {
  public:
-  Verdicts(const Cluster& cluster, const scenario::Scenario& scenario, const History& history,
-           Subcommand subcommand)
-      : cluster_(cluster), scenario_(scenario), history_(history), subcommand_(subcommand) {}
+  Verdicts(const scenario::Scenario& scenario, const History& history, Subcommand subcommand)
+      : scenario_(scenario), history_(history), subcommand_(subcommand) {}
   void set_participants(Participants& participants) { participants_ = &participants; }
   Participants& participants() const { return *participants_; }
   bool is_tool_test() const { return subcommand_ == properties::kToolTest; }
   bool do_down_nodes_stay_down() const { return !is_tool_test(); }  // after the end of the run
 
-  // Call when an operator sends CLUSTER ADDSLOTS. If it reassigns only some of the slots of a dead
-  // master, that master's crash no longer excuses the others.
-  void record_addslots();
   // For a check "P leads to Q", notes whether P or Q holds now.
   void sample_leads_to(const scenario::CheckSpec& check, const ClusterSnapshot& members);
 
   // Evaluates an entry of the scenario's checks, which is one property or "P leads to Q".
   SnapshotResult evaluate_check(const scenario::CheckSpec& check,
                                 const ClusterSnapshot& members) const;
-  // Evaluates one property of the actors or of the nodes.
+  // Evaluates any property. Of several lost keys or open slots, it returns the worst.
   SnapshotResult evaluate_property(const std::string& property,
                                    const ClusterSnapshot& members) const;
-  // Evaluates a property of the nodes for `slots`. A property of keys ignores `slots`.
-  SnapshotResult evaluate_node_property(const std::string& property, const ClusterSnapshot& members,
-                                        const SlotRanges& slots) const;
-  // Rates a violation that evaluate_check() has found in the final state.
-  Rating find_rating(const properties::Violation& violation, const ClusterSnapshot& members) const;
+  // Evaluates a property that depends only on the nodes' views, such as views-agree, for `slots`.
+  SnapshotResult check_views(const std::string& property, const ClusterSnapshot& members,
+                             const SlotRanges& slots) const;
 
  private:
-  struct LostMaster {  // it is permanently down, which excuses that `slots` have no owner
-    SlotRanges slots;
-    Rating rating;
-  };
-
   SnapshotResult find_open_slot(const ClusterSnapshot& members) const;
   SnapshotResult find_lost_key(const ClusterSnapshot& members) const;
-  std::vector<LostMaster> list_lost_masters(const ClusterSnapshot& members) const;
-  SlotRanges list_lost_slots(const NodeSnapshot& owner, const ClusterSnapshot& members) const;
-  std::optional<Rating> excuse_by_lost_master(const std::string& property,
-                                              const ClusterSnapshot& members) const;
-  Rating rate_by_interruption_or_partition(const std::string& property,
-                                           const ClusterSnapshot& members) const;
-  bool is_due_to_open_slots(const std::string& property, const ClusterSnapshot& members) const;
 
-  const Cluster& cluster_;
   const scenario::Scenario& scenario_;
   const History& history_;  // knows whether a crash or a failover excuses the loss of a key
   const Subcommand subcommand_;
   Participants* participants_ = nullptr;
   std::set<std::string> awaited_;  // the checks whose P has held, but whose Q has not since
-  std::set<std::string> down_at_addslots_;  // the nodes that were down when ADDSLOTS was sent
 };
 
 }  // namespace slotlab::cluster

@@ -1,0 +1,139 @@
+// Finds the excuse of a property that is violated in the final state of the `members`, the nodes of
+// the checked cluster. An excuse is documented behaviour: a master has died without a replica, a
+// partition still lasts, or a fault has interrupted an operator's task, such as a migration.
+// This file collects the facts. properties::classify() turns them into a severity and an excuse.
+#include "tools/cluster/monitor/monitor.h"
+
+namespace slotlab::cluster {
+namespace {
+
+using properties::kSlotHasOwner, properties::kViewsAgree;
+
+// Whether `master`, which is down, had a replica that is still running or can restart.
+bool has_surviving_replica(const NodeSnapshot& master, const ClusterSnapshot& members) {
+  const std::string& id = master.view->myself().id;
+  return std::ranges::any_of(members.nodes, [&](const NodeSnapshot& peer) {
+    if (peer.status == sim::Status::permanently_down) return false;
+    if (!peer.view) return true;  // it may be a replica, and an unknown fact excuses nothing
+    const protocol::NodeLine* last_seen = master.view->find_node(peer.view->myself().id);
+    return peer.view->myself().master_id == id ||
+           (last_seen != nullptr && last_seen->master_id == id);
+  });
+}
+
+// Returns the slots that some live node lists under another node, and none under `former_owner`.
+SlotRanges list_reassigned_slots(const NodeSnapshot& former_owner, const ClusterSnapshot& members) {
+  SlotRanges own, others;
+  for (const NodeSnapshot& node : members.nodes) {
+    if (!node.view || is_down(node)) continue;
+    for (const protocol::NodeLine& line : node.view->nodes) {
+      append_range(line.id == former_owner.view->myself().id ? own : others, line.slots);
+    }
+  }
+  return subtract_ranges(std::move(others), own);
+}
+
+// Returns the slots that are migrating or importing on a live node.
+SlotRanges list_open_ranges(const ClusterSnapshot& members) {
+  SlotRanges slots;
+  for (const NodeSnapshot& node : members.nodes) {
+    if (!node.view || is_down(node)) continue;
+    for (const auto& open : node.view->myself().migrating) slots.push_back({open.slot, open.slot});
+    for (const auto& open : node.view->myself().importing) slots.push_back({open.slot, open.slot});
+  }
+  return slots;
+}
+
+struct LostMaster {  // it is permanently down, which excuses that `slots` have no owner
+  SlotRanges slots;
+  Rating rating;
+};
+
+std::vector<LostMaster> list_lost_masters(const ClusterSnapshot& members, const History& history,
+                                          const std::set<std::string>& down_at_addslots) {
+  std::vector<LostMaster> masters;
+  for (const NodeSnapshot& node : members.nodes) {
+    if (node.status != sim::Status::permanently_down || !node.view) continue;
+    if (history.is_shut_down(node.name)) continue;  // by an operator, which is no excuse
+    const protocol::NodeLine& line = node.view->myself();
+    const SlotRanges taken = intersect_ranges(line.slots, list_reassigned_slots(node, members));
+    const SlotRanges left = subtract_ranges(line.slots, taken);
+    // An operator who reassigns some of its slots by hand is to blame for leaving out the rest.
+    const bool is_forgotten = std::ranges::any_of(members.nodes, [&](const NodeSnapshot& peer) {
+      return peer.view && !is_down(peer) && peer.view->find_node(line.id) == nullptr;
+    });
+    const bool has_operator_intervened = is_forgotten || down_at_addslots.contains(node.name);
+    if (has_operator_intervened && !taken.empty()) continue;
+    const bool has_replica = has_surviving_replica(node, members);
+    const Rating rating = properties::classify({.holder = node.name,
+                                                .holder_was_master = line.master,
+                                                .holder_is_gone = true,
+                                                .is_only_copy = !has_replica});
+    if (!rating.excuse.empty() && !left.empty()) masters.push_back({left, rating});
+  }
+  return masters;
+}
+
+// Tests a possible cause of a violation, by evaluating the property again for fewer slots.
+struct ViolatedProperty {
+  const std::string& property;
+  const ClusterSnapshot& members;
+  const Verdicts& verdicts;
+  std::vector<LostMaster> lost_masters;
+
+  bool holds_without(const SlotRanges& ignored) const {
+    const SlotRanges rest = subtract_ranges(verdicts.participants().list_slots(members), ignored);
+    return is_satisfied(verdicts.check_views(property, members, rest));
+  }
+
+  // The loss of A excuses that its slots have no owner, but not that a slot of B has none.
+  const LostMaster* find_responsible_master() const {
+    if (property == properties::kStateOk) {  // one slot without an owner can take the cluster down
+      return find_first_if(lost_masters, [&](const LostMaster& master) {
+        return is_violated(verdicts.check_views(kSlotHasOwner, members, master.slots));
+      });
+    }
+    if (property != kSlotHasOwner && property != kViewsAgree) return nullptr;
+    // If it takes several masters to explain the violation, name the one with the lowest slot.
+    SlotRanges lost_slots;
+    const LostMaster* lowest = nullptr;
+    for (const LostMaster& master : lost_masters) {
+      append_range(lost_slots, master.slots);
+      if (!lowest || master.slots.front().first < lowest->slots.front().first) lowest = &master;
+      if (holds_without(lost_slots)) return lowest;
+    }
+    return nullptr;
+  }
+
+  // While a slot is open, its target stores keys without owning them. The target also ignores
+  // gossip about that slot, so its view may differ. Finishing the migration would end both.
+  bool is_due_to_open_slots() const {
+    if (property == properties::kNoOpenSlots) return true;
+    SlotRanges excused = list_open_ranges(members);
+    if (property == properties::kNoOrphanedKeys)
+      return is_satisfied(find_orphaned_key(members, /*ignored=*/excused));
+    for (const LostMaster& master : lost_masters) append_range(excused, master.slots);
+    return property == kViewsAgree && holds_without(excused);
+  }
+};
+
+}  // namespace
+
+Rating Monitor::rate(const std::string& property, const ClusterSnapshot& members) const {
+  Participants& participants = verdicts_.participants();  // the run's operators and clients
+  if (const auto rating = participants.rate(property)) return *rating;
+  const ViolatedProperty violated{property, members, verdicts_,
+                                  list_lost_masters(members, history_, down_at_addslots_)};
+  if (const LostMaster* master = violated.find_responsible_master()) return master->rating;
+
+  LossFacts task = participants.describe_task(property);
+  const auto is_cut_off = [&](const NodeSnapshot& node) {
+    return node.status == sim::Status::up && cluster_.is_partitioned(node.name);
+  };
+  // A partition explains differing views, but not a slot that no node claims.
+  task.is_partitioned = property != kSlotHasOwner && std::ranges::any_of(members.nodes, is_cut_off);
+  if (violated.is_due_to_open_slots()) task.is_unfinished = true;
+  return properties::classify(task);
+}
+
+}  // namespace slotlab::cluster

@@ -1,15 +1,13 @@
 // Relays commands between clients (`transport_`) and simulated nodes (`nodes_`). A command passes
-// through submit(), start_command(), execute_or_intercept() and execute(), and its reply through
-// deliver_output(), send_reply() and finish_command(). server_faults.cc has the faults. A fault or
-// a running node can close any connection, so a client is looked up again after either has acted.
+// through submit(), execute_or_intercept() and execute(), and its reply through deliver_output(),
+// send_reply() and finish_command(). server_faults.cc has the faults. A fault or a running node can
+// close any connection, so functions pass a client's ID, and never a reference to it.
 #include "tools/cluster/serve/cluster_server.h"
-
-#include <algorithm>
-#include <utility>
 
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/trace/event_text.h"
 #include "tools/cluster/monitor/quiescence.h"
@@ -28,18 +26,15 @@ bool waits_for_clients(const std::string& command) {
   constexpr std::string_view kCommands[] = {"BLPOP",  "BRPOP",     "BRPOPLPUSH", "BLMOVE",
                                             "BLMPOP", "BZPOPMIN",  "BZPOPMAX",   "BZMPOP",
                                             "XREAD",  "XREADGROUP"};
-  return std::ranges::count(kCommands, to_upper(command)) > 0;
+  return contains(kCommands, to_upper(command));
 }
 
 std::string truncate_for_log(const std::string& text) {
   return text.size() > kMaxLoggedBytes ? text.substr(0, kMaxLoggedBytes) + "..." : text;
 }
 
-Args truncate_for_log(const Args& args) {
-  Args out;
-  for (std::size_t i = 0; i < args.size() && i < kMaxLoggedArgs; ++i) {
-    out.push_back(truncate_for_log(args[i]));
-  }
+Args truncate_args_for_log(const Args& args) {
+  Args out = map_to_vector(args | std::views::take(kMaxLoggedArgs), truncate_for_log);
   if (args.size() > kMaxLoggedArgs) out.emplace_back("...");
   return out;
 }
@@ -73,28 +68,24 @@ ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
   // The scenario's password must get the first placeholder, as it does in make_session_trace().
   redactor_.redact_password(options_.scenario.servers.password);
   nodes_ = has_model_nodes() ? make_model_backend(options_) : make_binary_backend(options_);
-  start();
+  start(/*session_time=*/{});
 }
 
-void ClusterServer::start() {
+void ClusterServer::start(sim::Instant session_time) {
   manual_clock_ = options_.manual_clock;
   std::optional<std::uint64_t> unix_time_ms;
   if (options_.wall_clock) unix_time_ms = options_.wall_clock();
   if (unix_time_ms && options_.record) start_times_.push_back(*unix_time_ms);
   nodes_->reset(unix_time_ms);
   cluster_ = &nodes_->cluster();
-  cluster_origin_ = cluster_->now();
+  clock_ = {.start = session_time, .node_start = cluster_->now()};
 }
 
 std::vector<protocol::Identity> ClusterServer::list_identities() const {
-  std::vector<protocol::Identity> identities;
-  for (const cluster::Endpoint& node : cluster_->endpoints()) {
-    identities.push_back({.name = node.name,
-                          .id = cluster_->initial_id(node.name),
-                          .ip = node.ip,
-                          .port = node.port});
-  }
-  return identities;
+  return map_to_vector(cluster_->endpoints(), [&](const cluster::Endpoint& node) {
+    const std::string& id = cluster_->initial_id(node.name);
+    return protocol::Identity{.name = node.name, .id = id, .ip = node.ip, .port = node.port};
+  });
 }
 
 bool ClusterServer::session_truncated() const { return session_bytes_ > kMaxSessionBytes; }
@@ -108,7 +99,7 @@ void ClusterServer::record_event(sim::EventId event) {
 
 std::optional<sim::Instant> ClusterServer::next_due() const {
   std::optional<sim::Instant> due = manual_clock_ ? std::nullopt : cluster_->next_due();
-  if (due) due = session_origin_ + (*due - cluster_origin_) + stopped_time_;  // as session time
+  if (due) due = clock_.to_session_time(*due);
   if (delayed_.empty()) return due;
   const sim::Instant next_reply = delayed_.begin()->first;
   return due ? std::min(*due, next_reply) : next_reply;
@@ -128,10 +119,9 @@ void ClusterServer::advance_until(sim::Instant end, bool runs_nodes) {
     const sim::Instant stop = delayed_.empty() ? end : std::min(end, delayed_.begin()->first);
     const sim::Instant before = now();
     if (runs_nodes) cluster_->advance(stop - before, [this] { return nodes_->has_output(); });
-    // The nodes' clock is stopped if they are not run, or if they are models without a pending
-    // timer. Since now() includes stopped_time_, adding the gap to it moves now() to `stop`.
-    const bool is_idle = !nodes_->has_output() && now() == before;
-    if (is_idle) stopped_time_ = stopped_time_ + (stop - before);
+    // Session time passes even if the nodes are not run, or are models without a pending timer.
+    const bool are_nodes_idle = !nodes_->has_output() && now() == before;
+    if (are_nodes_idle) clock_.skip(stop - before);
     deliver_output();
     send_due_replies();
   }
@@ -155,8 +145,8 @@ void ClusterServer::connect(ConnectionId id, std::size_t node) {
 }
 
 bool ClusterServer::is_ready(ConnectionId id) const {
-  const auto it = clients_.find(id);
-  return it != clients_.end() && !it->second.busy && status(it->second.node) == sim::Status::up;
+  const Client* const client = find_or_null(clients_, id);
+  return client && !client->busy && status(client->node) == sim::Status::up;
 }
 
 void ClusterServer::disconnect(ConnectionId id) {
@@ -185,7 +175,7 @@ void ClusterServer::log_command(ConnectionId id, std::size_t node, const Args& a
                   .at = now(),
                   .node = node,
                   .connection = id,
-                  .args = truncate_for_log(redacted),
+                  .args = truncate_args_for_log(redacted),
                   .reply = {}});
   if (log_.size() > kMaxLogEntries) log_.pop_front();
 }
@@ -195,36 +185,32 @@ void ClusterServer::submit(ConnectionId id, Args args) {
   const std::size_t node = clients_.at(id).node;
   if (options_.admit_command && !options_.admit_command(node, args))
     return close_connection(id, /*abruptly=*/false);
-  log_command(id, node, args);         // every admitted command gets a number
-  if (!clients_.contains(id)) return;  // admit_command() has closed the connection
-  Client& client = clients_.at(id);
-  client.busy = true;
-  client.command_number = command_count_;
-  client.command_name.assign(args.begin(), args.begin() + (args.size() > 1 ? 2 : 1));
-  fire_triggers(id);
-  // A trigger may have closed the connection, or crashed the node and left the client hanging.
-  if (clients_.contains(id) && status(node) != sim::Status::down)
-    start_command(id, std::move(args));
-}
+  log_command(id, node, args);
+  if (!clients_.contains(id)) return;  // admit_command() has restarted the client's node
+  clients_.at(id).busy = true;
+  clients_.at(id).command_number = command_count_;
+  clients_.at(id).command_name.assign(args.begin(), args.begin() + (args.size() > 1 ? 2 : 1));
 
-void ClusterServer::start_command(ConnectionId id, Args args) {
-  if (manual_clock_ && pace_.us > 0) apply_pace(clients_.at(id), args);
-  if (!clients_.contains(id)) return;  // the node has closed the connection in that time
-  Client& client = clients_.at(id);
+  fire_triggers(id);  // may close the connection, or crash the node and leave the client hanging
+  if (!clients_.contains(id) || status(node) == sim::Status::down) return;
+  if (manual_clock_ && pace_.us > 0) apply_pace(node, args);  // runs the nodes
+  if (!clients_.contains(id)) return;
+
   if (options_.prepare_command) options_.prepare_command(args);
-  if (status(client.node) == sim::Status::paused) {
-    client.unread_command = std::move(args);  // until the node resumes
+  if (status(node) == sim::Status::paused) {
+    clients_.at(id).unread_command = std::move(args);  // until the node resumes
   } else {
-    execute_or_intercept(id, client, std::move(args));
+    execute_or_intercept(id, std::move(args));
   }
 }
 
 // A `reply` or `block` fault keeps the command from the node. Other faults apply in send_reply().
-void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args args) {
+void ClusterServer::execute_or_intercept(ConnectionId id, Args args) {
+  Client& client = clients_.at(id);
   if (!client.fault) client.fault = take_fault(client.node, args[0]);  // a trigger's fault wins
   if (client.fault && client.fault->kind == CommandFault::Kind::reply) {
     const std::string bytes = std::exchange(client.fault, std::nullopt)->bytes;
-    log_reply(client, {.connection = id, .summary = bytes.substr(0, bytes.find("\r\n"))},
+    log_reply({.connection = id, .summary = bytes.substr(0, bytes.find("\r\n"))},
               /*injected=*/true);
     return finish_command(id, bytes);
   }
@@ -237,26 +223,26 @@ void ClusterServer::execute_or_intercept(ConnectionId id, Client& client, Args a
       transport_.send_control_reply(fault.request_id, {{"ok", true}, {"blocked", blocked_.size()}});
     return;
   }
-  execute(id, client, std::move(args));
+  execute(id, std::move(args));
 }
 
-void ClusterServer::apply_pace(const Client& client, const Args& args) {
+void ClusterServer::apply_pace(std::size_t node, const Args& args) {
   constexpr sim::Duration kMaxPace = sim::seconds(1);
   constexpr std::size_t kMaxPollingCycle = 1000;  // longer cycles, as over all slots, are not polls
   if (seen_commands_.size() >= kMaxPollingCycle) seen_commands_.clear();
   const bool repeated =
-      !seen_commands_.insert(name(client.node) + " " + protocol::format_quoted(args)).second;
+      !seen_commands_.insert(name(node) + " " + protocol::format_quoted(args)).second;
   current_pace_ = repeated ? std::min(sim::Duration{current_pace_.us * 2}, kMaxPace) : pace_;
   run_nodes_for(current_pace_);
 }
 
-void ClusterServer::execute(ConnectionId id, Client& client, Args args) {
-  if (equals_ignore_case(args[0], "SHUTDOWN") && has_model_nodes()) return shut_down(id, client);
-  client.awaiting_reply = true;
+void ClusterServer::execute(ConnectionId id, Args args) {
+  if (equals_ignore_case(args[0], "SHUTDOWN") && has_model_nodes()) return shut_down(id);
+  clients_.at(id).awaiting_reply = true;
   // With a manual clock, MIGRATE needs time to finish. BLPOP needs another client's turn instead.
   if (manual_clock_ && !waits_for_clients(args[0]))
-    return execute_with_manual_clock(id, client, std::move(args));
-  nodes_->submit(id, client.node, std::move(args));
+    return execute_with_manual_clock(id, std::move(args));
+  nodes_->submit(id, clients_.at(id).node, std::move(args));
   deliver_output();
 }
 
@@ -269,14 +255,14 @@ std::size_t ClusterServer::key_count() const {
 // Runs the nodes until the command completes. A `midway` trigger injects its fault in the middle
 // of a MIGRATE, when the target has a copy of a key and the source has not yet deleted it. The
 // total number of keys rises at that moment, so the nodes stop there, and go on after the fault.
-void ClusterServer::execute_with_manual_clock(ConnectionId id, const Client& client, Args args) {
+void ClusterServer::execute_with_manual_clock(ConnectionId id, Args args) {
   std::vector<ScheduledTrigger*> midway;
   for (ScheduledTrigger& entry : triggers_) {
-    if (entry.trigger.command != client.command_number) continue;
+    if (entry.trigger.command != clients_.at(id).command_number) continue;
     if (entry.trigger.timing == FaultTrigger::Timing::midway) midway.push_back(&entry);
   }
   const std::size_t keys_before = midway.empty() ? 0 : key_count();
-  nodes_->submit(id, client.node, std::move(args));
+  nodes_->submit(id, clients_.at(id).node, std::move(args));
   deliver_output();
   const sim::Instant deadline = now() + cluster::kCommandTimeout;
   const auto is_midway = [&] { return !midway.empty() && key_count() > keys_before; };
@@ -296,15 +282,14 @@ void ClusterServer::deliver_output() {
   using Kind = NodeOutput::Kind;
   while (nodes_->has_output()) {
     NodeOutput output = nodes_->take_output();
-    const auto it = clients_.find(output.connection);
     if (output.kind == Kind::exit) {
       transport_.set_port_state(output.node, PortState::refusing);
-    } else if (it == clients_.end()) {
+    } else if (!clients_.contains(output.connection)) {
       continue;  // the client has disconnected
     } else if (output.kind == Kind::reply) {
-      send_reply(it->second, std::move(output));
+      send_reply(std::move(output));
     } else if (output.kind == Kind::push) {
-      send_push(it->second, output);
+      send_push(output);
     } else {
       close_connection(output.connection, /*abruptly=*/output.kind == Kind::reset);
     }
@@ -312,8 +297,8 @@ void ClusterServer::deliver_output() {
 }
 
 // A push does not overtake a delayed reply.
-void ClusterServer::send_push(const Client& client, const NodeOutput& push) {
-  record_reply(push.connection, client, push.summary);
+void ClusterServer::send_push(const NodeOutput& push) {
+  record_reply(push.connection, push.summary);
   for (auto& [due, delayed] : delayed_) {
     if (delayed.client != push.connection) continue;
     delayed.bytes += push.bytes;
@@ -322,12 +307,12 @@ void ClusterServer::send_push(const Client& client, const NodeOutput& push) {
   transport_.write(push.connection, push.bytes);
 }
 
-void ClusterServer::send_reply(Client& client, NodeOutput reply) {
+void ClusterServer::send_reply(NodeOutput reply) {
   const ConnectionId id = reply.connection;
   std::string& bytes = reply.bytes;
-  client.awaiting_reply = false;
-  log_reply(client, reply, /*injected=*/false);
-  const std::optional<CommandFault> fault = std::exchange(client.fault, std::nullopt);
+  clients_.at(id).awaiting_reply = false;
+  log_reply(reply, /*injected=*/false);
+  const std::optional<CommandFault> fault = std::exchange(clients_.at(id).fault, std::nullopt);
   if (!fault) return finish_command(id, bytes);
   if (fault->kind == CommandFault::Kind::hang) return;  // the connection stays busy
   if (fault->kind == CommandFault::Kind::delay) {
@@ -340,10 +325,11 @@ void ClusterServer::send_reply(Client& client, NodeOutput reply) {
   close_connection(id, /*abruptly=*/false);  // for truncate_reply and drop_reply
 }
 
-void ClusterServer::log_reply(const Client& client, const NodeOutput& output, bool injected) {
+void ClusterServer::log_reply(const NodeOutput& output, bool injected) {
+  const Client& client = clients_.at(output.connection);
   std::string reply = output.summary;
   if (may_reveal_secret(client.command_name, reply)) reply = "(secret)";
-  record_reply(output.connection, client, reply);
+  record_reply(output.connection, reply);
   const bool is_in_log = !log_.empty() && client.command_number >= log_.front().number;
   if (!is_in_log) return;
   LogEntry& entry = log_[client.command_number - log_.front().number];
@@ -353,10 +339,10 @@ void ClusterServer::log_reply(const Client& client, const NodeOutput& output, bo
   if (options_.on_reply && !reply.empty()) options_.on_reply(entry);
 }
 
-void ClusterServer::record_reply(ConnectionId id, const Client& client, const std::string& reply) {
+void ClusterServer::record_reply(ConnectionId id, const std::string& reply) {
   if (!options_.record) return;
-  record_event(
-      {sim::EventKind::reply, std::to_string(id), name(client.node), {truncate_for_log(reply)}});
+  const std::string& node = name(clients_.at(id).node);
+  record_event({sim::EventKind::reply, std::to_string(id), node, {truncate_for_log(reply)}});
 }
 
 void ClusterServer::finish_command(ConnectionId id, std::string_view bytes) {
@@ -385,8 +371,7 @@ void ClusterServer::reset() {
     close_connections(node);
     transport_.set_port_state(node, PortState::open);
   }
-  session_origin_ = now();
-  stopped_time_ = pace_ = current_pace_ = {};
+  pace_ = current_pace_ = {};
   seen_commands_.clear();
   command_count_ = 0;
   pending_disconnects_.clear();
@@ -395,7 +380,7 @@ void ClusterServer::reset() {
   delayed_.clear();
   blocked_.clear();
   log_.clear();
-  start();
+  start(now());
 }
 
 }  // namespace slotlab::serve

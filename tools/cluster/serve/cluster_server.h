@@ -86,9 +86,7 @@ class ClusterServer {
   void advance_session_to(sim::Instant time) { advance_until(time, /*runs_nodes=*/!manual_clock_); }
   void run_nodes_for(sim::Duration time) { advance_until(now() + time, /*runs_nodes=*/true); }
   bool settle();  // runs the nodes until they are quiescent; false if they never are
-  sim::Instant now() const {
-    return session_origin_ + (cluster_->now() - cluster_origin_) + stopped_time_;
-  }
+  sim::Instant now() const { return clock_.to_session_time(cluster_->now()); }
   std::optional<sim::Instant> next_due() const;  // of the next timer or delayed reply
   void set_manual_clock(bool on) { manual_clock_ = on; }
   // Sets the time that elapses per command when the clock is manual. A repeated command indicates
@@ -136,6 +134,15 @@ class ClusterServer {
   const std::vector<std::uint64_t>& start_times() const { return start_times_; }
 
  private:
+  struct SessionClock {
+    sim::Instant start, node_start;  // the session's and the nodes' time at the last reset
+    sim::Duration skipped = {};      // the session time since then in which the nodes did not run
+
+    sim::Instant to_session_time(sim::Instant at) const {
+      return start + (at - node_start) + skipped;
+    }
+    void skip(sim::Duration time) { skipped = skipped + time; }
+  };
   struct Client {
     std::size_t node = 0;
     bool busy = false;                       // the client has not got its reply yet
@@ -159,7 +166,7 @@ class ClusterServer {
     Args args;
   };
 
-  void start();
+  void start(sim::Instant session_time);
   void advance_until(sim::Instant end, bool runs_nodes);
   void send_due_replies();  // those that a `delay` fault has held back
 
@@ -167,18 +174,17 @@ class ClusterServer {
   void fire(ScheduledTrigger& scheduled, ConnectionId id);
   void disturb_current_command(ConnectionId id, CommandFault::Kind kind);  // "at 5 drop-reply"
   std::optional<CommandFault> take_fault(std::size_t node, const std::string& command);
-  void shut_down(ConnectionId id, Client& client);  // executes SHUTDOWN as a crash
-  void resume_clients(std::size_t node);            // after a pause of the node
+  void shut_down(ConnectionId id);        // executes SHUTDOWN as a crash
+  void resume_clients(std::size_t node);  // after a pause of the node
 
   // The path of a command and of its reply, in order.
-  void start_command(ConnectionId id, Args args);
-  void apply_pace(const Client& client, const Args& args);
-  void execute_or_intercept(ConnectionId id, Client& client, Args args);
-  void execute(ConnectionId id, Client& client, Args args);
-  void execute_with_manual_clock(ConnectionId id, const Client& client, Args args);
+  void apply_pace(std::size_t node, const Args& args);
+  void execute_or_intercept(ConnectionId id, Args args);
+  void execute(ConnectionId id, Args args);
+  void execute_with_manual_clock(ConnectionId id, Args args);
   void deliver_output();  // passes the nodes' replies, pushes and closures to the clients
-  void send_reply(Client& client, NodeOutput reply);
-  void send_push(const Client& client, const NodeOutput& push);
+  void send_reply(NodeOutput reply);
+  void send_push(const NodeOutput& push);
   void finish_command(ConnectionId id, std::string_view bytes);
 
   std::size_t key_count() const;  // summed over all nodes
@@ -186,15 +192,14 @@ class ClusterServer {
   void close_connection(ConnectionId id, bool abruptly);
   void close_connections(std::size_t node);
   void log_command(ConnectionId id, std::size_t node, const Args& args);
-  void log_reply(const Client& client, const NodeOutput& output, bool injected);
-  void record_reply(ConnectionId id, const Client& client, const std::string& reply);
+  void log_reply(const NodeOutput& output, bool injected);
+  void record_reply(ConnectionId id, const std::string& reply);
 
   ClusterServerOptions options_;
   Transport& transport_;
   std::unique_ptr<NodeBackend> nodes_;
   cluster::Cluster* cluster_ = nullptr;
-  sim::Instant session_origin_, cluster_origin_;  // now() and the nodes' clock at the last reset
-  sim::Duration stopped_time_;  // the session time since then in which the nodes did not run
+  SessionClock clock_;
   std::vector<std::uint64_t> start_times_;
   bool manual_clock_ = false;
   sim::Duration pace_, current_pace_;    // as given to set_pace(), and after doubling

@@ -3,9 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
 #include "models/scenario/fault_syntax.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 
@@ -33,11 +32,10 @@ class ArgReader {
   }
   std::string read_node() {
     const std::string arg = next("a node");
-    std::vector<std::string> names;
     for (const cluster::Endpoint& node : nodes_) {
       if (arg == node.name || (node.port != 0 && arg == node.address())) return node.name;
-      names.push_back(node.name);
     }
+    const std::vector<std::string> names = map_to_vector(nodes_, &cluster::Endpoint::name);
     throw InputError(fmt::format("expected one of {}, found '{}'", fmt::join(names, ", "), arg));
   }
   std::uint32_t read_count(std::string_view expected) {
@@ -211,8 +209,7 @@ constexpr ControlCommand kControlCommands[] = {
 };
 
 const ControlCommand& find_control_command(const std::string& name) {
-  const auto command = std::ranges::find(kControlCommands, name, &ControlCommand::name);
-  if (command != std::end(kControlCommands)) return *command;
+  if (const auto* command = find_by(kControlCommands, &ControlCommand::name, name)) return *command;
   throw InputError(
       fmt::format("unknown control command '{}'; 'help' in slotlab serve lists them", name));
 }

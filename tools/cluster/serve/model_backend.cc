@@ -1,5 +1,6 @@
 // The NodeBackend that executes the commands of real clients on model nodes.
 #include "models/operator/operator.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/cluster/serve/cluster_server.h"
 
@@ -68,12 +69,9 @@ class ModelBackend final : public NodeBackend {
 
   std::vector<NamedOperator> operators() const override {
     const sim::World& world = cluster_->world();
-    std::vector<NamedOperator> list;
-    for (const sim::ActorId id : cluster_->operators()) {
-      list.push_back(
-          {world.system().name(id), &dynamic_cast<const oper::Operator&>(world.actor(id))});
-    }
-    return list;
+    return map_to_vector(cluster_->operators(), [&](sim::ActorId id) -> NamedOperator {
+      return {world.system().name(id), &dynamic_cast<const oper::Operator&>(world.actor(id))};
+    });
   }
 
   bool step_operator(std::size_t position) override {

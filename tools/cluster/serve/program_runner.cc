@@ -4,9 +4,6 @@
 #include "tools/cluster/serve/program_runner.h"
 
 #include <algorithm>
-#include <utility>
-
-#include "sim/base/input_error.h"
 
 namespace slotlab::serve {
 namespace {
@@ -17,13 +14,29 @@ constexpr sim::Duration kSampleIntervalInWait = sim::milliseconds(25);
 constexpr sim::Duration kMaxCpuPerSample = kSampleIntervalInWait;    // the longer interval
 constexpr sim::Duration kMaxCpuDuringSleep = sim::milliseconds(50);  // more counts as computing
 constexpr sim::Duration kMaxSkipTime = sim::milliseconds(4);  // to skip a sleep on an idle machine
-constexpr unsigned kIdleSamples = 2;  // one sample can miss threads that wake each other
 
 sim::Duration measure_since(std::uint64_t start_us) {
   return sim::microseconds(os::monotonic_us() - start_us);
 }
 
 }  // namespace
+
+sim::Duration WaitDetector::time_to_next_sample() const {
+  const sim::Duration interval = is_waiting_ ? kSampleIntervalInWait : kSampleInterval;
+  return {interval.us - std::min(measure_since(timer_start_us_), interval).us};
+}
+
+// It takes two idle samples in a row, because one can miss threads that wake each other.
+void WaitDetector::record_sample(bool is_idle) {
+  if (is_idle && was_idle_) is_waiting_ = true;
+  was_idle_ = is_idle;
+}
+
+sim::Duration WaitDetector::take_elapsed_time() {
+  const sim::Duration elapsed = measure_since(taken_until_us_);
+  taken_until_us_ += elapsed.us;
+  return elapsed;
+}
 
 ProgramRunner::ProgramRunner(boost::asio::io_context& io, const ProgramOptions& options,
                              std::function<void()> flush)
@@ -46,126 +59,105 @@ void ProgramRunner::kill() {
   process_.kill();
 }
 
-// Stores each sleep of the program in `sleep_`, where run() finds it and calls try_skip_sleep().
+// Reports the rest of the current wait, if there is one, and starts to look for the next.
+void ProgramRunner::end_wait() {
+  if (wait_.is_waiting() && !killed_) options_.on_real_wait(wait_.take_elapsed_time());
+  wait_ = WaitDetector();
+  busy_time_ = {};
+}
+
+void ProgramRunner::on_input() {
+  ++input_count_;
+  end_wait();
+}
+
 void ProgramRunner::intercept_sleeps() {
   sleep_event_.async_wait(kReadable, [this](auto error) {
     if (error || killed_ || interceptor_.has_child_exited()) return;
-    if (const auto sleep = interceptor_.next()) {
-      if (sleep_) stop_skipping_sleeps();  // two threads sleep at once
-      if (skips_sleeps_) {
-        sleep_ = PendingSleep{*sleep};
-      } else {
-        interceptor_.release(*sleep);  // it takes real time
-      }
-    }
+    const auto sleep = interceptor_.next();
+    if (sleep && skips_sleeps_) sleeps_.push_back(*sleep);      // for handle_sleep()
+    if (sleep && !skips_sleeps_) interceptor_.release(*sleep);  // it takes real time
     intercept_sleeps();
   });
 }
 
-// Lets the pending sleep and all later ones take real time.
-void ProgramRunner::stop_skipping_sleeps() {
-  skips_sleeps_ = false;
-  interceptor_.release(std::exchange(sleep_, std::nullopt)->call);
-}
-
-// A sleeping thread sends nothing, so new input during a sleep shows that another thread is active.
-void ProgramRunner::on_input() {
-  if (sleep_ && sleep_->is_input_drained) stop_skipping_sleeps();
-  restart_wait_detection();
-}
-
-// Completes the pending sleep at once, but only when no other thread or process of the program is
-// runnable. A shell, for example, may not yet have begun to wait for its `sleep` child. Each use of
-// `io_` runs handlers, which release the sleep if they see another thread send input or sleep.
-void ProgramRunner::try_skip_sleep() {
-  const std::uint64_t start = os::monotonic_us();
-  io_.poll();                  // Handles the input that was sent before the sleep.
-  if (!is_sleeping()) return;  // A handler has released the sleep or ended the program.
-  sleep_->is_input_drained = true;
+// Another thread or process is active if it sleeps too, sends input or computes during the sleep.
+ProgramRunner::OtherThreads ProgramRunner::observe_other_threads() {
+  io_.poll();  // handles the input that was sent before the sleep
   const os::ChildProcess::Activity activity = process_.read_activity();
-  if (!sleep_->initial_cpu_time) sleep_->initial_cpu_time = activity.cpu_time;
-  if (activity.cpu_time > *sleep_->initial_cpu_time + kMaxCpuDuringSleep) {
-    stop_skipping_sleeps();  // another thread computes
-  } else if (activity.is_runnable) {
-    io_.run_one_for(boost::asio::chrono::milliseconds(1));
-    return;  // run() tries again. No time is counted, because that thread may be starved of CPU.
-  } else {
-    io_.poll();  // If another thread sent input just before it blocked, on_input() notices it.
-    if (is_sleeping()) complete_sleep();
+  if (!usage_at_sleep_) usage_at_sleep_ = Usage{input_count_, activity.cpu_time};
+  if (!activity.is_runnable) io_.poll();  // a thread may have sent input just before it blocked
+  const bool has_sent = input_count_ > usage_at_sleep_->inputs;
+  const bool has_computed = activity.cpu_time > usage_at_sleep_->cpu_time + kMaxCpuDuringSleep;
+  if (sleeps_.size() > 1 || has_sent || has_computed) return OtherThreads::active;
+  return activity.is_runnable ? OtherThreads::runnable : OtherThreads::blocked;
+}
+
+sim::Duration ProgramRunner::handle_sleep() {
+  const std::uint64_t start = os::monotonic_us();
+  const OtherThreads others = observe_other_threads();
+  if (has_ended()) return {};
+  switch (others) {
+    case OtherThreads::runnable:  // such as a shell that has yet to wait for its `sleep` child
+      io_.run_one_for(boost::asio::chrono::milliseconds(1));
+      return {};  // run() tries again. No time counts, because that thread may be starved of CPU.
+    case OtherThreads::active:  // This sleep and all later ones take real time.
+      skips_sleeps_ = false;
+      for (const auto& sleep : sleeps_) interceptor_.release(sleep);
+      break;
+    case OtherThreads::blocked:  // The sleep passes in the cluster, and the call returns at once.
+      end_wait();
+      options_.on_sleep(sleeps_.front().time);
+      flush_();
+      interceptor_.complete(sleeps_.front());
   }
-  count_towards_timeout(std::min(measure_since(start), kMaxSkipTime));
+  sleeps_.clear();
+  usage_at_sleep_.reset();
+  return std::min(measure_since(start), kMaxSkipTime);
 }
 
-void ProgramRunner::complete_sleep() {
-  const os::SleepInterceptor::Sleep sleep = std::exchange(sleep_, std::nullopt)->call;
-  restart_wait_detection();  // reports a wait that preceded the sleep
-  options_.on_sleep(sleep.time);
-  flush_();
-  interceptor_.complete(sleep);  // the program's call returns now
-}
-
-void ProgramRunner::report_wait() {
-  const sim::Duration waited = measure_since(unreported_since_us_);
-  unreported_since_us_ += waited.us;
-  options_.on_real_wait(waited);
-}
-
-// Reports the rest of the current wait, if there is one, and starts to look for the next.
-void ProgramRunner::restart_wait_detection() {
-  if (std::exchange(is_in_wait_, false) && !killed_) report_wait();
-  idle_samples_ = 0;
-  busy_time_ = {};
-  unreported_since_us_ = sample_timer_start_us_ = os::monotonic_us();
+// An idle program uses up its timeout in real time, and a busy one in CPU time.
+sim::Duration ProgramRunner::sample_threads(sim::Duration time_without_events) {
+  const os::ChildProcess::Activity activity = process_.read_activity();
+  const sim::Duration previous = std::exchange(cpu_time_, activity.cpu_time);
+  // A blocked program is not idle if it has just sent a command, which poll_one() then handles.
+  const bool is_idle = !activity.is_runnable && io_.poll_one() == 0;
+  wait_.record_sample(is_idle);
+  if (is_idle) {
+    if (wait_.is_waiting()) busy_time_ = {};
+    return time_without_events;
+  }
+  // Input restarts the sample timer, so the previous sample may be old. The time before the last
+  // interval has already been counted, event by event.
+  const sim::Duration growth{cpu_time_ > previous ? cpu_time_.us - previous.us : 0};
+  const sim::Duration used = std::min(growth, kMaxCpuPerSample);
+  busy_time_ = busy_time_ + used;
+  return used;
 }
 
 // Handles the next event, or samples the program's threads if the sample timer expires first.
-void ProgramRunner::handle_event_or_sample() {
+sim::Duration ProgramRunner::handle_event_or_sample() {
   const std::uint64_t start = os::monotonic_us();
-  const sim::Duration interval = is_in_wait_ ? kSampleIntervalInWait : kSampleInterval;
-  const std::uint64_t due = sample_timer_start_us_ + interval.us;
-  const sim::Duration remaining = sim::microseconds(due > start ? due - start : 0);
-  const bool had_event = io_.run_one_for(boost::asio::chrono::microseconds(remaining.us)) > 0;
-  if (had_event) return count_towards_timeout(std::min(measure_since(start), remaining));
-  sample_threads(remaining);
-  if (is_in_wait_ && !killed_) {
-    report_wait();
+  const sim::Duration limit = wait_.time_to_next_sample();
+  const bool had_event = io_.run_one_for(boost::asio::chrono::microseconds(limit.us)) > 0;
+  if (had_event) return std::min(measure_since(start), limit);
+  const sim::Duration counted = sample_threads(/*time_without_events=*/limit);
+  if (wait_.is_waiting() && !killed_) {
+    options_.on_real_wait(wait_.take_elapsed_time());
     flush_();
   }
-  sample_timer_start_us_ = os::monotonic_us();
-}
-
-// Detects a wait. An idle program uses up its timeout in real time, and a busy one in CPU time.
-void ProgramRunner::sample_threads(sim::Duration time_without_events) {
-  const os::ChildProcess::Activity activity = process_.read_activity();
-  const sim::Duration previous = std::exchange(cpu_time_, activity.cpu_time);
-  // A blocked program is not idle if it has just sent a command. Handle that command, if any.
-  const bool had_late_event = !activity.is_runnable && io_.poll_one() > 0;
-  if (activity.is_runnable || had_late_event) {
-    idle_samples_ = 0;
-    // Input restarts the sample timer, so the previous sample may be old. The time before the last
-    // interval has already been counted, event by event.
-    const sim::Duration growth{cpu_time_ > previous ? cpu_time_.us - previous.us : 0};
-    const sim::Duration used = std::min(growth, kMaxCpuPerSample);
-    busy_time_ = busy_time_ + used;
-    count_towards_timeout(used);
-  } else {
-    if (++idle_samples_ >= kIdleSamples) is_in_wait_ = true;
-    if (is_in_wait_) busy_time_ = {};
-    count_towards_timeout(time_without_events);
-  }
+  wait_.restart_sample_timer();
+  return counted;
 }
 
 ProgramResult ProgramRunner::run(const std::atomic<bool>* interrupt) {
   io_.restart();
-  while (!exited_ && !killed_ && timeout_used_ < options_.timeout) {
+  sim::Duration stalled;  // the time without progress
+  while (!has_ended() && stalled < options_.timeout) {
     if (interrupt != nullptr && *interrupt) break;
     const std::uint64_t progress_before = options_.count_progress();
-    if (sleep_) {
-      try_skip_sleep();
-    } else {
-      handle_event_or_sample();
-    }
-    if (options_.count_progress() != progress_before) timeout_used_ = {};
+    stalled = stalled + (sleeps_.empty() ? handle_event_or_sample() : handle_sleep());
+    if (options_.count_progress() != progress_before) stalled = {};
   }
   return finish();
 }

@@ -10,14 +10,28 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <functional>
-#include <optional>
 
 #include "sim/os/child_process.h"
 #include "tools/cluster/serve/program_output.h"
 #include "tools/cluster/serve/socket_frontend.h"
 
 namespace slotlab::serve {
+
+// Detects one wait from samples of the program's threads, and measures it in real time.
+class WaitDetector {
+ public:
+  sim::Duration time_to_next_sample() const;
+  void restart_sample_timer() { timer_start_us_ = os::monotonic_us(); }
+  void record_sample(bool is_idle);
+  bool is_waiting() const { return is_waiting_; }
+  sim::Duration take_elapsed_time();  // since the construction or the previous call
+
+ private:
+  bool was_idle_ = false;  // in the previous sample
+  bool is_waiting_ = false;
+  std::uint64_t taken_until_us_ = os::monotonic_us();
+  std::uint64_t timer_start_us_ = taken_until_us_;
+};
 
 class ProgramRunner {
  public:
@@ -34,24 +48,20 @@ class ProgramRunner {
   void kill();
 
  private:
-  struct PendingSleep {
-    os::SleepInterceptor::Sleep call;
-    bool is_input_drained = false;  // all that the program sent before the sleep has been handled
-    std::optional<sim::Duration> initial_cpu_time = {};  // its growth reveals a computing thread
+  struct Usage {  // totals since the program started
+    std::uint64_t inputs = 0;
+    sim::Duration cpu_time = {};
   };
+  enum class OtherThreads : std::uint8_t { blocked, runnable, active };  // while one thread sleeps
 
+  bool has_ended() const { return exited_ || killed_; }
+  void end_wait();
   void intercept_sleeps();
-  void try_skip_sleep();
-  bool is_sleeping() const { return sleep_ && !killed_ && !exited_; }
-  void complete_sleep();
-  void stop_skipping_sleeps();
-
-  void handle_event_or_sample();
-  void sample_threads(sim::Duration time_without_events);
-  void report_wait();
-  void restart_wait_detection();
-
-  void count_towards_timeout(sim::Duration time) { timeout_used_ = timeout_used_ + time; }
+  OtherThreads observe_other_threads();
+  // These return the time that counts towards the timeout.
+  sim::Duration handle_sleep();
+  sim::Duration sample_threads(sim::Duration time_without_events);
+  sim::Duration handle_event_or_sample();
   ProgramResult finish();
 
   boost::asio::io_context& io_;
@@ -61,15 +71,14 @@ class ProgramRunner {
   ProgramOutput output_{io_};
   os::ChildProcess process_;
   boost::asio::posix::stream_descriptor exit_event_, sleep_event_{io_};
-  std::optional<PendingSleep> sleep_;  // intercepted and not yet completed
-  bool skips_sleeps_ = true;
   bool exited_ = false, killed_ = false;
-  sim::Duration timeout_used_ = {};  // since the last progress
+  std::uint64_t input_count_ = 0;
 
-  bool is_in_wait_ = false;
-  unsigned idle_samples_ = 0;  // consecutive samples in which all threads were blocked
-  std::uint64_t unreported_since_us_ = os::monotonic_us();  // where the next reported wait starts
-  std::uint64_t sample_timer_start_us_ = os::monotonic_us();
+  bool skips_sleeps_ = true;
+  std::vector<os::SleepInterceptor::Sleep> sleeps_;  // intercepted and not yet answered
+  std::optional<Usage> usage_at_sleep_;              // when the first of them was first examined
+
+  WaitDetector wait_;
   sim::Duration cpu_time_ = {};   // of the program, at the last sample
   sim::Duration busy_time_ = {};  // CPU time since its last input or pause; reveals an endless loop
 };

@@ -3,9 +3,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::serve {
@@ -47,7 +46,7 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
     }
   } else if (is(0, "CONFIG") && is(1, "SET")) {
     for (std::size_t i = 2; i < args.size(); i += 2) {
-      if (std::ranges::count(kSecretSettings, to_lower(args[i])) > 0) redact(i + 1);
+      if (contains(kSecretSettings, to_lower(args[i]))) redact(i + 1);
     }
   } else if (is(0, "ACL") && is(1, "SETUSER")) {  // ACL SETUSER name [>secret | <secret | #hash]...
     for (std::size_t i = 3; i < args.size(); ++i) {

@@ -3,7 +3,6 @@
 #include "models/protocol/reply_reader.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
-#include "tools/cluster/cluster.h"
 
 namespace slotlab::serve {
 namespace {

@@ -30,16 +30,16 @@ void ClusterServer::resume_clients(std::size_t node) {
     if (client.node != node || !clients_.contains(id)) continue;
     if (!client.busy) transport_.notify_ready(id);
     const Args unread = std::exchange(clients_.at(id).unread_command, {});
-    if (!unread.empty()) execute_or_intercept(id, clients_.at(id), unread);
+    if (!unread.empty()) execute_or_intercept(id, unread);
   }
 }
 
-void ClusterServer::shut_down(ConnectionId id, Client& client) {
+void ClusterServer::shut_down(ConnectionId id) {
   try {
-    inject({.kind = sim::FaultKind::crash, .actor = name(client.node)});
+    inject({.kind = sim::FaultKind::crash, .actor = name(clients_.at(id).node)});
   } catch (const cluster::FaultError& error) {
     const std::string text = fmt::format("-ERR slotlab: {}", error.what());
-    send_reply(client, {.connection = id, .bytes = text + "\r\n", .summary = text});
+    send_reply({.connection = id, .bytes = text + "\r\n", .summary = text});
   }
 }
 
@@ -58,10 +58,9 @@ std::optional<CommandFault> ClusterServer::take_fault(std::size_t node,
 
 void ClusterServer::unblock() {
   for (BlockedCommand& blocked : std::exchange(blocked_, {})) {
-    const auto it = clients_.find(blocked.client);
-    if (it == clients_.end()) continue;
-    if (status(it->second.node) == sim::Status::up) {
-      execute(blocked.client, it->second, std::move(blocked.args));
+    if (!clients_.contains(blocked.client)) continue;
+    if (status(clients_.at(blocked.client).node) == sim::Status::up) {
+      execute(blocked.client, std::move(blocked.args));
     } else {
       blocked_.push_back(std::move(blocked));
     }

@@ -8,7 +8,6 @@
 #include "models/scenario/load.h"
 #include "models/scenario/write.h"
 #include "sim/base/assert.h"
-#include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"

@@ -8,18 +8,15 @@
 
 #include <array>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <csignal>
-#include <deque>
-#include <map>
-#include <utility>
 
-#include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/os/descriptors.h"
+#include "tools/cluster/serve/buffered_socket.h"
 #include "tools/cluster/serve/control.h"
 #include "tools/cluster/serve/ports.h"
 #include "tools/cluster/serve/program_runner.h"
@@ -31,10 +28,8 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using Error = boost::system::error_code;
 
-constexpr std::size_t kMaxInputBytes = std::size_t{256} << 10;     // buffered for a busy client
-constexpr std::size_t kMaxIdleOutputBytes = std::size_t{1} << 20;  // capacity of an empty buffer
+constexpr std::size_t kMaxInputBytes = std::size_t{256} << 10;  // buffered for a busy client
 constexpr std::size_t kMaxControlLineBytes = std::size_t{1} << 20;
-constexpr std::uint64_t kNoTimer = UINT64_MAX;
 constexpr std::uint64_t kInputRequest = 0;  // request ID for FrontendOptions::input
 
 struct BufferLimits {           // in bytes per connection
@@ -45,22 +40,18 @@ struct BufferLimits {           // in bytes per connection
 constexpr BufferLimits kModelLimits = {protocol::kMaxRequestBytes, 1U << 20, 32U << 20};
 constexpr BufferLimits kBinaryLimits = {1U << 30, 256U << 20, 1U << 30};
 
-// A client or control connection.
+// A connection to a node's port (a client) or to the control port.
 struct Peer {
   explicit Peer(tcp::socket accepted) : socket(std::move(accepted)) {}
-  tcp::socket socket;
-  ConnectionId id = 0;           // 0 for a control connection
-  std::uint64_t request_id = 0;  // of all requests on a control connection
-  protocol::RequestReader requests;
-  std::string lines;        // buffered control input; the last line may be incomplete
-  std::string out;          // output buffer
-  std::size_t written = 0;  // the number of bytes of `out` that have been sent
-  // Whether a wait to read or to write is pending, and whether to close once `out` has been sent.
-  bool reading = false, writing = false, closing = false;
-  bool queued = false;  // is in work_queue_
+  BufferedSocket socket;
+  bool is_client = false;
+  ConnectionId id = 0;               // for a control connection, the request ID of all its commands
+  protocol::RequestReader requests;  // the buffered input of a client
+  std::string lines;                 // the buffered input of a control connection
+  bool closes_after_output = false;
+  bool is_queued = false;  // in work_queue_
 
-  bool is_client() const { return id != 0; }
-  std::size_t unwritten() const { return out.size() - written; }
+  bool accepts_input() const { return socket.is_open() && !closes_after_output; }
 };
 using PeerPtr = std::shared_ptr<Peer>;
 
@@ -84,10 +75,10 @@ class SocketFrontend::Impl final : public Transport {
   Impl(ClusterServerOptions server, FrontendOptions options) : options_(std::move(options)) {
     os::raise_open_file_limit();
     limits_ = server.binaries.empty() ? kModelLimits : kBinaryLimits;
-    std::vector<std::string> ips;
-    for (const auto& node : server.scenario.nodes)
-      ips.push_back(node.ip.empty() ? kDefaultListenIp : node.ip);
-    ports_ = open_ports(io_, ips, options_.first_port);
+    const auto get_ip = [](const auto& node) {
+      return node.ip.empty() ? kDefaultListenIp : node.ip;
+    };
+    ports_ = open_ports(io_, map_to_vector(server.scenario.nodes, get_ip), options_.first_port);
     for (const Port& port : ports_) server.ports.push_back(port.number);
     ports_.push_back(std::move(open_ports(io_, {kDefaultListenIp}, options_.control_port).front()));
     real_origin_ = os::monotonic_us();  // set first, so that the startup counts as virtual time
@@ -100,7 +91,7 @@ class SocketFrontend::Impl final : public Transport {
     signals.async_wait([this](Error error, int) {
       if (!error) io_.stop();
     });
-    if (options_.input >= 0) read_input();
+    if (options_.input >= 0) serve_control_input();
     dispatch([] {});  // arms the timer
     io_.run();
   }
@@ -115,21 +106,19 @@ class SocketFrontend::Impl final : public Transport {
   ClusterServer& server() const { return *server_; }
   std::uint16_t control_port() const { return ports_.back().number; }
 
-  // Transport implementation.
+  // The Transport functions, which the server calls.
   void write(ConnectionId to, std::string_view bytes) override {
-    if (!peers_.contains(to)) return;
-    peers_.at(to)->out += bytes;
-    enqueue(peers_.at(to));
+    if (clients_.contains(to)) queue_output(clients_.at(to), bytes);
   }
   void close(ConnectionId id, bool abruptly) override {
-    if (!peers_.contains(id)) return;
-    const PeerPtr peer = peers_.extract(id).mapped();
+    if (!clients_.contains(id)) return;
+    const PeerPtr peer = clients_.extract(id).mapped();
     if (abruptly) return close_socket(peer, /*abruptly=*/true);
-    peer->closing = true;
+    peer->closes_after_output = true;
     enqueue(peer);
   }
   void notify_ready(ConnectionId id) override {
-    if (peers_.contains(id)) enqueue(peers_.at(id));
+    if (clients_.contains(id)) enqueue(clients_.at(id));
   }
   void set_port_state(std::size_t node, PortState port_state) override {
     Port& port = ports_[node];
@@ -156,14 +145,17 @@ class SocketFrontend::Impl final : public Transport {
       if (reply.contains("error")) options_.on_input_error(reply["error"].get<std::string>());
       return options_.on_input_reply(line);
     }
-    if (!control_peers_.contains(request_id)) return;
-    control_peers_.at(request_id)->out += line;
-    enqueue(control_peers_.at(request_id));
+    if (control_peers_.contains(request_id)) queue_output(control_peers_.at(request_id), line);
   }
 
  private:
   void enqueue(const PeerPtr& peer) {
-    if (!std::exchange(peer->queued, true)) work_queue_.push_back(peer);
+    if (!std::exchange(peer->is_queued, true)) work_queue_.push_back(peer);
+  }
+
+  void queue_output(const PeerPtr& peer, std::string_view bytes) {
+    peer->socket.append(bytes);
+    enqueue(peer);
   }
 
   void accept(std::size_t port_index) {
@@ -184,43 +176,24 @@ class SocketFrontend::Impl final : public Transport {
   }
 
   void add_peer(std::size_t port_index, const PeerPtr& peer) {
-    Error ignored;
-    peer->socket.non_blocking(true, ignored);
-    peer->socket.set_option(tcp::no_delay(true), ignored);
-    const bool is_control_port = port_index == ports_.size() - 1;
-    if (is_control_port) {
-      peer->request_id = ++last_control_;
-      control_peers_[peer->request_id] = peer;
-      return await_input(peer);
+    peer->is_client = port_index < server_->node_count();
+    if (peer->is_client) {
+      peer->id = ++last_client_;
+      peer->requests.set_limit(limits_.request);
+      clients_[peer->id] = peer;
+      server_->connect(peer->id, port_index);
+    } else {
+      peer->id = ++last_control_;
+      control_peers_[peer->id] = peer;
     }
-    peer->requests.set_limit(limits_.request);
-    peer->id = ++last_client_;
-    peers_[peer->id] = peer;
-    server_->connect(peer->id, port_index);
-    read(peer);
+    receive_later(peer);
   }
 
-  template <class Event>
-  void dispatch(Event event) {
+  void dispatch(const auto& handle_event) {
     if (program_) program_->on_input();  // the time that it has waited passes in the cluster first
     server_->advance_session_to(virtual_now());
-    event();
+    handle_event();
     process_work();
-  }
-
-  // For each queued peer: submits its buffered commands, awaits more input, and sends its output.
-  void process_work() {
-    while (!work_queue_.empty()) {
-      const PeerPtr peer = std::move(work_queue_.front());
-      work_queue_.pop_front();
-      if (peer->is_client()) {
-        submit_commands(peer);
-        read(peer);
-      }
-      peer->queued = false;  // only now, so that the replies above do not queue the peer again
-      flush(peer);
-    }
-    arm_timer();
   }
 
   // Virtual time runs at the rate of real time. After a jump, as by "advance 5s", it goes on there.
@@ -239,103 +212,97 @@ class SocketFrontend::Impl final : public Transport {
     const sim::Instant now = virtual_now();
     const std::uint64_t wait = *due > now ? (*due - now).us : 0;
     const std::uint64_t deadline = os::monotonic_us() + wait;
-    if (timer_deadline_ <= deadline) return;  // the pending timer fires first, and rearms itself
+    if (timer_deadline_ && *timer_deadline_ <= deadline) return;  // it fires first, and rearms
     timer_deadline_ = deadline;
     timer_.expires_after(asio::chrono::microseconds(wait));
     timer_.async_wait([this](Error error) {
       if (error) return;
-      timer_deadline_ = kNoTimer;
+      timer_deadline_.reset();
       dispatch([] {});
     });
   }
 
-  void read(const PeerPtr& peer) {
-    if (peer->reading || peer->closing || !peer->socket.is_open()) return;
-    // Apply backpressure if the client does not read its replies or runs ahead of a busy node.
-    if (peer->unwritten() > limits_.soft_output) return;
-    if (!server_->is_ready(peer->id) && peer->requests.pending_bytes() > kMaxInputBytes) return;
-    await_input(peer);
-  }
-
-  void await_input(const PeerPtr& peer) {
-    peer->reading = true;
-    peer->socket.async_wait(tcp::socket::wait_read, [this, peer](Error error) {
-      peer->reading = false;
-      if (error || peer->closing || !peer->socket.is_open()) return;
-      dispatch([&] { receive(peer); });
+  void receive_later(const PeerPtr& peer) {
+    if (!peer->accepts_input()) return;
+    peer->socket.when_readable([this, peer] {
+      if (peer->accepts_input()) dispatch([&] { receive(peer); });
     });
   }
 
   void receive(const PeerPtr& peer) {
-    Error error;
-    const std::size_t size = peer->socket.read_some(asio::buffer(chunk_), error);
-    if (error && error != asio::error::would_block) return disconnect(peer);
-    if (peer->is_client()) {
-      peer->requests.feed({chunk_.data(), size});
+    const std::optional<std::string_view> bytes = peer->socket.receive(chunk_);
+    if (!bytes) return drop_peer(peer);
+    if (peer->is_client) {
+      peer->requests.feed(*bytes);
       return enqueue(peer);
     }
-    peer->lines.append(chunk_.data(), size);
-    if (!execute_lines(peer->request_id, peer->lines) || peer->lines.size() > kMaxControlLineBytes)
-      return disconnect(peer);
-    await_input(peer);
+    peer->lines += *bytes;
+    if (!execute_lines(peer->id, peer->lines) || peer->lines.size() > kMaxControlLineBytes)
+      return drop_peer(peer);
+    receive_later(peer);
   }
 
-  void submit_commands(const PeerPtr& peer) {
+  void process_work() {
+    while (!work_queue_.empty()) {
+      const PeerPtr peer = std::move(work_queue_.front());
+      work_queue_.pop_front();
+      if (peer->is_client) serve_client(peer);
+      peer->is_queued = false;  // only now, so that its own replies do not queue it again
+      if (peer->socket.is_open()) send_output(peer);
+    }
+    arm_timer();
+  }
+
+  // A client that does not read its replies is not served until it has caught up.
+  bool is_throttled(const Peer& peer) const {
+    return peer.socket.unsent_bytes() > limits_.soft_output;
+  }
+
+  // Submits the buffered commands of a client, and asks for more unless too many are left.
+  void serve_client(const PeerPtr& peer) {
     try {
-      while (!peer->closing && peer->unwritten() <= limits_.soft_output &&
-             server_->is_ready(peer->id)) {
+      while (!peer->closes_after_output && !is_throttled(*peer) && server_->is_ready(peer->id)) {
         std::optional<Args> args = peer->requests.next();
         if (!args) break;
         server_->submit(peer->id, std::move(*args));
       }
     } catch (const protocol::ProtocolError& error) {
-      peer->out += fmt::format("-ERR Protocol error: {}\r\n", error.what());
+      peer->socket.append(fmt::format("-ERR Protocol error: {}\r\n", error.what()));
       server_->disconnect(peer->id);
-      close(peer->id, /*abruptly=*/false);
+      return close(peer->id, /*abruptly=*/false);
+    }
+    const bool is_ahead_of_node =
+        !server_->is_ready(peer->id) && peer->requests.pending_bytes() > kMaxInputBytes;
+    if (!is_throttled(*peer) && !is_ahead_of_node) receive_later(peer);
+  }
+
+  void send_output(const PeerPtr& peer) {
+    BufferedSocket& socket = peer->socket;
+    const bool was_throttled = is_throttled(*peer);
+    if (socket.unsent_bytes() > limits_.hard_output || !socket.send()) return drop_peer(peer);
+    if (socket.unsent_bytes() > 0) {
+      socket.when_writable([this, peer] { dispatch([&] { enqueue(peer); }); });
+    } else if (peer->closes_after_output) {
+      close_socket(peer, /*abruptly=*/false);
+    } else if (was_throttled) {
+      enqueue(peer);  // it has caught up, so its remaining commands can be submitted
     }
   }
 
-  void flush(const PeerPtr& peer) {
-    if (!peer->socket.is_open()) return;
-    if (peer->unwritten() > limits_.hard_output) return disconnect(peer);
-    if (peer->writing) return;
-    if (peer->unwritten() > 0) {
-      Error error;
-      peer->written += peer->socket.write_some(
-          asio::buffer(peer->out.data() + peer->written, peer->unwritten()), error);
-      if (error && error != asio::error::would_block) return disconnect(peer);
-    }
-    if (peer->unwritten() == 0) {
-      peer->out.clear();
-      peer->written = 0;
-      if (peer->out.capacity() > kMaxIdleOutputBytes) peer->out.shrink_to_fit();
-      if (peer->closing) return close_socket(peer, /*abruptly=*/false);
-      // If read() has stopped for backpressure, another turn in process_work() restarts it.
-      if (peer->is_client() && !peer->reading && server_->is_ready(peer->id)) enqueue(peer);
-      return;
-    }
-    peer->writing = true;
-    peer->socket.async_wait(tcp::socket::wait_write, [this, peer](Error error) {
-      peer->writing = false;
-      if (!error) dispatch([&] { enqueue(peer); });
-    });
-  }
-
-  void disconnect(const PeerPtr& peer) {
-    if (peer->is_client()) {
+  // Ends the connection of a peer that has left or broken a limit, and tells the server.
+  void drop_peer(const PeerPtr& peer) {
+    if (peer->is_client) {
       server_->disconnect(peer->id);
-      peers_.erase(peer->id);
+      clients_.erase(peer->id);
     } else {
-      control_peers_.erase(peer->request_id);
+      control_peers_.erase(peer->id);
     }
     close_socket(peer, /*abruptly=*/false);
   }
 
-  // If `abruptly`, the peer sees a connection reset.
+  // Frees a file descriptor, so the ports that had run out of them can accept again.
   void close_socket(const PeerPtr& peer, bool abruptly) {
-    Error ignored;
-    if (abruptly) peer->socket.set_option(asio::socket_base::linger(true, 0), ignored);
-    peer->socket.close(ignored);
+    peer->socket.close(abruptly);
     for (const std::size_t port : std::exchange(stalled_ports_, {})) accept(port);
   }
 
@@ -355,30 +322,30 @@ class SocketFrontend::Impl final : public Transport {
 
   // Appends the next bytes of FrontendOptions::input to `input_buffer_`. At the end of the input,
   // terminates the last line and returns false.
-  bool read_input_chunk() {
+  bool read_control_input() {
     const ssize_t size = ::read(options_.input, chunk_.data(), chunk_.size());
     input_buffer_ += size > 0 ? std::string(chunk_.data(), static_cast<std::size_t>(size)) : "\n";
     return size > 0;
   }
 
-  void read_input() {
+  void serve_control_input() {
     if (options_.input_is_stream) {
       input_.assign(dup(options_.input));
-      return wait_for_input();
+      return await_control_input();
     }
     dispatch([&] {
-      while (read_input_chunk()) continue;
+      while (read_control_input()) continue;
       execute_lines(kInputRequest, input_buffer_);
     });
   }
 
-  void wait_for_input() {
+  void await_control_input() {
     input_.async_wait(asio::posix::stream_descriptor::wait_read, [this](Error error) {
       if (error) return;
-      const bool has_ended = !read_input_chunk();
+      const bool has_ended = !read_control_input();
       dispatch([&] { execute_lines(kInputRequest, input_buffer_); });
       if (has_ended) return io_.stop();
-      wait_for_input();
+      await_control_input();
     });
   }
 
@@ -390,17 +357,17 @@ class SocketFrontend::Impl final : public Transport {
   std::vector<Port> ports_;                 // the node ports, then the control port
   std::vector<std::size_t> stalled_ports_;  // indices of the ports at which accept() has failed
   std::unique_ptr<ClusterServer> server_;
-  std::map<ConnectionId, PeerPtr> peers_;
+  std::map<ConnectionId, PeerPtr> clients_;
   std::map<std::uint64_t, PeerPtr> control_peers_;  // by request ID
   ConnectionId last_client_ = 0;
-  std::uint64_t last_control_ = kInputRequest;
+  ConnectionId last_control_ = kInputRequest;
   std::deque<PeerPtr> work_queue_;  // peers that may have pending input or output
   std::array<char, std::size_t{64} << 10> chunk_;
   std::string input_buffer_;
-  std::optional<ProgramRunner> program_;     // set during run_program()
-  std::uint64_t real_origin_ = 0;            // real time at virtual_origin_, in microseconds
-  sim::Instant virtual_origin_;              // virtual time at real_origin_
-  std::uint64_t timer_deadline_ = kNoTimer;  // real time, in microseconds
+  std::optional<ProgramRunner> program_;         // set during run_program()
+  std::uint64_t real_origin_ = 0;                // real time at virtual_origin_, in microseconds
+  sim::Instant virtual_origin_;                  // virtual time at real_origin_
+  std::optional<std::uint64_t> timer_deadline_;  // real time, in microseconds
 };
 
 SocketFrontend::SocketFrontend(ClusterServerOptions server, FrontendOptions options) try

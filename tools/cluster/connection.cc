@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <openssl/x509v3.h>
-#include <algorithm>
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -12,6 +11,7 @@
 #include <boost/asio/write.hpp>
 
 #include "models/protocol/reply_reader.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cluster {
@@ -143,7 +143,7 @@ class SocketSession final : public Session {
   }
 
   void remove_password(const protocol::Args& command, std::string& error) const {
-    if (password_.empty() || std::ranges::count(command, password_) == 0) return;
+    if (password_.empty() || !contains(command, password_)) return;
     // This error quotes the arguments and may truncate the password, so remove all that follows.
     constexpr std::string_view kUnknown = "unknown command";
     if (const auto at = error.find(kUnknown); at != error.npos) error.resize(at + kUnknown.size());

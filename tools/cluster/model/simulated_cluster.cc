@@ -1,13 +1,11 @@
 #include "tools/cluster/model/simulated_cluster.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "models/node/served_settings.h"
 #include "models/operator/operator.h"
 #include "models/scenario/build.h"
 #include "models/scenario/fault_syntax.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/drive/replay.h"
 
 namespace slotlab::cluster {
@@ -136,8 +134,7 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
 
 ConnectionKey SimulatedCluster::resolve_connection(const std::string& node,
                                                    std::uint32_t connection) const {
-  const auto it = reopened_.find({node, connection});
-  return {node, it == reopened_.end() ? connection : it->second};
+  return {node, find_or_default(reopened_, ConnectionKey{node, connection}, connection)};
 }
 
 void SimulatedCluster::collect_replies() {

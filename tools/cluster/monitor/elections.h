@@ -2,10 +2,7 @@
 // SOURCE: Redis Cluster specification, "Replica election and promotion".
 #pragma once
 
-#include <map>
-#include <optional>
 #include <set>
-#include <string>
 #include <utility>
 
 #include "tools/cluster/cluster.h"

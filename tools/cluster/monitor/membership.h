@@ -7,8 +7,6 @@
 #pragma once
 
 #include <set>
-#include <string>
-#include <vector>
 
 #include "models/scenario/scenario.h"
 #include "tools/cluster/cluster.h"

@@ -1,12 +1,12 @@
 // Injected faults and spontaneous server failures in a ProcessCluster.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <csignal>
 #include <utility>
 
 #include "models/scenario/fault_syntax.h"
 #include "sim/base/printable.h"
+#include "sim/base/ranges.h"
 #include "tools/cluster/process/cluster_state.h"
 
 namespace slotlab::cluster {
@@ -41,12 +41,12 @@ std::string find_exit_reason(std::string_view log) {
 }
 
 std::string format_signal(int signal) {
-  const std::map<int, const char*> names = {{SIGSEGV, "SIGSEGV"},
+  const std::map<int, std::string> names = {{SIGSEGV, "SIGSEGV"},
                                             {SIGBUS, "SIGBUS"},
                                             {SIGFPE, "SIGFPE"},
                                             {SIGILL, "SIGILL"},
                                             {SIGABRT, "SIGABRT"}};
-  return names.contains(signal) ? names.at(signal) : fmt::format("signal {}", signal);
+  return find_or_default(names, signal, fmt::format("signal {}", signal));
 }
 
 // SOURCE: Redis 7.0.15, _serverAssert and _serverPanic in src/debug.c.
@@ -151,16 +151,12 @@ const std::vector<ProcessCluster::Injector> ProcessCluster::Injector::kTable = {
 };
 
 std::vector<sim::FaultKind> ProcessCluster::list_fault_kinds() {
-  std::vector<sim::FaultKind> kinds;
-  for (const Injector& injector : Injector::kTable) kinds.push_back(injector.kind);
-  return kinds;
+  return map_to_vector(Injector::kTable, &Injector::kind);
 }
 
 void ProcessCluster::inject(const sim::Fault& fault) {
-  const auto injector = std::ranges::find(Injector::kTable, fault.kind, &Injector::kind);
-  if (injector == Injector::kTable.end()) {
-    throw FaultError("this backend does not support this kind of fault");
-  }
+  const Injector* const injector = find_by(Injector::kTable, &Injector::kind, fault.kind);
+  if (!injector) throw FaultError("this backend does not support this kind of fault");
   if (fault.recovery && !scenario::fault_syntax(fault.kind).has_recovery()) {
     throw FaultError("this kind of fault has no recovery");
   }

@@ -3,11 +3,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <csignal>
 #include <utility>
 
 #include "sim/base/printable.h"
+#include "sim/base/ranges.h"
 #include "tools/cluster/process/cluster_state.h"
 
 namespace slotlab::cluster {
@@ -17,9 +17,8 @@ ProcessCluster::~ProcessCluster() = default;
 const std::vector<Endpoint>& ProcessCluster::endpoints() const { return state_->endpoints; }
 
 ProcessCluster::Member& ProcessCluster::find_member(const std::string& name) const {
-  const auto it = state_->members.find(name);
-  if (it == state_->members.end()) throw FaultError("unknown node " + quote_input(name));
-  return it->second;
+  if (Member* const member = find_or_null(state_->members, name)) return *member;
+  throw FaultError("unknown node " + quote_input(name));
 }
 
 const ServerSetup& ProcessCluster::find_setup(const std::string& node) const {
@@ -103,11 +102,9 @@ CallId ProcessCluster::send_async(const std::string& node, protocol::Args args,
   find_setup(node);  // throws unless `node` names a node
   collect_replies();
   const ConnectionKey key{node, connection};
-  const auto it = state_->connections.find(key);
-  if (it != state_->connections.end() && it->second.pending_replies == 0 &&
-      network().find_stream(it->second.stream)->receiver_closed) {
+  const ClientConnection* const old = find_or_null(state_->connections, key);
+  if (old && old->pending_replies == 0 && network().find_stream(old->stream)->receiver_closed)
     disconnect(node, connection);
-  }
   ClientConnection& client = state_->connections[key];
   if (client.stream == 0) open_connection(node, client, /*immediate=*/false);
   write_command(client, args);
@@ -157,7 +154,7 @@ std::optional<StoredKeys> ProcessCluster::read_stored_keys(const std::string& no
                                                            const std::vector<std::string>& keys) {
   if (keys.empty()) return StoredKeys{};
   protocol::Args args = {"DEBUG", "DIGEST-VALUE"};
-  args.insert(args.end(), keys.begin(), keys.end());
+  append_range(args, keys);
   const std::optional<protocol::Reply> reply = query(node, args);
   if (!reply || reply->items.size() != keys.size()) return std::nullopt;
   StoredKeys result;

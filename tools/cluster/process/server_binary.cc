@@ -100,9 +100,8 @@ std::string ServerBinary::version() const { return fmt::format("{}.{}.{}", major
 std::string ServerBinary::description() const { return product + " " + version(); }
 
 const ServerBinary& find_binary(const ServerBinaries& binaries, const std::string& name) {
-  auto it = binaries.find(name);
-  if (it == binaries.end() && name == "default") it = binaries.find("");
-  if (it != binaries.end()) return it->second;
+  if (binaries.contains(name)) return binaries.at(name);
+  if (name == "default" && binaries.contains("")) return binaries.at("");
   if (name.empty()) throw InputError("there is no default server binary; add --server PATH");
   throw InputError(
       fmt::format("unknown binary {}; add --server {}=PATH", quote_input(name), printable(name)));

@@ -1,10 +1,8 @@
 // The snapshots and the stability of a ProcessCluster, obtained through the servers' commands.
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <map>
-
 #include "models/protocol/server_text.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/cluster/process/process_cluster.h"
 
@@ -54,8 +52,7 @@ std::vector<std::string> query_keys(Cluster& cluster, const std::string& node,
   if (count == 0) return {};
   const protocol::Reply reply =
       query_checked(cluster, node, {"CLUSTER", "GETKEYSINSLOT", number, std::to_string(count)});
-  std::vector<std::string> keys;
-  for (const protocol::Reply& key : reply.items) keys.push_back(key.text);
+  std::vector<std::string> keys = map_to_vector(reply.items, &protocol::Reply::text);
   std::ranges::sort(keys);
   return keys;
 }

@@ -5,9 +5,6 @@
 
 #include <deque>
 #include <memory>
-#include <optional>
-#include <string>
-#include <vector>
 
 #include "tools/cluster/cluster.h"
 #include "tools/cluster/serve/transport.h"

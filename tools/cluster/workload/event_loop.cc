@@ -1,7 +1,8 @@
 #include "tools/cluster/workload/event_loop.h"
 
-#include <algorithm>
 #include <utility>
+
+#include "sim/base/ranges.h"
 
 namespace slotlab::cluster {
 
@@ -14,7 +15,7 @@ void EventLoop::call(const std::string& node, protocol::Args args, std::uint32_t
   const CallId id = cluster_.send_async(node, std::move(args), connection);
   calls_.push_back({id, std::move(on_reply)});
   schedule(timeout, [this, id, node, connection] {
-    if (std::ranges::count(calls_, id, &PendingCall::id) > 0) cluster_.disconnect(node, connection);
+    if (contains(calls_, id, &PendingCall::id)) cluster_.disconnect(node, connection);
   });
 }
 

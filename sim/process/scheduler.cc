@@ -151,6 +151,7 @@ void Simulation::handle_requests(HostId host, Guest* sender) {
     if (request.type == Request::Type::output) {
       std::string& output = hosts_[host].output;
       output += payload;
+      hosts_[host].output_bytes += payload.size();
       if (output.size() > kMaxOutputBytes) output.erase(0, output.size() - kMaxOutputBytes / 2);
     } else if (request.type == Request::Type::fork) {
       SIM_ASSERT(sender != nullptr);

@@ -52,6 +52,11 @@ const std::vector<Termination>& Simulation::terminations() const { return termin
 
 const std::string& Simulation::output(HostId host) const { return hosts_.at(host).output; }
 
+std::string_view Simulation::output_since(HostId host, std::size_t start) const {
+  const std::string_view kept = output(host);
+  return kept.substr(kept.size() - std::min(kept.size(), output_bytes(host) - start));
+}
+
 std::vector<std::string> Simulation::debugger_command(HostId host) const {
   const std::string process = std::to_string(pid(host));
   const std::string find_library = "set solib-search-path /proc/" + process + "/fd";

@@ -43,6 +43,7 @@ struct HostState {
   Ref<Machine> machine;
   Status status = Status::down;
   std::string output = {};
+  std::size_t output_bytes = 0;  // including those that were discarded
   std::uint64_t activations = 0;
 };
 
@@ -79,6 +80,9 @@ class Simulation {
   // Returns the standard output and error of all programs that have run on the host. Beyond 8 MiB,
   // the older half is discarded.
   const std::string& output(HostId host) const;
+  // output_bytes() also counts discarded bytes. `start` is such a count, at most the current one.
+  std::size_t output_bytes(HostId host) const { return hosts_.at(host).output_bytes; }
+  std::string_view output_since(HostId host, std::size_t start) const;
   // Returns the real process ID of the host's program, or 0 if it is down. restore() changes it.
   int pid(HostId host) const;
   // Returns the gdb command line that attaches to the host's program.

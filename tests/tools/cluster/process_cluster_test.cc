@@ -339,6 +339,32 @@ TEST(Binaries, ContinueFromASnapshotLikeTheOriginal) {
   EXPECT_EQ(finish(copy, 1), expected);
 }
 
+struct PromotionCounter final : ClusterListener {
+  int count = 0;
+  void on_fault(const sim::Fault&) override {}
+  void on_event(const NodeEvent& event) override {
+    count += event.kind == NodeEvent::Kind::promotion;
+  }
+};
+
+TEST(Binaries, ReportEventsAfterTheLogShrinks) {
+  ProcessCluster cluster = start(kTwoMasters);
+  PromotionCounter promotions;
+  cluster.set_listener(&promotions);
+  const auto saved = cluster.save();
+  const std::string line = "Taking over the master" + std::string(30'000, '.');
+  const auto log_promotion = [&] {
+    EXPECT_TRUE(cluster.query("A", {"EVAL", "redis.log(redis.LOG_WARNING, ARGV[1])", "0", line}));
+    cluster.advance(sim::milliseconds(1));
+  };
+  for (int i = 0; i < 300; ++i) log_promotion();
+  EXPECT_LT(cluster.log("A").size(), 300 * line.size());
+  EXPECT_EQ(promotions.count, 300);
+  cluster.restore(*saved);
+  log_promotion();
+  EXPECT_EQ(promotions.count, 301);
+}
+
 TEST(Binaries, ReportFailuresAsValues) {
   using Kind = ServerFailure::Kind;
   // A server that reaches this limit replies BUSY, and then does not hang.

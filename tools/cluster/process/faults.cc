@@ -99,9 +99,7 @@ const std::vector<ServerFailure>& ProcessCluster::failures() {
     if (end.kind == Termination::Kind::signal && end.code == SIGTERM) continue;
     for (const auto& [name, member] : state_->members) {
       if (member.host != end.host || member.setup == nullptr) continue;  // a tool has no setup
-      std::string_view output = log(name);
-      // Skip the output of earlier starts, unless truncation has made the log shorter than that.
-      if (member.log_start <= output.size()) output.remove_prefix(member.log_start);
+      const std::string_view output = simulation_.output_since(member.host, member.log_start);
       auto [kind, summary] = classify_termination(end, output);
       if (end.is_child) summary += " (in a child process)";
       state_->failures.push_back({kind, name, end.time, summary, end.stack});

@@ -53,20 +53,18 @@ void ProcessCluster::set_listener(ClusterListener* listener) {
   reported_logs_.clear();
   if (listener == nullptr) return;
   for (const Endpoint& node : endpoints()) {
-    reported_logs_.emplace_back(host(node.name), log(node.name).size());
+    reported_logs_.emplace_back(host(node.name), simulation_.output_bytes(host(node.name)));
   }
 }
 
 void ProcessCluster::report_log_events() {
   std::vector<NodeEvent> events;
   for (std::size_t i = 0; i < reported_logs_.size(); ++i) {
-    auto& [node_host, reported] = reported_logs_[i];  // `reported` is an offset in the log
-    const std::string_view output = simulation_.output(node_host);
-    reported = std::min(reported, output.size());  // a long log shrinks when it is truncated
-    for (std::size_t end = 0; (end = output.find('\n', reported)) != std::string_view::npos;
-         reported = end + 1) {
-      parse_log_line(endpoints()[i].name, output.substr(reported, end - reported), events);
-    }
+    auto& [node_host, reported_bytes] = reported_logs_[i];
+    std::string_view rest = simulation_.output_since(node_host, reported_bytes);
+    for (std::size_t end = 0; (end = rest.find('\n')) != rest.npos; rest.remove_prefix(end + 1))
+      parse_log_line(endpoints()[i].name, rest.substr(0, end), events);
+    reported_bytes = simulation_.output_bytes(node_host) - rest.size();  // a partial line is left
   }
   for (const NodeEvent& event : events) listener_->on_event(event);
 }

@@ -218,6 +218,7 @@ std::shared_ptr<const ProcessCluster::SavedState> ProcessCluster::save() {
 void ProcessCluster::restore(const SavedState& saved) {
   simulation_.restore(*saved.simulation);
   *state_ = saved.state;
+  set_listener(listener_);  // it continues at the end of the restored logs
 }
 
 }  // namespace slotlab::cluster

@@ -179,7 +179,7 @@ void ProcessCluster::move_node(const std::string& node, const std::string& forme
 void ProcessCluster::start_node(const std::string& node) {
   failures();  // classifies the previous exit now, before `log_start` moves past its messages
   Member& member = find_member(node);
-  member.log_start = log(node).size();
+  member.log_start = simulation_.output_bytes(member.host);
   simulation_.start(member.host, make_server_program(binary(node), find_setup(node)));
 }
 

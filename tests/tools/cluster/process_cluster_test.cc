@@ -17,6 +17,7 @@
 #include "sim/os/pinned_workers.h"
 #include "tests/tools/cluster/test_cluster.h"
 #include "tools/cluster/process/reference_run.h"
+#include "tools/cluster/workload/workload.h"
 
 namespace slotlab::cluster {
 namespace process_cluster_test {
@@ -363,6 +364,17 @@ TEST(Binaries, ReportEventsAfterTheLogShrinks) {
   cluster.restore(*saved);
   log_promotion();
   EXPECT_EQ(promotions.count, 301);
+}
+
+TEST(Binaries, WorkloadReportsADuplicatedElementOnce) {
+  ProcessCluster cluster = start(kTwoMasters);
+  EventLoop loop(cluster);
+  Workload workload(loop, {.types = {scenario::DataType::list}, .tags = {"b"}}, "", sim::Random(1));
+  bool is_done = false;
+  workload.start([&] { is_done = true; });
+  ASSERT_TRUE(loop.run(seconds(10), [&] { return is_done; }));
+  cluster.send("A", {"RPUSH", "{b}list", "1"});
+  EXPECT_EQ(workload.check_values().anomalies.size(), 1u);
 }
 
 TEST(Binaries, ReportFailuresAsValues) {

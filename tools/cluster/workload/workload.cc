@@ -152,7 +152,7 @@ void Workload::check_key(const std::string& key, const KeyHistory& history, Valu
       continue;  // The element is present, or its write need not have taken effect.
     add({.kind = lost_element, .nodes = {written.node}, .values = {element}});
   }
-  for (const std::string& element : elements) {
+  for (const std::string& element : std::set(elements.begin(), elements.end())) {
     const auto written = history.elements.find(element);
     const bool is_possible = written != history.elements.end() &&
                              written->second.presence.possible_values().contains(element);

@@ -1,5 +1,6 @@
 """Checks the guarantees of SECURITY.md."""
 
+import hashlib
 import json
 import resource
 
@@ -22,6 +23,16 @@ def test_ports_reject_http(slotlab, method):
             connection.source.read()  # ends when the server closes the connection
             connection.close()
         assert Connection(cluster.nodes["A"]).call("PING") == "+PONG"
+
+
+def test_redacted_hash_matches_redacted_password(slotlab, write_file):
+    cluster = slotlab.serve(write_file(SCENARIO))
+    connection = Connection(cluster.nodes["A"])
+    connection.call("ACL", "SETUSER", "user", "#" + hashlib.sha256(b"s3cr3t").hexdigest())
+    connection.call("AUTH", "user", "s3cr3t")
+    log = json.dumps(cluster.log())
+    assert cluster.close() == 0
+    assert "(secret-1)" in log and "#" + hashlib.sha256(b"(secret-1)").hexdigest() in log
 
 
 def test_log_and_trace_have_no_passwords(slotlab, write_file, tmp_path):

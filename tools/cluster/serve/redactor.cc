@@ -2,6 +2,8 @@
 #include "tools/cluster/serve/redactor.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <openssl/sha.h>
 
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
@@ -17,11 +19,21 @@ bool has_word(const protocol::Args& args, std::size_t i, std::string_view word) 
   return i < args.size() && equals_ignore_case(args[i], word);
 }
 
+std::string hash_password(const std::string& password) {  // as ACL does
+  std::vector<unsigned char> hash(SHA256_DIGEST_LENGTH);
+  SHA256(reinterpret_cast<const unsigned char*>(password.data()), password.size(), hash.data());
+  return fmt::format("{:02x}", fmt::join(hash, ""));
+}
+
 }  // namespace
 
+std::string Redactor::name_password(const std::string& hash) {
+  if (hash == hash_password("")) return {};
+  return names_.try_emplace(hash, fmt::format("(secret-{})", names_.size() + 1)).first->second;
+}
+
 std::string Redactor::redact_password(const std::string& password) {
-  if (password.empty()) return {};
-  return names_.try_emplace(password, fmt::format("(secret-{})", names_.size() + 1)).first->second;
+  return name_password(hash_password(password));
 }
 
 protocol::Args Redactor::redact_command(protocol::Args args) {
@@ -50,8 +62,12 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
     }
   } else if (is(0, "ACL") && is(1, "SETUSER")) {  // ACL SETUSER name [>secret | <secret | #hash]...
     for (std::size_t i = 3; i < args.size(); ++i) {
-      if (args[i].find_first_of("><#!") == 0)  // adds or removes a password or a hash
-        args[i] = args[i][0] + redact_password(args[i].substr(1));
+      if (args[i].find_first_of("><#!") != 0) continue;  // these add or remove a password or a hash
+      const char sign = args[i][0];
+      const std::string secret = args[i].substr(1);
+      const bool is_hash = (sign == '#' || sign == '!') && secret.size() == 64 &&
+                           secret.find_first_not_of("0123456789abcdef") == secret.npos;
+      args[i] = sign + (is_hash ? hash_password(name_password(secret)) : redact_password(secret));
     }
   }
   return args;

@@ -18,7 +18,9 @@ class Redactor {
   protocol::Args redact_command(protocol::Args args);
 
  private:
-  std::map<std::string, std::string> names_;  // by password
+  std::string name_password(const std::string& hash);
+
+  std::map<std::string, std::string> names_;  // by the hash, since ACL SETUSER may give only that
 };
 
 // Whether the reply can contain a password or its hash, as with CONFIG GET or ACL LIST.

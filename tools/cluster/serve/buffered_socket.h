@@ -27,7 +27,7 @@ class BufferedSocket {
     if (unsent_bytes() == 0 || awaits_write_) return true;
     boost::system::error_code error;
     sent_bytes_ += socket_.write_some(boost::asio::buffer(output_) + sent_bytes_, error);
-    if (unsent_bytes() == 0) output_.erase(0, std::exchange(sent_bytes_, 0));
+    if (sent_bytes_ >= unsent_bytes()) output_.erase(0, std::exchange(sent_bytes_, 0));
     if (output_.empty() && output_.capacity() > kMaxIdleCapacity) output_.shrink_to_fit();
     return !error || error == boost::asio::error::would_block;
   }

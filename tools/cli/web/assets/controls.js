@@ -1,8 +1,9 @@
 // Executes console lines, moves between their entries (see state.js), and animates both.
 
 import { byId, el, isAnimated, setChildren, sleep } from "./dom.js";
-import { drawLog, logUnrecorded, selectNode } from "./console.js";
+import { selectNode } from "./console.js";
 import { hasEngine } from "./engine.js";
+import { drawLog, logUnrecorded } from "./log.js";
 import { RANK, narrateEntry, narrateFrames, splitLine } from "./narration.js";
 import { animateArrival } from "./routes.js";
 import { drawStage } from "./stage.js";

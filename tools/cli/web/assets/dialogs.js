@@ -3,7 +3,7 @@
 import { byId, el, rich, setChildren } from "./dom.js";
 import { runLine } from "./controls.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
-import { openPlace } from "./main.js";
+import { openPlace } from "./links.js";
 import { drawSequence } from "./sequence.js";
 import { findNode, formatRange } from "./slots.js";
 import { drawMessage, listFaults } from "./stage.js";

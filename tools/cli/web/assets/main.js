@@ -1,37 +1,17 @@
-// Opens what the URL names, and keeps the URL up to date. Its fragment has these parameters:
-//
-//   level=8, level=sandbox, finding=NAME or scenario=YAML; none of them for the embedded run
-//   dialect=NAME
-//   do=LINES (the user's input, one action per line), or at=N for N lines of the checker's run
-//
-// These parameters, without `do` and `at`, are a place. load() turns a place into a source (the
-// text of a level or scenario), and has the engine, the simulator, execute the lines. The result of
-// each line is an entry. A page from `slotlab show` embeds a run of the checker, `catalog.run`, and
-// the engine's response to it, `catalog.opened`, so that it can show that run without an engine.
+// Starts the page, redraws it when the session (see state.js) changes, and runs its top bar.
 
 import { byId, el, loadStored, setChildren, shrinkToFit, store } from "./dom.js";
-import { drawLog, resetConsole } from "./console.js";
+import { resetConsole } from "./console.js";
 import { drawCurrent, drawTimeControls } from "./controls.js";
 import { drawCrashMap } from "./crashes.js";
-import { callEngine, catalog, hasEngine } from "./engine.js";
+import { catalog, hasEngine } from "./engine.js";
+import { scheduleReachabilityCheck } from "./feedback.js";
+import { makeLink, openPlace } from "./links.js";
+import { drawLog } from "./log.js";
 import { splitLine } from "./narration.js";
 import { layOutStage } from "./stage.js";
-import { app, enqueue, getOwnEntry, listLines, listPath, listSolved, saveProgress, select, shows,
-  startSession } from "./state.js";
-import { drawTask, giveFeedback, scheduleReachabilityCheck } from "./task.js";
-
-function makeLink() {
-  const { place, run } = app;
-  if (app.level?.procedure) return place; // such a level has an editor, and no typed lines
-  const lines = listLines();
-  // The link to a finding or to the embedded run implies the run, so a position in it suffices.
-  const followsRun = run && !place.scenario && lines.every((line, i) => line === run.lines[i]);
-  if (followsRun) return lines.length < run.lines.length ? { ...place, at: lines.length } : place;
-  if (lines.length === 0) return place;
-  if (!run?.isInVariant) return { ...place, do: lines.join("\n") };
-  const { finding, ...rest } = place; // the lines replay only on the variant; see searchRun()
-  return { ...rest, do: lines.join("\n"), scenario: run.scenario };
-}
+import { app, getOwnEntry, listLines, listSolved, saveProgress, shows } from "./state.js";
+import { drawTask } from "./task.js";
 
 function drawProgress() {
   const solved = listSolved(); // Level 0 is the sandbox, which does not count.
@@ -69,28 +49,6 @@ app.onChange = ({ isArriving } = {}) => {
   scheduleReachabilityCheck();
 };
 
-const LEVEL_NAMES = catalog.levels.map((_, i) => (i === 0 ? "sandbox" : `${i}`));
-const findFinding = (name) => catalog.findings.find((each) => each.name === `findings/${name}`);
-
-// Returns a place that exists: the requested one, the embedded run, or the first unsolved level.
-function resolvePlace({ finding, scenario, level, ...options }) {
-  if (!hasEngine) return {};
-  if (findFinding(finding)) return { finding, ...options };
-  if (scenario) return { scenario, ...options };
-  if (LEVEL_NAMES.includes(level)) return { level, ...options };
-  if (catalog.run) return options;
-  const unsolved = LEVEL_NAMES.find((_, i) => i > 0 && !listSolved().includes(i));
-  return { level: unsolved ?? "sandbox", ...options };
-}
-
-function makeSource({ finding, scenario, level, dialect }) {
-  if (finding) return { name: `findings/${finding}`, scenario: findFinding(finding).text, dialect };
-  if (scenario) return { name: "scenario", scenario, dialect };
-  if (level) return { level: catalog.levels[LEVEL_NAMES.indexOf(level)].text, dialect };
-  const embedded = catalog.opened.info;
-  return { name: catalog.name, scenario: embedded.scenario, dialect: dialect || embedded.dialect };
-}
-
 // Returns the name and label of each dialect in the menu.
 function listDialects() {
   const rules = app.level?.removable_rules ?? [];
@@ -101,42 +59,7 @@ function listDialects() {
   return [[base, "All rules"], ...rules.map((rule) => [`${base}-${rule}`, `No ${rule}`])];
 }
 
-// The checker may find its run in a variant of the scenario, with other epochs or node IDs.
-async function searchRun(source) {
-  giveFeedback("", "The checker is searching for a counterexample…");
-  const run = await callEngine({ op: "search", ...source });
-  return { ...run, isInVariant: run.scenario !== source.scenario };
-}
-
-// Returns the `source`, the checker's `run` if there is one, and the engine's `response` to "open".
-async function fetchSession(place, typedLines, searches) {
-  const open = async (source, run) => {
-    const lines = typedLines?.split("\n") ?? run?.lines ?? [];
-    return { source, run, response: await callEngine({ op: "open", ...source, lines }) };
-  };
-  const source = makeSource(place);
-  if (searches || (place.finding && !typedLines)) {
-    const run = await searchRun(source);
-    return open({ ...source, scenario: run.scenario }, run);
-  }
-  if (place.level || place.finding || place.scenario || place.dialect) return open(source, null);
-  if (hasEngine && typedLines !== undefined) return open(source, catalog.run);
-  return { source, run: catalog.run, response: catalog.opened };
-}
-
-// Opens the session that the link parameters name. With `searches`, shows the checker's run of it.
-async function load({ do: typedLines, at, ...requested }, { searches } = {}) {
-  app.isPlaying = false;
-  const place = resolvePlace(requested);
-  const { source, run, response } = await fetchSession(place, typedLines, searches);
-  Object.assign(app, { place, run, level: response.info.level });
-  app.procedureVerdict = app.passedProcedure = app.crashReplay = null; // of the previous level
-  startSession(source, response);
-  if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
-  drawNewSession();
-}
-
-function drawNewSession() {
+export function drawNewSession() {
   setChildren(byId("dialect"), listDialects().map(([value, label]) =>
     el("option", { value, selected: value === app.info.dialect }, label)));
   if (app.level?.procedure) {
@@ -148,13 +71,9 @@ function drawNewSession() {
   if (matchMedia("(min-width: 861px)").matches && app.level) byId("input").focus();
 }
 
-export const openPlace = (place) => enqueue(() => load(place));
-export const findCounterexample = () => enqueue(() => load(app.place, { searches: true }));
-const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
-
 // Replays the user's lines in another dialect, and stops at the first that is not possible there.
 byId("dialect").onchange = ({ target: { value: dialect } }) =>
-  openPlace({ ...app.place, dialect, do: listLines(getOwnEntry()).join("\n") || undefined });
+  openPlace({ ...app.place, dialect, do: listLines(getOwnEntry()).join("\n") });
 
 byId("copy-link").onclick = async ({ target }) => {
   const copy = async () => navigator.clipboard.writeText(location.href);
@@ -173,5 +92,6 @@ byId("theme").onclick = () => {
 document.body.classList.toggle("replay-only", !hasEngine);
 new ResizeObserver(layOutStage).observe(byId("cluster"), { box: "border-box" });
 addEventListener("resize", () => shrinkToFit(byId("task-body")));
+const openLink = () => openPlace(Object.fromEntries(new URLSearchParams(location.hash.slice(1))));
 addEventListener("hashchange", openLink);
 openLink();

@@ -4,8 +4,9 @@
 import { byId, store } from "./dom.js";
 import { play } from "./controls.js";
 import { callEngine } from "./engine.js";
+import { giveFeedback } from "./feedback.js";
 import { app, enqueue, getLevelText, select, startSession } from "./state.js";
-import { giveFeedback, toSentence } from "./task.js";
+import { toSentence } from "./task.js";
 
 // Checks the learner's procedure, shows the verdict, and plays the counterexample if there is one.
 export const checkProcedure = () => enqueue(async () => {

@@ -2,11 +2,37 @@
 // message or command is an arrow from `frame.from` to `frame.to`, and any other event is a dot.
 
 import { el, hues, svg } from "./dom.js";
-import { labelMessage } from "./narration.js";
-import { app, listPath } from "./state.js";
+import { app, listPath, shows } from "./state.js";
 
 const ROW_HEIGHT = 30;
 const DIAGRAM_WIDTH = 800;
+
+// Returns [a short label, details] for a message. Its `args` are those of a trace file
+// (docs/reference/formats.md): the type, and fields that are positional or named, as "pfail=B".
+export function labelMessage({ args, text }) {
+  const findField = (name) => args.find((arg) => arg.startsWith(`${name}=`))?.split("=")[1];
+  const [type, , epoch] = args; // `epoch` applies only to heartbeats
+  if (["HEARTBEAT", "PING", "PONG"].includes(type)) {
+    if (findField("pfail")) return [`${findField("pfail")} is silent`, ""];
+    return ["claim", shows("epochs") ? `, epoch ${epoch}` : ""];
+  }
+  const about = findField("about");
+  const labels = {
+    FAIL: [`${about} failed`, ""],
+    UPDATE: ["update", ` about ${about}`],
+    AUTH_REQUEST: ["vote for me", ""],
+    AUTH_ACK: ["vote", ""],
+    replicate: [args[2], ` ${args[3] ?? ""}`], // "replicate OFFSET SET k v" becomes "SET k"
+    "RESTORE-ASKING": ["key", ` ${args[1]}`],
+    status: [args[1], ""],
+    "job-start": ["request", " for the slot"],
+    "job-snapshot": ["keys", ""],
+    "job-ready": ["ready", ""],
+    "job-grant": ["handover", ""],
+    "job-close": ["hung up", ""],
+  };
+  return labels[type] ?? [text.split(" ").slice(0, 2).join(" "), ""];
+}
 
 // All consoles share the column "you". A fault of several nodes ("A+B") is drawn at the first.
 const findActor = (name) => (name.startsWith("console") ? "you" : name.split("+")[0]);

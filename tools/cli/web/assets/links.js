@@ -1,0 +1,91 @@
+// Converts between the session and the fragment of the URL, which has these parameters:
+//   level=8, level=sandbox, finding=NAME or scenario=YAML; none of them for the embedded run
+//   dialect=NAME
+//   do=LINES (the user's input, one action per line), or at=N for N lines of the checker's run
+// Without `do` and `at`, they are a place. A page from `slotlab show` embeds a run of the checker,
+// `catalog.run`, with the response of the engine (the simulator), so it can show it without one.
+
+import { callEngine, catalog, hasEngine } from "./engine.js";
+import { giveFeedback } from "./feedback.js";
+import { drawNewSession } from "./main.js";
+import { app, enqueue, listLines, listPath, listSolved, select, startSession } from "./state.js";
+
+const LEVEL_NAMES = catalog.levels.map((_, i) => (i === 0 ? "sandbox" : `${i}`));
+const findFinding = (name) => catalog.findings.find((each) => each.name === `findings/${name}`);
+
+// Returns a place that exists: the requested one, the embedded run, or the first unsolved level.
+function resolvePlace({ finding, scenario, level, ...options }) {
+  if (!hasEngine) return {};
+  if (findFinding(finding)) return { finding, ...options };
+  if (scenario) return { scenario, ...options };
+  if (LEVEL_NAMES.includes(level)) return { level, ...options };
+  if (catalog.run) return options;
+  const unsolved = LEVEL_NAMES.find((_, i) => i > 0 && !listSolved().includes(i));
+  return { level: unsolved ?? "sandbox", ...options };
+}
+
+// Returns what the engine needs to open a place: the text of its level or scenario.
+function makeSource({ finding, scenario, level, dialect }) {
+  if (finding) return { name: `findings/${finding}`, scenario: findFinding(finding).text, dialect };
+  if (scenario) return { name: "scenario", scenario, dialect };
+  if (level) return { level: catalog.levels[LEVEL_NAMES.indexOf(level)].text, dialect };
+  const embedded = catalog.opened.info;
+  return { name: catalog.name, scenario: embedded.scenario, dialect: dialect || embedded.dialect };
+}
+
+// These three return a session: its `source`, the checker's `run` or null, and the `response`.
+async function executeLines(source, lines, run) {
+  return { source, run, response: await callEngine({ op: "open", ...source, lines }) };
+}
+
+// The checker may find its run in a variant of the scenario, with other epochs or node IDs.
+async function searchRun(source) {
+  giveFeedback("", "The checker is searching for a counterexample…");
+  const run = await callEngine({ op: "search", ...source });
+  const isInVariant = run.scenario !== source.scenario;
+  return executeLines({ ...source, scenario: run.scenario }, run.lines, { ...run, isInVariant });
+}
+
+async function fetchSession(place, typedLines) {
+  const source = makeSource(place);
+  if (place.finding && typedLines.length === 0) return searchRun(source);
+  const isEmbeddedRun = !place.level && !place.finding && !place.scenario && !place.dialect;
+  if (!isEmbeddedRun) return executeLines(source, typedLines, null);
+  if (hasEngine && typedLines.length > 0) return executeLines(source, typedLines, catalog.run);
+  return { source, run: catalog.run, response: catalog.opened };
+}
+
+function showSession(place, { source, run, response }, at = null) {
+  Object.assign(app, { place, run, level: response.info.level });
+  app.procedureVerdict = app.passedProcedure = app.crashReplay = null; // of the previous level
+  startSession(source, response);
+  if (at) select(listPath().findLast((entry) => listLines(entry).length <= at) ?? app.root);
+  drawNewSession();
+}
+
+export const openPlace = ({ do: typedText, at, ...requested }) => enqueue(async () => {
+  app.isPlaying = false;
+  const place = resolvePlace(requested);
+  showSession(place, await fetchSession(place, typedText ? typedText.split("\n") : []), at);
+});
+
+export const findCounterexample = () => enqueue(async () => {
+  app.isPlaying = false;
+  showSession(app.place, await searchRun(makeSource(app.place)));
+});
+
+// Returns the parameters with which openPlace() restores the session as it is shown.
+export function makeLink() {
+  const { place, run } = app;
+  if (app.level?.procedure) return place; // such a level has an editor, and no typed lines
+  const lines = listLines();
+  // The link to a finding or to the embedded run implies the run, so a position in it suffices.
+  const followsRun = run && !place.scenario && lines.every((line, i) => line === run.lines[i]);
+  if (followsRun) return lines.length < run.lines.length ? { ...place, at: lines.length } : place;
+  if (lines.length === 0) return place;
+  const { finding, ...options } = place;
+  const input = { do: lines.join("\n") };
+  // The lines need the epochs and node IDs of a variant, so the link carries its text.
+  if (run?.isInVariant) return { ...options, ...input, scenario: run.scenario };
+  return { ...place, ...input };
+}

@@ -209,11 +209,11 @@ std::string format_tool(const ToolSpec& tool, const std::string& indent) {
   return out;
 }
 
-std::string format_operators(const Scenario& scenario) {
+std::string format_operators(const Scenario& scenario, const YamlComments& comments) {
   if (scenario.operators.empty()) return "";
   const bool is_single =
       scenario.operators.size() == 1 && scenario.operators[0].name.value == "operator";
-  std::string out = is_single ? "" : "operators:\n";
+  std::string out = is_single ? comments.single_operator : "operators:\n";
   for (const OperatorSpec& op : scenario.operators) {
     const std::string indent = is_single ? "" : "  ";
     out += fmt::format("{}{}:\n", indent, op.name.value);
@@ -391,17 +391,17 @@ std::string format_expects(const Scenario& scenario) {
 
 }  // namespace
 
-std::string to_yaml(const Scenario& scenario) {
+std::string to_yaml(const Scenario& scenario, const YamlComments& comments) {
   std::string out = fmt::format("title: {}\n", format_scalar(scenario.title));
   if (!scenario.description.empty())
     out += fmt::format("description: {}\n", format_scalar(scenario.description));
-  out += fmt::format("dialect: {}\n", format_name_list(scenario.dialects));
+  out += fmt::format("{}dialect: {}\n", comments.dialect, format_name_list(scenario.dialects));
   std::vector<std::string> rules;
   for (const RuleSetting& rule : scenario.rules) {
     rules.push_back(fmt::format("{}: {}", protocol::rule_name(rule.rule.value), rule.enabled));
   }
   if (!rules.empty()) out += "rules: " + format_flow_map(rules) + "\n";
-  out += "\ncluster:\n";
+  out += "\n" + comments.cluster + "cluster:\n";
   for (const NodeSpec& node : scenario.nodes) {
     out += fmt::format("  {}: {}\n", format_scalar(node.name.value), format_node(node));
   }
@@ -410,7 +410,7 @@ std::string to_yaml(const Scenario& scenario) {
   }
   if (!scenario.views.empty()) out += "views:\n";
   for (const ViewSpec& view : scenario.views) out += format_view(view);
-  out += "\n" + format_operators(scenario) + format_clients(scenario.clients);
+  out += "\n" + format_operators(scenario, comments) + format_clients(scenario.clients);
   if (scenario.script) out += scenario.script->steps.empty() ? "script: []\n" : "script:\n";
   for (const ScriptStep& step : script_steps(scenario)) {
     out += fmt::format("  - {}\n", format_script_step(step));
@@ -418,13 +418,14 @@ std::string to_yaml(const Scenario& scenario) {
   if (!scenario.skipped_checks.empty()) {
     out += fmt::format("skip-checks: [{}]\n", fmt::join(scenario.skipped_checks, ", "));
   }
-  if (!scenario.faults.empty()) out += "\nfaults:\n";
+  if (!scenario.faults.empty()) out += "\n" + comments.faults + "faults:\n";
   for (const FaultSpec& fault : scenario.faults) {
     out += fmt::format("  - {}\n", format_fault_entry(fault));
   }
   if (scenario.network != NetworkSpec()) out += "\n" + format_network(scenario.network);
   if (scenario.servers != ServerSpec()) out += "\n" + format_servers(scenario.servers);
-  if (scenario.max_delays) out += fmt::format("\nmax-delays: {}\n", *scenario.max_delays);
+  if (scenario.max_delays)
+    out += fmt::format("\n{}max-delays: {}\n", comments.max_delays, *scenario.max_delays);
   if (!has_default_checks(scenario)) out += "\n" + format_checks(scenario);
   return scenario.expects.empty() ? out : out + "\n" + format_expects(scenario);
 }

@@ -7,9 +7,14 @@
 
 namespace slotlab::scenario {
 
+// Whole lines, such as "# The nodes.\n", that precede these keys if the scenario has them.
+struct YamlComments {
+  std::string dialect, cluster, single_operator, faults, max_delays;
+};
+
 // Guarantees load_text(to_yaml(s), "") == s for every loaded scenario. Most default values are
 // omitted, and comments are not preserved.
-std::string to_yaml(const Scenario& scenario);
+std::string to_yaml(const Scenario& scenario, const YamlComments& comments = {});
 
 // Adds double quotes if YAML could interpret the text as anything but a string.
 std::string format_scalar(const std::string& text);

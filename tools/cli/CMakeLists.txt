@@ -18,7 +18,6 @@ set(portable_sources
   web/page_api.cc
   report/answer_banner.cc
   report/answer_report.cc
-  report/assumptions.cc
   report/brief_report.cc
   report/colour.cc
   report/help_formatter.cc

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <csignal>
 #include <new>
 
 #include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "sim/os/clock.h"
 #include "sim/parallel/budget.h"
 #include "tools/analysis/check/stop_text.h"
@@ -68,8 +68,7 @@ std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error
         format_name_hint(option, list_long_options(commands.empty() ? app : *commands.front())));
   }
   if (!commands.empty()) return fmt::format("{}unexpected argument '{}'", prefix, arg);
-  std::vector<std::string> names;  // With an empty filter, get_subcommands() lists all commands.
-  for (const CLI::App* command : app.get_subcommands({})) names.push_back(command->get_name());
+  const auto names = map_to_vector(app.get_subcommands(/*filter=*/{}), &CLI::App::get_name);  // all
   return fmt::format("unknown command '{}'{}", arg, format_name_hint(arg, names));
 }
 
@@ -77,7 +76,7 @@ std::string format_parse_error(const CLI::App& app, const CLI::ParseError& error
 void require_nonempty_values(const CLI::App& command) {
   for (const CLI::Option* option : command.get_options()) {
     const bool takes_value = !option->get_positional() && option->get_expected_min() > 0;
-    if (takes_value && std::ranges::count(option->results(), "") > 0) {
+    if (takes_value && contains(option->results(), "")) {
       throw InputError(fmt::format("{}: the value is empty", option->get_name()));
     }
   }
@@ -91,11 +90,13 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   app.get_formatter()->label("SUBCOMMAND", "COMMAND");
   app.footer(kFooter);
   Program program(app);
-  for (const auto add :
-       {add_check, add_crash_points, add_fuzz, add_show, add_compare, add_test, add_serve,
-        add_learn, add_step, add_list, add_route, add_diagnose, add_repair}) {
+  add_check(program);
+#ifndef __wasm__  // The WebAssembly module has only `check`.
+  for (const auto add : {add_crash_points, add_fuzz, add_show, add_compare, add_test, add_serve,
+                         add_learn, add_step, add_list, add_route, add_diagnose, add_repair}) {
     add(program);
   }
+#endif
   if (!args.empty() && args.front() == "--complete") {  // used by the shell completion scripts
     write_out(format_completions(app, {args.begin() + 1, args.end()}));
     return ExitStatus::success;

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/cause/variants.h"
 #include "tools/analysis/check/initial_orders.h"
@@ -193,10 +194,9 @@ ExitStatus explain_trace_and_report(const CheckOptions& options) {
   return check_and_report(options, std::move(target), &trace);
 }
 
-ExitStatus check_one(const CheckOptions& options) {
+// Without a `path`, checks the documented migration.
+ExitStatus check_one(const CheckOptions& options, const std::optional<std::string>& path) {
   if (options.trace) require_writable("--trace", *options.trace);
-  std::optional<std::string> path;
-  if (!options.paths.empty()) path = options.paths.front();
   const bool is_trace = path && is_trace_file(*path);
   if (is_trace && (options.variation != Variation{} || options.out || options.goal)) {
     throw InputError("a trace records its scenario; omit the options that vary or save it");
@@ -315,15 +315,13 @@ void validate_server_options(const CheckOptions& options, bool is_single) {
 }
 
 // Checks one scenario on each dialect of a list, and prints one line for each.
-ExitStatus check_each_dialect(const CheckOptions& options) {
+ExitStatus check_each_dialect(const CheckOptions& options, const std::optional<std::string>& path) {
   if (options.out || options.trace || options.property || options.goal || options.explain ||
       options.verbose) {
     throw InputError(
         "--dialect: a list gives one line for each; name one dialect to use --explain, --goal, "
         "--out, --property, --trace or --verbose");
   }
-  std::optional<std::string> path;
-  if (!options.paths.empty()) path = options.paths.front();
   const std::vector<std::string> dialects = split_dialects(*options.dialect);
   std::vector<CheckTarget> targets;  // All are loaded first, so that bad input is reported at once.
   for (const std::string& dialect : dialects) {
@@ -349,7 +347,7 @@ ExitStatus run_check(const CheckOptions& given) {
   const bool is_single = options.paths.size() <= 1 && !options.report.junit &&
                          !options.report.sarif &&
                          std::ranges::none_of(options.paths, is_scenario_directory);
-  const bool has_dialect_list = options.dialect && options.dialect->find(',') != std::string::npos;
+  const bool has_dialect_list = options.dialect && contains(*options.dialect, ',');
   if (!options.server_options.servers.empty()) {
     if (has_dialect_list) throw InputError("--server: a binary has one dialect; omit the list");
     validate_server_options(options, is_single);
@@ -359,8 +357,9 @@ ExitStatus run_check(const CheckOptions& given) {
     options.server = make_server_check(options.server_options);
     if (!options.dialect) options.dialect = options.server->dialect();
   }
-  if (is_single && has_dialect_list) return check_each_dialect(options);
-  return is_single ? check_one(options) : check_as_suite(options);
+  if (!is_single) return check_as_suite(options);
+  const auto path = options.paths.empty() ? std::nullopt : std::optional(options.paths.front());
+  return has_dialect_list ? check_each_dialect(options, path) : check_one(options, path);
 }
 
 void declare(CLI::App& command, CheckOptions& options) {

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <optional>
 
 #include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/check/target.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
@@ -34,11 +34,8 @@ struct CompareArguments {
 };
 
 compare::Side load_recordings(const std::vector<std::string>& paths) {
-  compare::Side side;
-  for (const std::string& file : compare::find_transcript_files(paths)) {
-    side.recordings.push_back(compare::load_transcript(file));
-  }
-  return side;
+  const std::vector<std::string> files = compare::find_transcript_files(paths);
+  return {.recordings = map_to_vector(files, compare::load_transcript)};
 }
 
 bool names_transcripts(const std::string& path) {
@@ -59,7 +56,7 @@ compare::Side load_side(const std::string& name) {
   if (names_transcripts(name)) return load_recordings({name});
   const std::size_t dash = name.find('-');
   const bool has_version = dash != name.npos && name.find_first_of("0123456789") == dash + 1;
-  const bool is_file = name.find('/') != name.npos || std::filesystem::exists(name, error);
+  const bool is_file = contains(name, '/') || std::filesystem::exists(name, error);
   if (has_version && !is_file) require_dialect(name);  // Reports a misspelled dialect as such.
   return {.binary = cluster::identify_server(name)};
 }
@@ -76,8 +73,8 @@ bool names_binary_or_dialect(const std::string& path) {
 // A binary or a dialect must be the only path, and needs --against. Transcripts have neither limit.
 compare::Side load_new_side(const CompareArguments& args) {
   if (args.against && args.paths.size() == 1) return load_side(args.paths[0]);
-  const auto other = std::ranges::find_if(args.paths, names_binary_or_dialect);
-  if (other == args.paths.end()) return load_recordings(args.paths);
+  const std::string* other = find_first_if(args.paths, names_binary_or_dialect);
+  if (other == nullptr) return load_recordings(args.paths);
   if (args.against)
     throw InputError("compare: expected one server binary or dialect before --against");
   throw InputError(

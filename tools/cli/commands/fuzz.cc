@@ -2,7 +2,6 @@
 // server binaries. A violation on the model is reported in the same form as by `slotlab check`.
 #include "tools/analysis/fuzz/fuzz.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/check/violation.h"
@@ -22,7 +22,6 @@
 #include "tools/cli/interrupt.h"
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/check_summary.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
@@ -108,12 +107,9 @@ fuzz::FuzzResult compute_fuzz_result(const FuzzOptions& options) {
 }
 
 std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) {
-  std::string text = "slotlab fuzz";
-  if (options.file) {
-    text += fmt::format(" {} --seed {}", shell_quote(*options.file), seed);
-  } else {
-    text += fmt::format(" --seed {} --count 1", seed);
-  }
+  std::string text =
+      options.file ? fmt::format("slotlab fuzz {} --seed {}", shell_quote(*options.file), seed)
+                   : fmt::format("slotlab fuzz --seed {} --count 1", seed);
   if (options.runs) text += fmt::format(" --runs {}", *options.runs);
   if (options.events) text += fmt::format(" --events {}", *options.events);
   if (options.fail_on) text += fmt::format(" --fail-on {}", severity_name(*options.fail_on));
@@ -180,10 +176,8 @@ std::string summarize_search_without_findings(const fuzz::FuzzResult& result) {
 }
 
 std::string describe_documented_loss(const fuzz::FuzzResult& result) {
-  for (const properties::Violation& each : result.tolerated) {
-    if (each.is_documented_loss()) return format_headline(each);
-  }
-  return {};
+  const auto* loss = find_first_if(result.tolerated, &properties::Violation::is_documented_loss);
+  return loss ? format_headline(*loss) : "";
 }
 
 std::string format_search_extent(const fuzz::FuzzResult& result) {
@@ -217,7 +211,7 @@ Json fuzz_result_to_json(const FuzzOptions& options, const fuzz::FuzzResult& res
             {"runs", counts.runs},
             {"unsettled_runs", counts.unsettled_runs},
             {"events", counts.events}}},
-          {"tolerated", tolerated_to_json(result.tolerated)}};
+          {"tolerated", map_to_vector(result.tolerated, tolerated_to_json)}};
 }
 
 Report run_model_fuzz(const FuzzOptions& options) {
@@ -237,7 +231,7 @@ Report run_model_fuzz(const FuzzOptions& options) {
     const ReportedFinding reported = report_fuzz_finding(options, finding, trace_path);
     report.findings.push_back(reported);
     report.text += reported.text + "\n";
-    if (std::ranges::count(checks, reported.property) == 0) checks.push_back(reported.property);
+    append_if_absent(checks, reported.property);
   }
   const std::string summary = summarize_search_without_findings(result);
   const std::string scope = format_search_extent(result);
@@ -325,10 +319,8 @@ Report run_server_fuzz(const FuzzOptions& options) {
   const fuzz::server::CampaignOptions campaign = make_campaign_options(options);
   if (options.out) create_output_directory(*options.out);
   const fuzz::server::CampaignResult result = run_server_campaign(options, campaign);
-  std::vector<FindingCommands> commands;
-  for (const fuzz::server::Finding& finding : result.findings) {
-    commands.push_back(save_server_finding(options, finding));
-  }
+  const std::vector<FindingCommands> commands = map_to_vector(
+      result.findings, [&](const auto& finding) { return save_server_finding(options, finding); });
   return make_server_fuzz_report(options.file, result, commands);
 }
 

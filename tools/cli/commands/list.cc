@@ -1,5 +1,4 @@
 // `slotlab list`: prints the available scenarios, properties, faults, dialects and textbook models.
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "models/properties/registry.h"
@@ -9,6 +8,7 @@
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load.h"
 #include "models/textbook/textbook.h"
+#include "sim/base/ranges.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/report/json_report.h"
@@ -53,11 +53,10 @@ std::string format_featured_scenarios() {
 }
 
 Items list_scenarios() {
-  Items items;
-  for (const auto& [name, text] : scenario::builtin_scenarios()) {
-    items.push_back({std::string(name), scenario::load_text(text, std::string(name)).title});
-  }
-  return items;
+  return map_to_vector(scenario::builtin_scenarios(), [](const auto& builtin) {
+    const std::string name(builtin.name);
+    return Item{name, scenario::load_text(builtin.text, name).title};
+  });
 }
 
 std::string describe_usage(const properties::PropertyInfo& entry) {
@@ -72,30 +71,24 @@ std::string describe_usage(const properties::PropertyInfo& entry) {
 }
 
 Items list_properties() {
-  Items items;
-  for (const properties::PropertyInfo& entry : properties::registry()) {
-    items.push_back({std::string(entry.name),
-                     fmt::format("{} ({})", entry.description, describe_usage(entry))});
-  }
-  return items;
+  return map_to_vector(properties::registry(), [](const properties::PropertyInfo& entry) {
+    return Item{std::string(entry.name),
+                fmt::format("{} ({})", entry.description, describe_usage(entry))};
+  });
 }
 
 // Lists faults by their scenario key; see docs/reference/scenario-format.md.
 Items list_faults() {
-  Items items;
-  for (const scenario::FaultSyntax& syntax : scenario::fault_syntax_table()) {
-    items.push_back({std::string(syntax.key), std::string(syntax.description)});
-  }
-  return items;
+  return map_to_vector(scenario::fault_syntax_table(), [](const scenario::FaultSyntax& syntax) {
+    return Item{std::string(syntax.key), std::string(syntax.description)};
+  });
 }
 
 Items list_textbook_models() {
-  Items items;
-  for (const textbook::TextbookModel& model : textbook::textbook_models()) {
+  return map_to_vector(textbook::textbook_models(), [](const textbook::TextbookModel& model) {
     const std::string parameters = model.parameters.empty() ? "" : "/" + model.parameters;
-    items.push_back({"textbook:" + model.name + parameters, model.description});
-  }
-  return items;
+    return Item{"textbook:" + model.name + parameters, model.description};
+  });
 }
 
 protocol::Rule rule_at(std::size_t index) { return static_cast<protocol::Rule>(index); }
@@ -104,7 +97,7 @@ protocol::Rule rule_at(std::size_t index) { return static_cast<protocol::Rule>(i
 std::string format_dialect_matrix() {
   const std::vector<std::string> dialects = protocol::dialect_names();
   std::vector<TableRow> rows = {TableRow{"rule"}};
-  for (const std::string& name : dialects) rows.front().push_back(name);
+  append_range(rows.front(), dialects);
   for (std::size_t r = 0; r < protocol::kRuleCount; ++r) {
     TableRow& row = rows.emplace_back();
     row.emplace_back(protocol::rule_name(rule_at(r)));

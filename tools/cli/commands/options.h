@@ -72,11 +72,10 @@ CLI::Option* add_fail_on(CLI::App& command, auto& severity) {
 }
 
 // Adds the option `flag N`, whose value count_validator() converts.
-template <class Count>
-CLI::Option* add_count(CLI::App& command, const char* flag, Count& count, CountRange range,
-                       const char* description) {
-  CLI::Option* const option = command.add_option(flag, count, description);
-  return option->type_name("N")->transform(count_validator(range.min, range.max));
+CLI::Option* add_count(CLI::App& command, const char* flag, auto& count, CountRange range,
+                       const char* help) {
+  return add_value(command, flag, "N", count, help)
+      ->transform(count_validator(range.min, range.max));
 }
 
 CLI::Option* add_file_option(CLI::App& command, const char* flag, auto& path, const char* help) {

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/timeline.h"
 #include "tools/cli/report/colour.h"
@@ -122,10 +123,8 @@ std::string format_enabled_events(const sim::World& world) {
 }
 
 std::vector<bool> evaluate_session_properties(const learn::Driver& driver) {
-  std::vector<bool> values;
-  for (const sim::Property& each : driver.model().properties)
-    values.push_back(each.holds(driver.world()));
-  return values;
+  const auto holds = [&](const sim::Property& each) { return each.holds(driver.world()); };
+  return map_to_vector(driver.model().properties, holds);
 }
 
 std::string format_changed_invariants(const learn::Driver& driver,
@@ -233,7 +232,7 @@ std::string Repl::format_properties() const {
     rows.push_back({property.name, holds ? "true" : "false"});
     if (explains) rows.back().back() += ": " + property.explain(world);
   }
-  const bool can_restart = std::ranges::count(world.environment().status, sim::Status::down) > 0;
+  const bool can_restart = contains(world.environment().status, sim::Status::down);
   const char* note = "  A crashed node still counts with its slots and keys: it can restart.\n";
   return format_table(rows, 2) + (can_restart ? note : "");
 }
@@ -298,8 +297,8 @@ std::string Repl::execute(const std::string& line) {
     node_ = name;
     return "";
   }
-  const auto* command = std::ranges::find(kReplCommands, name, &ReplCommand::name);
-  if (command == std::end(kReplCommands)) return run_session_line(line);
+  const ReplCommand* command = find_by(kReplCommands, &ReplCommand::name, name);
+  if (command == nullptr) return run_session_line(line);
   validate_repl_arguments(*command, words);
   const std::string argument(words.size() > 1 ? words[1] : "");
   const std::optional<std::size_t> count =
@@ -329,7 +328,7 @@ std::vector<std::string> Repl::complete(const std::string& before,
   const std::vector<std::string> nodes = session_.scenario().node_names();
   std::string typed;  // The words so far in upper case, without the node that they address.
   for (std::string_view word : split_whitespace(before)) {
-    const bool names_node = word.ends_with('>') || std::ranges::count(nodes, word) > 0;
+    const bool names_node = word.ends_with('>') || contains(nodes, word);
     if (typed.empty() && names_node) continue;
     typed += to_upper(word) + " ";
   }

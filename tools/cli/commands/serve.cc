@@ -1,5 +1,4 @@
 // `slotlab serve`: exposes a scenario's nodes to real clients and tools on loopback ports.
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
 

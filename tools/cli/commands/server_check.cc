@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/cli/commands/server_option.h"
 #include "tools/cli/interrupt.h"
@@ -37,9 +36,8 @@ class BinaryCheck final : public ServerCheck {
     const auto confirmations = replay::confirm_counterexamples(target, result, binary_, replay_);
     std::vector<std::string> model_only;  // The properties for which no run was replayed.
     for (const sim::PropertyResult& property : result.search.properties) {
-      if (std::ranges::count(confirmations, property.name, &replay::Confirmation::property) == 0) {
+      if (!contains(confirmations, property.name, &replay::Confirmation::property))
         model_only.push_back(property.name);
-      }
     }
     ServerReport report =
         make_server_report(binary_, replay_.named_binaries, target, confirmations, model_only);

@@ -5,6 +5,7 @@
 
 #include "models/scenario/server_options.h"
 #include "sim/base/printable.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/interrupt.h"
@@ -22,9 +23,8 @@ CLI::Option* add_stop_at(CLI::App& command, std::optional<std::size_t>& event) {
 void wait_for_debugger(std::size_t event, const std::string& label,
                        const std::vector<replay::DebugTarget>& targets) {
   std::vector<TableRow> rows;
-  for (replay::DebugTarget target : targets) {
-    for (std::string& arg : target.command) arg = shell_quote(arg);
-    rows.push_back({target.node, join_with_spaces(target.command)});
+  for (const replay::DebugTarget& target : targets) {
+    rows.push_back({target.node, join_with_spaces(map_to_vector(target.command, shell_quote))});
   }
   write_err(
       fmt::format("Stopped before event {}: {}\n"

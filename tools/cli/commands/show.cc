@@ -7,6 +7,7 @@
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/export/mermaid.h"
 #include "sim/time/time_text.h"
 #include "sim/trace/fingerprint.h"
@@ -17,7 +18,6 @@
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_option.h"
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/json_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
@@ -102,7 +102,7 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
   json["seed"] = value_or_null(run.trace.seed);
   json["fingerprint"] = sim::to_hex(run.trace.fingerprint());
   json["verdict"] = slotlab::verdict_name(replayed.verdict);
-  json["properties"] = run_verdicts_to_json(replayed.properties);
+  json["properties"] = map_to_vector(replayed.properties, run_verdict_to_json);
   json["cycle_start"] = value_or_null(run.trace.cycle_start);
   json["events"] = timeline_to_json(replayed.timeline);
   return json;

@@ -103,15 +103,6 @@ void declare_faults(CLI::App& command, TestOptions& options) {
             "Maximum number of seeds (default: 8)");
 }
 
-void declare_test_limits(CLI::App& command, test::ToolTestOptions& campaign) {
-  add_count(command, "--budget", campaign.budget, {.min = 1},
-            "Sample the faults so that their runs have about N commands (default: 500K)");
-  add_duration(command, "--timeout", campaign.timeout_seconds,
-               "Stop the program after this wall-clock time without progress (default: 10s)");
-  add_count(command, "--max-states", campaign.max_states, {.min = 1},
-            "State limit for each search of gossip interleavings (default: 50000)");
-}
-
 void declare(CLI::App& command, TestOptions& options) {
   command
       .add_option("FILE", options.file, "Scenario file that defines the nodes, keys and clients")
@@ -124,7 +115,12 @@ void declare(CLI::App& command, TestOptions& options) {
       ->required();
   declare_requirements(command, options);
   declare_faults(command, options);
-  declare_test_limits(command, options.campaign);
+  add_count(command, "--budget", options.campaign.budget, {.min = 1},
+            "Sample the faults so that their runs have about N commands (default: 500K)");
+  add_duration(command, "--timeout", options.campaign.timeout_seconds,
+               "Stop the program after this wall-clock time without progress (default: 10s)");
+  add_count(command, "--max-states", options.campaign.max_states, {.min = 1},
+            "State limit for each search of gossip interleavings (default: 50000)");
   add_file_option(command, "--record", options.record,
                   "Write the program's commands to FILE as a scenario for 'slotlab check'");
   options.campaign.adds_threads = true;  // More threads than CPUs, unless --threads is given.

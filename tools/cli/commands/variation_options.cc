@@ -1,11 +1,8 @@
 #include "tools/cli/commands/variation_options.h"
 
-#include <map>
-
 #include "models/scenario/default_checks.h"
 #include "models/scenario/write.h"
 #include "sim/base/input_error.h"
-#include "sim/base/text.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/report/output.h"
 
@@ -14,26 +11,21 @@ namespace {
 
 // Returns the scenario as YAML, with a comment that explains each section.
 std::string format_commented_scenario(const scenario::Scenario& scenario) {
-  static const std::map<std::string, std::string> kComments = {
-      {"dialect:", "# The server version to model; 'slotlab list' shows the others.\n"},
-      {"cluster:",
-       "# The nodes, with their slots and the keys in each slot.\n"
-       "# Short form: cluster: {masters: 3, replicas: 1}\n"},
-      {"operator:",
-       "# The commands, in order. Node names stand for node IDs.\n"
-       "# Short form of the documented steps: operator: {migrate: 0-99, from: A, to: B}\n"},
-      {"faults:",
-       "# What may go wrong, once each: crash, pause, partition, abort or drop-reply.\n"
-       "# For example: - {crash: B, between-steps: [4, 5], restart: never}\n"},
-      {"max-delays:", "# How often in a run a link, timer or node may be held back.\n"}};
-  std::string text =
-      "# Check this file with 'slotlab check FILE'. All keys: docs/reference/scenario-format.md\n";
-  std::string yaml = scenario::to_yaml(scenario);
-  yaml.pop_back();  // The final newline.
-  for (const std::string_view line : split(yaml, '\n')) {
-    const auto comment = kComments.find(std::string(line.substr(0, line.find(':') + 1)));
-    text += (comment == kComments.end() ? "" : comment->second) + std::string(line) + "\n";
-  }
+  const scenario::YamlComments comments{
+      .dialect = "# The server version to model; 'slotlab list' shows the others.\n",
+      .cluster =
+          "# The nodes, with their slots and the keys in each slot.\n"
+          "# Short form: cluster: {masters: 3, replicas: 1}\n",
+      .single_operator =
+          "# The commands, in order. Node names stand for node IDs.\n"
+          "# Short form of the documented steps: operator: {migrate: 0-99, from: A, to: B}\n",
+      .faults =
+          "# What may go wrong, once each: crash, pause, partition, abort or drop-reply.\n"
+          "# For example: - {crash: B, between-steps: [4, 5], restart: never}\n",
+      .max_delays = "# How often in a run a link, timer or node may be held back.\n"};
+  const std::string text =
+      "# Check this file with 'slotlab check FILE'. All keys: docs/reference/scenario-format.md\n" +
+      scenario::to_yaml(scenario, comments);
   if (!scenario::has_default_checks(scenario)) return text;
   return text +
          "\n# Without 'check', only permanent damage to slots, keys or replies is a failure.\n"

@@ -1,5 +1,5 @@
-// A target without a scenario is a textbook model, which has nothing to do with Redis. A scenario
-// that lists no properties has the default checks, which fail only on permanent damage.
+// choose_banners() decides which banners appear, and a describe_*() function words each of them.
+// A target without a scenario is a textbook model, which has nothing to do with Redis.
 // If the user has changed the documented migration steps, both versions are checked. The sentence
 // `comparison.effect` then names the harm of the change, such as a client's redirection loop.
 #include "tools/cli/report/answer_banner.h"
@@ -12,6 +12,7 @@
 #include "models/properties/violation_text.h"
 #include "models/scenario/default_checks.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/event_clause.h"
@@ -23,9 +24,26 @@ namespace slotlab::cli {
 namespace {
 
 constexpr std::ptrdiff_t kMaxBannerLines = 4;
+constexpr const char* kDocumentedRisk = "documented risk";
 
-void add_distinct_text(std::vector<std::string>& list, const std::string& text) {
-  if (!text.empty() && std::ranges::count(list, text) == 0) list.push_back(text);
+enum class Banner { documented_loss, inconclusive, unexpected_verdicts, violation, goal, pass };
+
+// Returns the banners in the order in which they are printed.
+std::vector<Banner> choose_banners(const CheckTarget& target, const CheckResult& result,
+                                   const AnswerParts& parts) {
+  const bool is_uncertain = result.status == Status::inconclusive || !parts.server_problem.empty();
+  if (result.answer == Answer::documented_loss) {  // The loss stands even if more is unknown.
+    if (is_uncertain) return {Banner::documented_loss, Banner::inconclusive};
+    return {Banner::documented_loss};
+  }
+  std::vector<Banner> banners;
+  if (is_uncertain) banners.push_back(Banner::inconclusive);
+  // A check can fail for a reason that no run shows, such as a goal that is not reached.
+  if (result.status == Status::failed && !shows_unexpected_violation(target, result))
+    banners.push_back(Banner::unexpected_verdicts);
+  if (find_reported_property_or_witness(result))  // A violation is shown even if it is expected.
+    banners.push_back(shows_violation(result) ? Banner::violation : Banner::goal);
+  return banners.empty() ? std::vector{Banner::pass} : banners;
 }
 
 // Whether the operator has ended without moving its slots.
@@ -50,205 +68,219 @@ std::string describe_unexpected_verdict(const CheckTarget& target, const CheckRe
                      describe_expectation(target, index));
 }
 
-class BannerWriter {
- public:
-  BannerWriter(const CheckTarget& target, const CheckResult& result, const AnswerParts& parts)
-      : target_(target), result_(result), parts_(parts) {}
+// Returns a suffix such as " (permanent, Redis 8)", where `details` has "permanent".
+std::string format_version(const CheckTarget& target, std::vector<std::string> details = {}) {
+  if (!target.scenario) return {};
+  const std::string release = format_dialect(protocol::strip_switches(target.dialect));
+  details.push_back(describe_modified_rules(target).empty() ? release : "modified " + release);
+  return fmt::format(" ({})", fmt::join(details, ", "));
+}
 
-  // Several banners can appear together. A violation is shown as FAIL even if it is expected.
-  std::string write() const {
-    std::string banners;
-    if (!is_search_conclusive() || !parts_.server_problem.empty()) banners = format_inconclusive();
-    // A loss that was found is the answer even if the search is unfinished, so it comes first.
-    if (result_.answer == Answer::documented_loss) return format_documented_loss() + banners;
-    // A check can fail for a reason that no run shows, such as a goal that is not reached.
-    if (result_.status == Status::failed && !shows_unexpected_violation(target_, result_))
-      banners += format_banner("FAIL", red, list_unexpected_verdicts(target_, result_));
-    if (const std::optional<std::size_t> shown = find_reported_property_or_witness(result_))
-      banners += shows_violation(result_) ? format_violation(*shown) : format_reached_goal(*shown);
-    return banners.empty() ? format_pass() : banners;
-  }
+// Whether a limit or an interrupt has ended the search. The two other causes are normal ends.
+bool has_stopped_early(const CheckResult& result) {
+  const std::optional<sim::StopCause> cause = result.search.stopped_by;
+  return cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
+}
 
- private:
-  bool is_search_conclusive() const { return result_.status != Status::inconclusive; }
+// Says how far the search went, and which option accepts that.
+std::string describe_early_stop(const CheckResult& result) {
+  const sim::StopCause cause = *result.search.stopped_by;
+  const std::string text = fmt::format(
+      "the search stopped after {} ({}){}", format_count(result.search.states, "state"),
+      format_stop_cause(cause), cause == sim::StopCause::states ? "; raise --max-states" : "");
+  if (!result.completed_delays()) return text;
+  return fmt::format("{}. It has covered all runs {}; use --delays {} to accept that", text,
+                     sim::format_delay_bound(*result.bounded), *result.completed_delays());
+}
 
-  // Says where the operator can get stuck or leave slots unmoved, and what changed steps cause.
-  std::string format_procedure_notes() const {
-    std::string text;
-    if (stuck_operator_) text = "\n" + make_sentence(format_procedure_stop(*stuck_operator_));
-    for (const properties::Violation& each : result_.tolerated) {
-      if (!leaves_slots_unmoved(each)) continue;
-      text += "\nAfter a fault, the procedure can end without an error although " +
-              properties::format_violation(each) + ".";
+// Returns a clause for each property that lacks its expected verdict.
+std::vector<std::string> list_unmet_expectations(const CheckTarget& target,
+                                                 const CheckResult& result) {
+  // The default properties would each say only that the search has stopped.
+  if (lists_no_properties(target) && has_stopped_early(result)) return {};
+  std::vector<std::string> clauses;
+  for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
+    if (meets_expectation(target, result, i)) continue;
+    const sim::PropertyResult& property = result.search.properties[i];
+    if (property.verdict != sim::Verdict::inconclusive) {
+      clauses.push_back(describe_unexpected_verdict(target, result, i));
+    } else if (!property.explanation.empty()) {
+      const std::string goal_name = is_goal_property(property) ? property.name + ": " : "";
+      clauses.push_back(goal_name + property.explanation);
     }
-    return parts_.comparison.effect.empty() ? text : text + "\n" + parts_.comparison.effect;
   }
+  return clauses;
+}
 
-  // Returns a suffix such as " (permanent, Redis 8)", where `detail` is "permanent".
-  std::string format_version(const std::string& detail = {}) const {
-    if (!target_.scenario) return {};
-    return fmt::format(" ({}{}{}{})", detail, detail.empty() ? "" : ", ",
-                       describe_modified_rules(target_).empty() ? "" : "modified ",
-                       format_dialect(protocol::strip_switches(target_.dialect)));
+// Lists why a server binary has not confirmed the run, and what the search has left open.
+std::string describe_uncertainty(const CheckTarget& target, const CheckResult& result,
+                                 const AnswerParts& parts) {
+  std::vector<std::string> clauses = {parts.server_problem, result.ignored_input};
+  if (result.stop) clauses.push_back(format_procedure_stop(*result.stop));  // a stuck operator
+  append_range(clauses, list_unmet_expectations(target, result));
+  const bool needs_longer_search =
+      has_stopped_early(result) && result.status == Status::inconclusive;
+  if (needs_longer_search) clauses.push_back(describe_early_stop(result));
+  std::erase(clauses, "");
+  std::vector<std::string> sentences;
+  for (const std::string& clause : clauses) append_if_absent(sentences, make_sentence(clause));
+  sentences.push_back(parts.comparison.effect);
+  return join_answer_parts(sentences);
+}
+
+std::string join_headline_and_cause(const std::string& headline, const std::string& cause,
+                                    const ProcedureComparison& comparison) {
+  if (comparison.shares_failure) {  // The user's change is not at fault; say so first.
+    return join_answer_parts({headline + " The documented order has this failure too.",
+                              comparison.effect,
+                              cause.empty() ? "" : "The failure of both: " + cause});
   }
+  // The cause has a paragraph of its own, unless that makes the banner too long.
+  const std::string apart = join_answer_parts({headline, cause});
+  const bool fits = std::ranges::count(format_banner("FAIL", red, apart), '\n') <= kMaxBannerLines;
+  return join_answer_parts({fits ? apart : headline + " " + cause, comparison.effect});
+}
 
-  // Returns the INCONCLUSIVE banner with each distinct reason.
-  std::string format_inconclusive() const {
-    std::vector<std::string> reasons;
-    const auto add = [&](const std::string& clause) {
-      if (!clause.empty()) add_distinct_text(reasons, make_sentence(clause));
-    };
-    add(parts_.server_problem);  // Why a server binary has not confirmed the run.
-    add(result_.ignored_input);  // The part of the scenario that the model ignores.
-    if (stuck_operator_) add(format_procedure_stop(*stuck_operator_));
-    const std::optional<sim::StopCause> cause = result_.search.stopped_by;
-    // A search ends normally at its bound on delays, or once the answer is decided.
-    const bool stopped_early =
-        cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
-    // If the search has stopped early, the default properties would each say only that.
-    if (!(stopped_early && has_default_checks_)) {
-      for (std::size_t i = 0; i < properties_.size(); ++i) {
-        if (!meets_expectation(target_, result_, i)) add(describe_unmet_expectation(i));
-      }
-    }
-    if (stopped_early && !is_search_conclusive()) add(describe_early_stop(*cause));
-    reasons.push_back(parts_.comparison.effect);
-    return format_banner("INCONCLUSIVE", yellow, join_answer_parts(reasons));
+std::string describe_shown_violation(const CheckTarget& target, const CheckResult& result,
+                                     const AnswerParts& parts) {
+  const std::size_t index = *find_reported_property_or_witness(result);
+  const sim::PropertyResult& property = result.search.properties[index];
+  if (!target.scenario) {
+    if (property.explanation.empty()) return fmt::format("A run violates {}.", property.name);
+    return make_sentence(property.explanation);
   }
+  const ViolationSummary& violation = *result.violations[index];
+  const bool is_documented = property.severity == sim::Severity::documented;
+  const std::string severity = is_documented ? kDocumentedRisk : severity_name(*property.severity);
+  const auto headline = make_sentence(violation.headline + format_version(target, {severity}));
+  const std::string text = join_headline_and_cause(headline, violation.cause, parts.comparison);
+  const bool is_always_stuck = result.stop && result.stop->is_in_every_run;
+  return is_always_stuck ? text + "\n" + make_sentence(format_procedure_stop(*result.stop)) : text;
+}
 
-  // Says how far the search went, and which option accepts that.
-  std::string describe_early_stop(sim::StopCause cause) const {
-    const std::string text = fmt::format(
-        "the search stopped after {} ({}){}", format_count(result_.search.states, "state"),
-        format_stop_cause(cause), cause == sim::StopCause::states ? "; raise --max-states" : "");
-    if (!result_.completed_delays()) return text;
-    return fmt::format("{}. It has covered all runs {}; use --delays {} to accept that", text,
-                       sim::format_delay_bound(*result_.bounded), *result_.completed_delays());
+std::string describe_reached_goal(const CheckTarget& target, const CheckResult& result) {
+  const auto& goal = result.search.properties[*find_reported_property_or_witness(result)];
+  const auto text = fmt::format("A run reaches {}{}.", goal.name, format_version(target));
+  const bool is_scenario_goal = target.scenario && !result.selected_property;  // not from an option
+  return is_scenario_goal ? join_answer_parts({text, target.scenario->description}) : text;
+}
+
+std::string format_shown_run_table(const CheckTarget& target, const CheckResult& result) {
+  if (!target.scenario) return {};
+  const std::size_t index = *find_reported_property_or_witness(result);
+  if (shows_violation(result)) return format_run_table(result.violations[index]->table);
+  const CheckTarget& start = find_run_target(target, result, index);  // Has the run's epochs.
+  return format_run_table(tabulate_witness(start, index, *result.search.properties[index].run));
+}
+
+// Returns the subject of a sentence on all searched runs, such as "No run with up to 1 delay".
+std::string format_no_run(const CheckResult& result) {
+  if (!has_bounded_verdict(result)) return "No run";
+  const std::string bound = sim::format_delay_bound(*result.bounded);
+  if (result.bounded->walks == 0) return "No run " + bound;
+  return fmt::format("No run {}, and none of {} with more,", bound,
+                     format_count(result.bounded->walks, "random run"));
+}
+
+// Says where the operator can get stuck or leave slots unmoved, and what changed steps cause.
+std::string format_procedure_notes(const CheckResult& result, const AnswerParts& parts) {
+  std::vector<std::string> notes;
+  if (result.stop) notes.push_back(make_sentence(format_procedure_stop(*result.stop)));
+  for (const auto& unmoved : filter_to_vector(result.tolerated, leaves_slots_unmoved)) {
+    notes.push_back(
+        fmt::format("After a fault, the procedure can end without an error although {}.",
+                    properties::format_violation(unmoved)));
   }
+  notes.push_back(parts.comparison.effect);
+  return join_answer_parts(notes);
+}
 
-  std::string describe_unmet_expectation(std::size_t index) const {
-    const sim::PropertyResult& property = properties_[index];
-    if (property.verdict != sim::Verdict::inconclusive)
-      return describe_unexpected_verdict(target_, result_, index);
-    if (!is_goal_property(property) || property.explanation.empty()) return property.explanation;
-    return property.name + ": " + property.explanation;  // Says which goal is still open.
+std::string describe_tolerated_loss(const CheckTarget& target, const CheckResult& result,
+                                    const AnswerParts& parts) {
+  std::vector<std::string> losses, excuses;
+  for (const properties::Violation& each : result.tolerated) {
+    // Name the first loss and each lost key. The others are consequences, such as CLUSTERDOWN.
+    const bool is_named = each.is_documented_loss() && (losses.empty() || !each.key.empty());
+    if (!is_named) continue;
+    append_if_absent(losses, properties::format_violation(each));
+    const std::string excuse = format_excuse(each.excuse);  // such as asynchronous replication
+    if (!excuse.empty()) append_if_absent(excuses, make_sentence(excuse));
   }
-
-  std::string format_violation(std::size_t index) const {
-    const sim::PropertyResult& property = properties_[index];
-    if (!target_.scenario) {
-      const std::string& clause = property.explanation;
-      return format_banner(
-          "FAIL", red, make_sentence(clause.empty() ? "a run violates " + property.name : clause));
-    }
-    const ViolationSummary& violation = *result_.violations[index];
-    std::string detail = severity_name(*property.severity);
-    if (property.severity == sim::Severity::documented) detail += " risk";
-    const std::string headline = make_sentence(violation.headline + format_version(detail));
-    std::string text = explain_failure(headline, violation.cause);
-    if (stuck_operator_ && stuck_operator_->is_in_every_run) {
-      text += "\n" + make_sentence(format_procedure_stop(*stuck_operator_));
-    }
-    return format_banner("FAIL", red, text) + format_run_table(violation.table);
+  std::vector<std::string> lines = {
+      make_sentence(join_with_and(losses) + format_version(target, {kDocumentedRisk}))};
+  append_range(lines, excuses);
+  if (result.status != Status::inconclusive) {
+    lines.push_back(format_procedure_notes(result, parts));
+    lines.push_back(format_no_run(result) + " does worse damage.");
   }
+  return join_answer_parts(lines);
+}
 
-  std::string explain_failure(const std::string& headline, const std::string& cause) const {
-    const std::string& effect = parts_.comparison.effect;
-    if (parts_.comparison.shares_failure) {  // The user's change is not at fault; say so first.
-      return join_answer_parts({headline + " The documented order has this failure too.", effect,
-                                cause.empty() ? "" : "The failure of both: " + cause});
-    }
-    // The cause has a paragraph of its own, unless that makes the banner too long.
-    const std::string apart = join_answer_parts({headline, cause});
-    const auto lines = std::ranges::count(format_banner("FAIL", red, apart), '\n');
-    return join_answer_parts({lines <= kMaxBannerLines ? apart : headline + " " + cause, effect});
+std::string describe_default_pass(const CheckTarget& target, const CheckResult& result,
+                                  const AnswerParts& parts) {
+  std::string text = fmt::format("{} loses a slot or does other permanent damage{}.",
+                                 format_no_run(result), format_version(target));
+  if (contains(target.scenario->faults, sim::FaultKind::abort, &scenario::FaultSpec::kind) ||
+      std::ranges::any_of(target.scenario->operators, &scenario::OperatorSpec::may_abort)) {
+    text += "\nAn operator that stops can leave the slot open, which counts as no damage.";
   }
+  return join_answer_parts({text, format_procedure_notes(result, parts)});
+}
 
-  std::string format_reached_goal(std::size_t index) const {
-    const sim::PropertyResult& property = properties_[index];
-    std::string text = make_sentence("a run reaches " + property.name + format_version());
-    if (!target_.scenario) return format_banner("FOUND", green, text);
-    const std::string& description = target_.scenario->description;
-    if (!description.empty() && !result_.selected_property) text += "\n" + description;
-    const CheckTarget& start = find_run_target(target_, result_, index);  // Has the run's epochs.
-    const RunTable table = tabulate_witness(start, index, *property.run);
-    return format_banner("FOUND", green, text) + format_run_table(table);
+std::string describe_passed_properties(const CheckTarget& target, const CheckResult& result) {
+  const std::string version = format_version(target);
+  if (std::ranges::all_of(result.search.properties, is_goal_property))
+    return fmt::format("No run reaches the goal, as expected{}.", version);
+  std::string text = fmt::format("{} violates these properties{}.", format_no_run(result), version);
+  for (const sim::PropertyResult& property : result.search.properties) {
+    if (is_goal_property(property)) continue;
+    text += "\n" + property.name;
+    const properties::PropertyInfo* const info = properties::find_property(property.name);
+    if (!target.scenario || info == nullptr) continue;
+    text += fmt::format(": {}", info->description);
+    if (property.modality == sim::Modality::eventually_always) text += " (In the end.)";
   }
-
-  // Returns the subject of a sentence on all searched runs, such as "no run with up to 1 delay".
-  std::string format_searched_runs() const {
-    if (!has_bounded_verdict(result_)) return "no run";
-    const std::string runs = "no run " + sim::format_delay_bound(*result_.bounded);
-    if (result_.bounded->walks == 0) return runs;
-    return fmt::format("{}, and none of {} with more,", runs,
-                       format_count(result_.bounded->walks, "random run"));
-  }
-
-  std::string format_documented_loss() const {
-    std::vector<std::string> losses, reasons;
-    for (const properties::Violation& each : result_.tolerated) {
-      if (!each.is_documented_loss()) continue;
-      // Name the first loss and each lost key. The others are consequences, such as CLUSTERDOWN.
-      if (!losses.empty() && each.key.empty()) continue;
-      add_distinct_text(losses, properties::format_violation(each));
-      add_distinct_text(reasons, format_excuse(each.excuse));  // Such as asynchronous replication.
-    }
-    std::string text = make_sentence(join_with_and(losses) + format_version("documented risk"));
-    for (const std::string& reason : reasons) text += "\n" + make_sentence(reason);
-    if (is_search_conclusive()) {
-      text += format_procedure_notes();
-      text += "\n" + make_sentence(format_searched_runs() + " does worse damage");
-    }
-    return format_banner(answer_name(result_.answer), yellow, text);
-  }
-
-  std::string format_pass() const {
-    const Answer answer = has_bounded_verdict(result_) ? Answer::no_failure_found : Answer::pass;
-    return format_banner(answer_name(answer), green,
-                         has_default_checks_ ? describe_default_pass() : list_passed_properties());
-  }
-
-  std::string describe_default_pass() const {
-    std::string text = make_sentence(
-        format_searched_runs() + " loses a slot or does other permanent damage" + format_version());
-    const auto is_abort = [](const auto& fault) { return fault.kind == sim::FaultKind::abort; };
-    if (std::ranges::any_of(target_.scenario->faults, is_abort) ||
-        std::ranges::any_of(target_.scenario->operators, &scenario::OperatorSpec::may_abort)) {
-      text += "\nAn operator that stops can leave the slot open, which counts as no damage.";
-    }
-    return text + format_procedure_notes();
-  }
-
-  std::string list_passed_properties() const {
-    if (std::ranges::all_of(properties_, is_goal_property))
-      return make_sentence("no run reaches the goal, as expected" + format_version());
-    std::string text =
-        make_sentence(format_searched_runs() + " violates these properties" + format_version());
-    for (const sim::PropertyResult& property : properties_) {
-      if (is_goal_property(property)) continue;
-      text += "\n" + property.name;
-      const properties::PropertyInfo* const info = properties::find_property(property.name);
-      if (!target_.scenario || info == nullptr) continue;
-      text += fmt::format(": {}", info->description);
-      if (property.modality == sim::Modality::eventually_always) text += " (In the end.)";
-    }
-    return text;
-  }
-
-  const CheckTarget& target_;
-  const CheckResult& result_;
-  const AnswerParts& parts_;
-  const std::vector<sim::PropertyResult>& properties_ = result_.search.properties;
-  const std::optional<ProcedureStop>& stuck_operator_ = result_.stop;
-  const bool has_default_checks_ =
-      target_.scenario && scenario::has_default_checks(*target_.scenario);
-};
+  return text;
+}
 
 }  // namespace
 
 std::string format_banners(const CheckTarget& target, const CheckResult& result,
                            const AnswerParts& parts) {
-  return BannerWriter(target, result, parts).write();
+  std::string text;
+  for (const Banner banner : choose_banners(target, result, parts)) {
+    switch (banner) {
+      case Banner::documented_loss:
+        text += format_banner("DOCUMENTED LOSS", yellow,
+                              describe_tolerated_loss(target, result, parts));
+        break;
+      case Banner::inconclusive:
+        text += format_banner("INCONCLUSIVE", yellow, describe_uncertainty(target, result, parts));
+        break;
+      case Banner::unexpected_verdicts:
+        text += format_banner("FAIL", red, list_unexpected_verdicts(target, result));
+        break;
+      case Banner::violation:
+        text += format_banner("FAIL", red, describe_shown_violation(target, result, parts));
+        text += format_shown_run_table(target, result);
+        break;
+      case Banner::goal:
+        text += format_banner("FOUND", green, describe_reached_goal(target, result));
+        text += format_shown_run_table(target, result);
+        break;
+      case Banner::pass:
+        text +=
+            format_banner(has_bounded_verdict(result) ? "NO FAILURE FOUND" : "PASS", green,
+                          lists_no_properties(target) ? describe_default_pass(target, result, parts)
+                                                      : describe_passed_properties(target, result));
+        break;
+    }
+  }
+  return text;
+}
+
+bool lists_no_properties(const CheckTarget& target) {
+  return target.scenario && scenario::has_default_checks(*target.scenario);
 }
 
 bool shows_violation(const CheckResult& result) {
@@ -278,8 +310,7 @@ bool is_mentioned_in_banner(const CheckResult& result, const properties::Violati
 }
 
 bool has_bounded_verdict(const CheckResult& result) {
-  const auto is_bounded = [](const auto& each) { return each.verdict == sim::Verdict::bounded; };
-  return std::ranges::any_of(result.search.properties, is_bounded);
+  return contains(result.search.properties, sim::Verdict::bounded, &sim::PropertyResult::verdict);
 }
 
 std::string join_answer_parts(std::vector<std::string> parts) {

@@ -10,6 +10,8 @@ namespace slotlab::cli {
 std::string format_banners(const CheckTarget& target, const CheckResult& result,
                            const AnswerParts& parts);
 
+// Such a scenario has the default checks, which fail only on permanent damage.
+bool lists_no_properties(const CheckTarget& target);
 bool shows_violation(const CheckResult& result);
 // A scenario can state the verdict that it expects for each property. By default, all must hold.
 bool shows_unexpected_violation(const CheckTarget& target, const CheckResult& result);

@@ -9,14 +9,13 @@
 
 #include "models/protocol/rules.h"
 #include "models/scenario/budgets.h"
-#include "models/scenario/default_checks.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/analysis/check/violation.h"
 #include "tools/cli/report/answer_banner.h"
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/explanation_report.h"
+#include "tools/cli/report/report.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/verbose_sections.h"
 #include "tools/cli/report/verdicts.h"
@@ -133,8 +132,7 @@ std::string format_labelled_lines(const CheckTarget& target, const CheckResult& 
   std::string text = shown ? format_run_origin(result, *shown) : "";
   text += format_answer_line("Fix:", join_answer_parts(parts.fixes));
   // The name of a default property is omitted, because the user did not choose that property.
-  const bool is_default = target.scenario && scenario::has_default_checks(*target.scenario);
-  if (shows_violation(result) && !is_default)
+  if (shows_violation(result) && !lists_no_properties(target))
     text += format_answer_line("Violates:", result.search.properties[*shown].name);
   text += format_answer_line("Also:", list_other_results(target, result));
   text += format_answer_line(target.scenario ? "Scenario:" : "Model:", target.title);
@@ -181,10 +179,8 @@ std::string format_dialect(const std::string& dialect) {
     return text == dialect ? "handover proposal" : "modified handover proposal";
   }
   const std::size_t dash = text.find('-');
-  if (dash == std::string::npos || !protocol::find_dialect(text) ||
-      !protocol::find_dialect(dialect)) {
-    return dialect;
-  }
+  const bool is_known = protocol::find_dialect(text) && protocol::find_dialect(dialect);
+  if (!is_known || dash == std::string::npos) return dialect;
   text[0] = static_cast<char>(text[0] - 'a' + 'A');
   text[dash] = ' ';
   return list_modified_rules(dialect).empty() ? text : "modified " + text;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/violation.h"
 #include "tools/cli/report/colour.h"
@@ -26,9 +27,7 @@ Json add_brief_answer(const BriefAnswer& brief, Json question, Report& report) {
                                .outcome = format_headline(*brief.violation),
                                .details = question});
   }
-  if (!brief.unchecked.empty() && std::ranges::count(report.unchecked, brief.unchecked) == 0) {
-    report.unchecked.push_back(brief.unchecked);
-  }
+  if (!brief.unchecked.empty()) append_if_absent(report.unchecked, brief.unchecked);
   question["answer"] = answer_name(brief.answer);
   question["status"] = result_status_name(brief.status);
   question["outcome"] = describe_answer(brief);

@@ -5,6 +5,7 @@
 
 #include <cmath>
 
+#include "sim/base/ranges.h"
 #include "tools/analysis/check/verdict_text.h"
 
 namespace slotlab::cli {
@@ -87,9 +88,8 @@ void add_if_undecided(const CheckTarget& target, const CheckResult& result, std:
   const bool is_unconfirmed =
       result.status == Status::inconclusive && !meets_expectation(target, result, index);
   if (property.verdict != sim::Verdict::inconclusive && !is_unconfirmed) return;
-  // summarize_check() has already listed a reason that applies to the whole search.
-  if (!result.describe_unmodelled().empty() && property.explanation == result.describe_unmodelled())
-    return;
+  // What the model omits leaves every property without a run open. summarize_check() lists it once.
+  if (!result.describe_unmodelled().empty() && !property.run) return;
   report.unchecked.push_back(fmt::format("{} is {}: {}", property.name,
                                          verdict_name(property.verdict),
                                          describe_verdict(target, result, index)));
@@ -108,15 +108,14 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   json["verdict"] = verdict_name(result.verdict);
   json["procedure_stop"] =  // where an operator can get stuck
       result.stop ? Json{{"step", result.stop->step}, {"reply", result.stop->reply}} : Json();
-  json["as_expected"] = nullptr;
-  if (target.has_expectations) json["as_expected"] = result.status == Status::passed;
+  json["as_expected"] = target.has_expectations ? Json(result.status == Status::passed) : Json();
   json["properties"] = Json::array();
   for (std::size_t i = 0; i < search.properties.size(); ++i) {
     add_property_finding(target, result, i, report);
     add_if_undecided(target, result, i, report);
     json["properties"].push_back(property_result_to_json(target, result, i));
   }
-  json["tolerated"] = tolerated_to_json(result.tolerated);
+  json["tolerated"] = map_to_vector(result.tolerated, tolerated_to_json);
   json["bounded"] = bounded_search_to_json(result);
   json["states"] = search.states;
   json["transitions"] = search.transitions;
@@ -138,9 +137,7 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   json["settings"] = Json::object();
   for (const auto& [name, value] : target.settings) json["settings"][name] = value;
   json["statistics"] = Json::object();
-  for (const sim::Space::Statistic& statistic : search.statistics) {
-    json["statistics"][statistic.name] = statistic.value;
-  }
+  for (const auto& each : search.statistics) json["statistics"][each.name] = each.value;
   json["collision_probability"] = search.collision_probability;
   const auto reported = find_reported_property(result);
   json["trace"] = reported ? Json(format_event_labels(*result.timelines[*reported])) : Json();

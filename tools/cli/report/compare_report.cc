@@ -4,7 +4,6 @@
 // `name`, usually "KIND@CHECKSUM".
 #include "tools/cli/report/compare_report.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/compare/suite.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
@@ -49,11 +49,8 @@ std::string describe_side(const compare::Side& side) {
 }
 
 std::vector<std::string> list_unaccepted_changes(const Comparison& result) {
-  std::vector<std::string> names;
-  for (const Change& change : result.changes) {
-    if (!change.is_accepted) names.push_back(change.name);
-  }
-  return names;
+  const auto unaccepted = filter_to_vector(result.changes, std::not_fn(&Change::is_accepted));
+  return map_to_vector(unaccepted, &Change::name);
 }
 
 std::string summarize_change(const Change& change) {
@@ -91,7 +88,8 @@ std::string format_compare_command(const CompareInvocation& invocation, const Ch
 }
 
 struct ListedStep {
-  std::string number, text;  // only the events of the run have a number
+  std::optional<std::size_t> event = {};  // its number, if it is an event of the run
+  std::string text;
 };
 
 // Returns the events of the example, the commands that Slotlab added, and the final query.
@@ -99,30 +97,29 @@ std::vector<ListedStep> list_steps(const Change& change) {
   const compare::Mismatch& mismatch = change.example.mismatch;
   std::vector<ListedStep> steps;
   for (std::size_t event = 0; event <= mismatch.event; ++event) {
-    if (change.details.events.contains(event))
-      steps.push_back({std::to_string(event), change.details.events.at(event)});
+    if (const std::string* text = find_or_null(change.details.events, event))
+      steps.push_back({.event = event, .text = *text});
     std::map<std::string, std::vector<std::string>> commands;  // by node
     for (const replay::Intervention& each : change.details.interventions) {
       if (each.event == event) commands[each.node].push_back(each.command);
     }
     for (const auto& [node, sent] : commands) {
-      steps.push_back({"", fmt::format("({}, client -> {}: {})", event == 0 ? "first" : "meanwhile",
-                                       node, fmt::join(sent, "; "))});
+      steps.push_back(
+          {.text = fmt::format("({}, client -> {}: {})", event == 0 ? "first" : "meanwhile", node,
+                               fmt::join(sent, "; "))});
     }
   }
   const std::string query = mismatch.query();  // the commands that read the differing value
-  if (!query.empty()) steps.push_back({"", fmt::format("client -> {}: {}", mismatch.node, query)});
-  if (steps.empty()) steps.push_back({"", "start the nodes"});
+  if (!query.empty())
+    steps.push_back({.text = fmt::format("client -> {}: {}", mismatch.node, query)});
+  if (steps.empty()) steps.push_back({.text = "start the nodes"});
   return steps;
 }
 
-std::vector<std::string> describe_mismatches(const std::vector<compare::Occurrence>& mismatches) {
-  std::vector<std::string> lines;
-  for (const auto& [run, mismatch] : mismatches) {
-    lines.push_back(fmt::format("{}: on {}, {} (old: {}; new: {})", run->name, mismatch.node,
-                                mismatch.field.name, mismatch.old_value, mismatch.new_value));
-  }
-  return lines;
+std::string describe_mismatch(const compare::Occurrence& occurrence) {
+  const auto& [run, mismatch] = occurrence;
+  return fmt::format("{}: on {}, {} (old: {}; new: {})", run->name, mismatch.node,
+                     mismatch.field.name, mismatch.old_value, mismatch.new_value);
 }
 
 // Formats a difference with its whole run if `shows_run`, and otherwise with only the event at
@@ -147,8 +144,9 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
   }
   const char* label = shows_run ? "Run:" : "Event:";
   for (const ListedStep& step : list_steps(change)) {
-    if (!shows_run && step.number != std::to_string(mismatch.event)) continue;
-    text += wrap_text(fmt::format("   {:<10}{:<4}", std::exchange(label, ""), step.number),
+    if (!shows_run && step.event != mismatch.event) continue;
+    const std::string number = step.event ? std::to_string(*step.event) : "";
+    text += wrap_text(fmt::format("   {:<10}{:<4}", std::exchange(label, ""), number),
                       printable(step.text));
   }
   add("Differs:", mismatch.node.empty()
@@ -158,14 +156,13 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
   add("  new:", mismatch.new_value);
   for (const std::string& line : change.details.old_log) add("Old log:", line);
   for (const std::string& line : change.details.new_log) add("New log:", line);
-  const auto add_list = [&](const char* each_label, const std::vector<std::string>& lines) {
-    const std::size_t listed = std::min(lines.size(), kMaxListedMismatches);
-    for (std::size_t i = 0; i < listed; ++i) add(each_label, lines[i]);
-    if (listed < lines.size())
-      add("", fmt::format("and {} more; see --json", lines.size() - listed));
+  const auto add_list = [&](const char* each_label, const std::vector<compare::Occurrence>& all) {
+    const std::size_t listed = std::min(all.size(), kMaxListedMismatches);
+    for (std::size_t i = 0; i < listed; ++i) add(each_label, describe_mismatch(all[i]));
+    if (listed < all.size()) add("", fmt::format("and {} more; see --json", all.size() - listed));
   };
-  add_list("Also in:", describe_mismatches(change.variants));  // other ways in which it shows
-  add_list("Then:", describe_mismatches(change.effects));
+  add_list("Also in:", change.variants);  // other ways in which it shows
+  add_list("Then:", change.effects);
   const std::string command = format_compare_command(invocation, change);
   text += fmt::format("   Repeat:   {}\n", command);
   if (shows_run && has_new_binary) text += fmt::format("   With gdb: {} --debug\n", command);
@@ -197,10 +194,9 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
                                   result.has_two_binaries() ? "" : ", which may end there"));
   }
   for (const std::string& name : invocation.accepted) {
-    if (std::ranges::count(result.changes, name, &Change::name) > 0) continue;
-    if (result.incomplete_runs.contains(name))
-      continue;  // --accept also takes the names of such runs
-    const bool lacks_checksum = std::ranges::count(result.changes, name, &Change::kind) > 0;
+    if (contains(result.changes, name, &Change::name)) continue;
+    if (result.incomplete_runs.contains(name)) continue;  // --accept also takes such a run
+    const bool lacks_checksum = contains(result.changes, name, &Change::kind);
     text += wrap_text("Unused:     ",
                       fmt::format("--accept {}{}", printable(name),
                                   lacks_checksum ? "; add the checksum, as shown above" : ""));
@@ -227,7 +223,7 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   std::vector<std::string> unaccepted;
   for (const auto& [run, reason] : result.incomplete_runs) {
     text += wrap_text("Incomplete: ", printable(run + ": " + reason));
-    if (std::ranges::count(invocation.accepted, run) == 0) unaccepted.push_back(run);
+    if (!contains(invocation.accepted, run)) unaccepted.push_back(run);
   }
   if (unaccepted.empty()) return text;
   return text + fmt::format("\nTo pass without the rest of these runs, add: --accept {}\n",
@@ -248,20 +244,18 @@ Json change_to_json(const Change& change, const CompareInvocation& invocation) {
                {"is_rule", change.rule.has_value()},
                {"accepted", change.is_accepted},
                {"runs", change.runs},
-               {"also_in", describe_mismatches(change.variants)},
-               {"effects", describe_mismatches(change.effects)},
+               {"also_in", map_to_vector(change.variants, describe_mismatch)},
+               {"effects", map_to_vector(change.effects, describe_mismatch)},
                {"example", Json()}};
   if (change.runs == 0) return json;
   Json events = Json::array();
   for (const auto& [number, text] : change.details.events) {
     events.push_back({{"number", number}, {"text", text}});
   }
-  std::vector<std::string> steps;
-  for (const ListedStep& step : list_steps(change)) steps.push_back(step.text);
   json["example"] = {{"run", change.example.run->name},
                      {"cluster", describe_cluster(*change.example.run)},
                      {"events", std::move(events)},
-                     {"steps", steps},
+                     {"steps", map_to_vector(list_steps(change), &ListedStep::text)},
                      {"node", change.example.mismatch.node},
                      {"field", change.example.mismatch.field.name},
                      {"old", change.example.mismatch.old_value},

@@ -8,7 +8,6 @@
 #include "models/scenario/default_checks.h"
 #include "sim/base/quantities.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/table.h"

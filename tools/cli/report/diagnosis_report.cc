@@ -2,12 +2,10 @@
 // nodes, and then what was not inspected. Evidence is `live` if it is from nodes, not from files.
 #include "tools/cli/report/diagnosis_report.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/plan_report.h"
 #include "tools/cli/report/wrap.h"
@@ -144,8 +142,7 @@ std::string suggest_next_step(const Assessment& assessment) {
     return "Run slotlab repair with the same options. It shows its plan and asks before it changes "
            "anything.";
   }
-  constexpr auto kNodeReplies = repair::Condition::replies;
-  if (std::ranges::count(diagnosis.unhealthy, kNodeReplies, &UnmetCondition::condition) > 0) {
+  if (contains(diagnosis.unhealthy, repair::Condition::replies, &UnmetCondition::condition)) {
     return "Check the access from this host: use --map for port-forwards, and see "
            "docs/reference/diagnose.md for the ACL rules.";
   }
@@ -197,15 +194,11 @@ ReportedFinding summarize_slot_finding(const PlanReport& report) {
   return {.property = kind, .outcome = finding.problem, .details = std::move(details)};
 }
 
-Json conditions_to_json(const std::vector<UnmetCondition>& conditions) {
-  Json json = Json::array();
-  for (const UnmetCondition& unmet : conditions) {
-    json.push_back({{"condition", repair::get_spec(unmet.condition).name},
-                    {"node", text_or_null(unmet.node)},
-                    {"fact", unmet.fact},
-                    {"temporary", unmet.temporary}});
-  }
-  return json;
+Json unmet_condition_to_json(const UnmetCondition& unmet) {
+  return {{"condition", repair::get_spec(unmet.condition).name},
+          {"node", text_or_null(unmet.node)},
+          {"fact", unmet.fact},
+          {"temporary", unmet.temporary}};
 }
 
 }  // namespace
@@ -217,8 +210,7 @@ std::string describe_unmet_condition(const UnmetCondition& unmet) {
 
 std::string format_unhealthy_nodes(const Diagnosis& diagnosis) {
   constexpr std::size_t kMaxListed = 12;
-  std::vector<std::string> facts;
-  for (const UnmetCondition& unmet : diagnosis.unhealthy) facts.push_back(unmet.fact);
+  std::vector<std::string> facts = map_to_vector(diagnosis.unhealthy, &UnmetCondition::fact);
   if (facts.size() > kMaxListed) {
     facts.resize(kMaxListed - 1);
     facts.push_back(fmt::format("--json lists {} more", diagnosis.unhealthy.size() - facts.size()));
@@ -244,8 +236,7 @@ std::string format_diagnosis(const Assessment& assessment, bool explain) {
   text += format_section("Evidence:", describe_evidence(evidence, diagnosis));
   text += format_section("Not checked:",
                          fmt::format("{}.", fmt::join(list_unchecked(evidence, diagnosis), ", ")));
-  std::vector<std::string> assumptions;
-  for (const scenario::Assumption& each : plans.assumptions) assumptions.push_back(each.text);
+  const auto assumptions = map_to_vector(plans.assumptions, &scenario::Assumption::text);
   return text + format_section_items("Assumptions:", assumptions);
 }
 
@@ -259,8 +250,7 @@ Report summarize_diagnosis(const Assessment& assessment, bool explain) {
                 .status = diagnosis.status(),
                 .unchecked = diagnosis.list_unknown(),
                 .assumptions = plans.assumptions};
-  for (const std::string& item : list_unchecked(evidence, diagnosis))
-    report.unchecked.push_back(item);
+  append_range(report.unchecked, list_unchecked(evidence, diagnosis));
   for (std::size_t i = 0; i < diagnosis.findings.size(); ++i) {
     report.findings.push_back(summarize_slot_finding(
         {evidence, diagnosis.topology, diagnosis.findings[i], plans.repairs[i], explain}));
@@ -269,8 +259,8 @@ Report summarize_diagnosis(const Assessment& assessment, bool explain) {
   report.details = {{"impact", describe_impact(evidence, diagnosis)},
                     {"unserved_slots", unserved.count()},
                     {"refusing_clients", diagnosis.impact.refusing},
-                    {"unhealthy", conditions_to_json(diagnosis.unhealthy)},
-                    {"unmet", conditions_to_json(plans.unmet)},
+                    {"unhealthy", map_to_vector(diagnosis.unhealthy, unmet_condition_to_json)},
+                    {"unmet", map_to_vector(plans.unmet, unmet_condition_to_json)},
                     {"unknown", diagnosis.list_unknown()},
                     {"next_step", suggest_next_step(assessment)},
                     {"versions", evidence.versions}};

@@ -7,12 +7,12 @@
 // A run is a list of edges of the state graph. graph.label[edge] identifies the event of an edge.
 #include "tools/cli/report/explanation_report.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/cli/report/wrap.h"
 
@@ -41,8 +41,8 @@ std::string format_ordering(const ExplanationReport& report, const sim::Ordering
 }
 
 bool involves_fault(const sim::FaultCase& fault_case, const sim::Ordering& ordering) {
-  return std::ranges::count(fault_case.faults, ordering.before) > 0 ||
-         std::ranges::count(fault_case.faults, ordering.after) > 0;
+  return contains(fault_case.faults, ordering.before) ||
+         contains(fault_case.faults, ordering.after);
 }
 
 // Returns " after X and before Y" for the orderings that involve `fault`, or "" if none does.
@@ -63,7 +63,7 @@ std::string format_fault_time(const ExplanationReport& report, sim::LabelId faul
 // reaches B". Its `fault_window` has further orderings, which bound the time of each fault.
 std::string format_fault_case(const ExplanationReport& report, const sim::FaultCase& fault_case) {
   std::vector<sim::Ordering> orderings = fault_case.orderings;
-  orderings.insert(orderings.end(), fault_case.fault_window.begin(), fault_case.fault_window.end());
+  append_range(orderings, fault_case.fault_window);
   std::vector<std::string> parts;
   for (const sim::LabelId fault : fault_case.faults) {
     parts.push_back(format_graph_event(report, fault) +
@@ -129,33 +129,23 @@ Json event_to_json(const ExplanationReport& report, sim::LabelId label) {
 
 Json orderings_to_json(const ExplanationReport& report,
                        const std::vector<sim::Ordering>& orderings) {
-  Json json = Json::array();
-  for (const sim::Ordering& ordering : orderings) {
+  return map_to_vector(orderings, [&](const sim::Ordering& ordering) -> Json {
     Json after;
     if (ordering.after != sim::kNoLabel) after = report.graph.event_labels[ordering.after].text();
-    json.push_back({{"before", report.graph.event_labels[ordering.before].text()},
-                    {"after", after},
-                    {"text", format_ordering(report, ordering)}});
-  }
-  return json;
+    return {{"before", report.graph.event_labels[ordering.before].text()},
+            {"after", after},
+            {"text", format_ordering(report, ordering)}};
+  });
 }
 
-Json fault_cases_to_json(const ExplanationReport& report) {
-  Json json = Json::array();
-  for (const sim::FaultCase& fault_case : report.explanation->cases) {
-    Json faults = Json::array();
-    for (const sim::LabelId fault : fault_case.faults) {
-      faults.push_back(report.graph.event_labels[fault].text());
-    }
-    json.push_back(
-        {{"faults", faults},
-         {"exact", fault_case.exact},
-         {"orderings", orderings_to_json(report, fault_case.orderings)},
-         {"also_in_every_violating_run", orderings_to_json(report, fault_case.fault_window)},
-         {"individually_decisive", orderings_to_json(report, fault_case.decisive)},
-         {"text", format_fault_case(report, fault_case)}});
-  }
-  return json;
+Json fault_case_to_json(const ExplanationReport& report, const sim::FaultCase& fault_case) {
+  const auto name_event = [&](sim::LabelId id) { return report.graph.event_labels[id].text(); };
+  return {{"faults", map_to_vector(fault_case.faults, name_event)},
+          {"exact", fault_case.exact},
+          {"orderings", orderings_to_json(report, fault_case.orderings)},
+          {"also_in_every_violating_run", orderings_to_json(report, fault_case.fault_window)},
+          {"individually_decisive", orderings_to_json(report, fault_case.decisive)},
+          {"text", format_fault_case(report, fault_case)}};
 }
 
 Json point_of_no_return_to_json(const ExplanationReport& report) {
@@ -277,11 +267,10 @@ Json explanation_to_json(const CheckTarget& target, const ExplanationReport& rep
   json["all_fault_sets_tried"] = explanation.cases_complete;
   json["events"] = timeline_to_json(report.run);
   json["point_of_no_return"] = point_of_no_return_to_json(report);
-  json["deciding_orderings"] = fault_cases_to_json(report);
-  json["unavoidable_steps"] = Json::array();
-  for (const sim::LabelId label : explanation.unavoidable) {
-    json["unavoidable_steps"].push_back(event_to_json(report, label));
-  }
+  json["deciding_orderings"] = map_to_vector(
+      explanation.cases, [&](const auto& each) { return fault_case_to_json(report, each); });
+  json["unavoidable_steps"] = map_to_vector(
+      explanation.unavoidable, [&](sim::LabelId label) { return event_to_json(report, label); });
   json["nearest_safe_run"] = safe_run_to_json(report);
   return json;
 }

@@ -1,6 +1,5 @@
 #include "tools/cli/report/help_formatter.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

@@ -1,12 +1,11 @@
 #include "tools/cli/report/order_report.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <map>
 
+#include "sim/base/ranges.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/wrap.h"
 
@@ -37,22 +36,14 @@ std::string format_order_groups(const crash_points::OrderAnalysis& analysis) {
     groups[answer].push_back(fmt::format("{}", fmt::join(order.steps, " ")));
   }
   std::string text;
-  for (auto& [answer, orders] : groups) {
-    if (const std::size_t count = orders.size(); count > kMaxOrdersShown) {
-      orders.resize(kMaxOrdersShown);
-      orders.push_back(fmt::format("and {} more", count - kMaxOrdersShown));
-    }
-    text += answer + wrap_list("  Orders: ", orders) + "\n";
+  for (const auto& [answer, orders] : groups) {
+    text += answer + wrap_list("  Orders: ", orders, kMaxOrdersShown) + "\n";
   }
   return text;
 }
 
-Json constraints_to_json(const std::vector<crash_points::OrderConstraint>& constraints) {
-  Json json = Json::array();
-  for (const auto& [before, after] : constraints) {
-    json.push_back({{"before", before}, {"after", after}});
-  }
-  return json;
+Json constraint_to_json(const crash_points::OrderConstraint& constraint) {
+  return {{"before", constraint.before}, {"after", constraint.after}};
 }
 
 }  // namespace
@@ -61,14 +52,13 @@ Report make_order_report(const CheckTarget& target, const crash_points::OrderAna
   Report report = make_target_report(target, "slotlab-orders/3", Status::inconclusive);
   report.unchecked = analysis.unchecked;
   report.assumptions = analysis.assumptions;
-  report.details["necessary"] = constraints_to_json(analysis.necessary);
-  report.details["sufficient"] = constraints_to_json(analysis.sufficient);
-  std::vector<BriefAnswer> answers;
+  report.details["necessary"] = map_to_vector(analysis.necessary, constraint_to_json);
+  report.details["sufficient"] = map_to_vector(analysis.sufficient, constraint_to_json);
   for (const crash_points::OrderResult& order : analysis.orders) {
     const Json question = {{"steps", order.steps}, {"omits_fault", order.omits_fault}};
     report.details["orders"].push_back(add_brief_answer(order.check, question, report));
-    answers.push_back(order.check);
   }
+  const auto answers = map_to_vector(analysis.orders, &crash_points::OrderResult::check);
   conclude_answers(answers, "order", "of the steps (" + format_dialect(target.dialect) + ")",
                    report);
   report.text += "\n" + format_order_constraints(analysis) + format_order_groups(analysis);

@@ -4,7 +4,6 @@
 // might try instead, and that does damage in the model. The JSON form has the same parts.
 #include "tools/cli/report/plan_report.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/diagnose/plan/steps.h"
 #include "tools/cli/report/wrap.h"
@@ -108,11 +108,9 @@ std::string describe_search(const VerificationResult& result) {
   const auto& delays = result.scenario.max_delays;  // deviations from the default schedule
   std::string scope = "all interleavings";
   if (delays) scope = (*delays == 0 ? "" : "up to ") + format_count(*delays, "delay");
-  const auto is_transient = [](const auto& each) {
-    return each.severity == sim::Severity::transient;
-  };
-  const bool only_transient =
-      !result.violations.empty() && std::ranges::all_of(result.violations, is_transient);
+  const auto transient =
+      std::ranges::count(result.violations, sim::Severity::transient, &PlanViolation::severity);
+  const bool only_transient = transient > 0 && transient == std::ssize(result.violations);
   const char* meaning = only_transient ? ", but only transiently" : "";
   if (result.verdict == sim::Verdict::bounded) meaning = ", no violation found";
   return fmt::format("{}{} ({}, {})", verdict_name(result.verdict), meaning, scope,
@@ -204,10 +202,10 @@ std::string format_actions(const PlanReport& report) {
 }
 
 void add_steps(const PlanReport& report, const oper::Plan& plan, Json& json) {
-  json["commands"] = Json::array();
+  const std::vector<ActionText> actions = list_actions(report, plan);
+  json["commands"] = map_to_vector(actions, &ActionText::format);
   json["steps"] = Json::array();
-  for (const ActionText& action : list_actions(report, plan)) {
-    json["commands"].push_back(action.format());
+  for (const ActionText& action : actions) {
     json["steps"].push_back({{"node", action.node},
                              {"command", action.command},
                              {"keys_from", action.keys_from},
@@ -291,14 +289,10 @@ void add_repair_json(const PlanReport& report, Json& json) {
   json["no_plan"] = repair.no_plan_reason;
   json["risks"] = list_risks(report);
   add_steps(report, repair.chosen.plan, json);
-  json["verification"] = Json::array();
-  for (const VerificationResult* search : list_searches(repair)) {
-    json["verification"].push_back(search_to_json(*search, report.explain));
-  }
-  json["unsafe_actions"] = Json::array();
-  for (const repair::UnsafeAction& action : repair.unsafe_actions) {
-    json["unsafe_actions"].push_back(unsafe_action_to_json(report, action));
-  }
+  const auto to_json = [&](const auto* search) { return search_to_json(*search, report.explain); };
+  json["verification"] = map_to_vector(list_searches(repair), to_json);
+  json["unsafe_actions"] = map_to_vector(
+      repair.unsafe_actions, [&](const auto& each) { return unsafe_action_to_json(report, each); });
 }
 
 }  // namespace slotlab::cli

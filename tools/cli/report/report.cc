@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/output.h"
+#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 
@@ -18,6 +18,26 @@ Report make_target_report(const CheckTarget& target, const char* format, Status 
   Report report{.format = format, .status = status, .details = make_json_header(target, format)};
   report.details.erase("format");  // report_to_json() writes this key itself.
   return report;
+}
+
+std::string join_assumptions(const std::vector<scenario::Assumption>& assumptions) {
+  std::string text;
+  for (const auto& assumption : assumptions) text += (text.empty() ? "" : "; ") + assumption.text;
+  return text;
+}
+
+std::string format_assumptions(const std::vector<scenario::Assumption>& assumptions) {
+  return assumptions.empty() ? "" : wrap_text("Assumes:    ", join_assumptions(assumptions));
+}
+
+Json assumptions_to_json(const std::vector<scenario::Assumption>& assumptions) {
+  auto json = Json::object();
+  for (const auto& assumption : assumptions) json[assumption.name] = assumption.text;
+  return json;
+}
+
+Json tolerated_to_json(const properties::Violation& violation) {
+  return {{"property", violation.property}, {"severity", sim::severity_name(violation.severity)}};
 }
 
 std::string format_sample_banner(Status status, const std::string& damage,

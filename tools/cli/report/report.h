@@ -51,15 +51,14 @@ struct ReportOptions {
 // Returns a report whose details are the keys target, title and dialect.
 Report make_target_report(const CheckTarget& target, const char* format, Status status);
 
-// Lists the violations that are too mild to be findings.
-template <class Violation>
-Json tolerated_to_json(const std::vector<Violation>& violations) {
-  Json json = Json::array();
-  for (const Violation& each : violations) {
-    json.push_back({{"property", each.property}, {"severity", sim::severity_name(each.severity)}});
-  }
-  return json;
-}
+std::string join_assumptions(const std::vector<scenario::Assumption>& assumptions);  // with "; "
+// Returns a wrapped, newline-terminated paragraph labelled "Assumes:"; empty for an empty list.
+std::string format_assumptions(const std::vector<scenario::Assumption>& assumptions);
+// Returns an object that maps the name of each assumption to its text.
+Json assumptions_to_json(const std::vector<scenario::Assumption>& assumptions);
+
+// Describes a violation that is too mild to be a finding.
+Json tolerated_to_json(const properties::Violation& violation);
 
 // Returns the first lines of `fuzz` and `test`, which try only some runs and so never say PASS:
 //   FAIL  Slot 7 has no owner.    <- `damage`: the failure, or else a documented loss, or ""

@@ -2,13 +2,13 @@
 // NodeReplies has one for each case: `all`, only the `first`, or `none`. Empty means "served".
 #include "tools/cli/report/route_report.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
 
 #include "sim/base/printable.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::cli {
@@ -41,10 +41,8 @@ std::string format_node_replies(const NodeReplies& node_replies) {
 }
 
 std::string format_serving_nodes(const std::vector<NodeReplies>& replies) {
-  std::vector<std::string> nodes;
-  for (const NodeReplies& node_replies : replies) {
-    if (node_replies.serves()) nodes.push_back(node_replies.node);
-  }
+  const auto serving = filter_to_vector(replies, &NodeReplies::serves);
+  const std::vector<std::string> nodes = map_to_vector(serving, &NodeReplies::node);
   return nodes.empty() ? "no node" : fmt::format("{}", fmt::join(nodes, " or "));
 }
 
@@ -73,10 +71,9 @@ std::string format_routes(const repair::RoutingResult& result) {
                         route.slots.size() > 1 ? "s" : "", fmt::join(route.slots, " and "),
                         format_serving_nodes(route.replies));
     // Omit the replies if each node either serves the keys or redirects to the serving node.
-    const auto server = std::ranges::find_if(route.replies, &NodeReplies::serves);
-    const bool has_one_server = std::ranges::count_if(route.replies, &NodeReplies::serves) == 1;
+    const auto serving = filter_to_vector(route.replies, &NodeReplies::serves);
     const auto serves_or_redirects = [&](const NodeReplies& each) {
-      const bool redirects = has_one_server && each.redirects_to == server->node;
+      const bool redirects = serving.size() == 1 && each.redirects_to == serving.front().node;
       return each.is_uniform() && (each.serves() || redirects);
     };
     if (std::ranges::all_of(route.replies, serves_or_redirects)) continue;

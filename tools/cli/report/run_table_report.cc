@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
@@ -68,7 +69,7 @@ std::string format_run_table(const RunTable& table) {
   const RunTableLayout layout = lay_out_run_table(table.nodes, rows);
 
   std::vector<TableRow> lines = {{"", ""}};  // The kind and the event have no column title.
-  lines[0].insert(lines[0].end(), table.nodes.begin(), table.nodes.end());
+  append_range(lines[0], table.nodes);
   for (std::size_t i = 0; i < rows.size(); ++i) {
     const char* inline_mark = rows[i].is_decisive && !layout.has_mark_column ? " (decisive)" : "";
     std::string event = wrap_text("", rows[i].event + inline_mark, layout.event_width);

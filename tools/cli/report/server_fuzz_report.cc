@@ -3,7 +3,6 @@
 // A violation is `tolerated` if it is milder than --fail-on, and `known` if --against also has it.
 #include "tools/cli/report/server_fuzz_report.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -13,9 +12,9 @@
 #include "models/scenario/script.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/time/time_text.h"
 #include "tools/analysis/fuzz/server/run_violation.h"
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/wrap.h"
@@ -77,7 +76,7 @@ std::string format_server_finding(const fuzz::server::Finding& finding,
     text += fmt::format("Shrunk:     from {} to {}\n", finding.operations_before,
                         format_count(finding.operations_after, "operation"));
   }
-  if (!commands.reproduce.empty()) text += "Reproduce:  " + commands.reproduce + "\n";
+  text += "Reproduce:  " + commands.reproduce + "\n";
   if (!commands.replay.empty()) text += "Replay:     " + commands.replay + "\n";
   return text + "\n" + format_trigger(finding) + "\n";
 }
@@ -145,12 +144,8 @@ Json occurrences_to_json(const fuzz::server::Signature& signature,
           {"runs", occurrences.runs},    {"seed", occurrences.seed}};
 }
 
-Json server_events_to_json(const sim::Trace& trace) {
-  Json events = Json::array();
-  for (const sim::TraceEvent& event : trace.events) {
-    events.push_back({{"at_us", event.at.value_or(sim::Instant{}).us}, {"text", event.text()}});
-  }
-  return events;
+Json server_event_to_json(const sim::TraceEvent& event) {
+  return {{"at_us", event.at.value_or(sim::Instant{}).us}, {"text", event.text()}};
 }
 
 ReportedFinding report_server_finding(const fuzz::server::Finding& finding,
@@ -167,7 +162,7 @@ ReportedFinding report_server_finding(const fuzz::server::Finding& finding,
   json["original"]["operations"] = finding.operations_before;
   json["shrunk"]["operations"] = finding.operations_after;
   json["scenario"] = finding.trace.scenario_text;
-  json["events"] = server_events_to_json(finding.trace);
+  json["events"] = map_to_vector(finding.trace.events, server_event_to_json);
   return reported;
 }
 
@@ -195,10 +190,8 @@ Json server_campaign_to_json(const std::optional<std::string>& file,
 }
 
 std::string find_trace_setting(const sim::Trace& trace, const std::string& name) {
-  for (const auto& [key, value] : trace.settings) {
-    if (key == name) return printable(value);
-  }
-  return "unknown";
+  const auto* found = find_first_if(trace.settings, [&](auto& each) { return each.first == name; });
+  return found ? printable(found->second) : "unknown";
 }
 
 // A user pastes the command into a shell, so it contains no text from the untrusted trace.
@@ -260,7 +253,7 @@ Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
     json[name] = find_trace_setting(trace, name);
   }
   json["reproduce"] = make_reproduce_command(trace, path);
-  json["events"] = server_events_to_json(trace);
+  json["events"] = map_to_vector(trace.events, server_event_to_json);
   return json;
 }
 

@@ -2,7 +2,6 @@
 // difference from the model) or inconclusive.
 #include "tools/cli/report/server_report.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include "models/scenario/server_options.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/table.h"
@@ -144,7 +144,6 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
                                 const std::vector<std::string>& model_only) {
   ServerReport report;
   std::vector<TableRow> rows;
-  Json replays = Json::array();
   for (const Confirmation& confirmation : confirmations) {
     const ReplayStatus status = confirmation.replay.status;
     if (status == ReplayStatus::confirmed) ++report.confirmed;
@@ -156,7 +155,6 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
                       replay_status_name(status), format_replay_outcome(confirmation.replay));
     }
     append_replay_rows(rows, format_replay_name(confirmation), confirmation.replay);
-    replays.push_back(confirmation_to_json(confirmation));
   }
   if (rows.empty()) {
     report.verdicts = format_labelled_paragraph(
@@ -171,9 +169,9 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
     // A node with its own dialect runs on the binary of that name, unless it names another.
     const scenario::Scenario replayed = scenario::replace_dialects_with_binaries(*target.scenario);
     for (const scenario::NodeSpec& node : replayed.nodes) {
-      const auto bound = named_binaries.find(node.binary.value);
-      if (node.binary.value.empty() || bound == named_binaries.end()) continue;
-      servers += fmt::format(", {} on {}", node.name.value, bound->second.description());
+      const cluster::ServerBinary* named = find_or_null(named_binaries, node.binary.value);
+      if (node.binary.value.empty() || named == nullptr) continue;
+      servers += fmt::format(", {} on {}", node.name.value, named->description());
     }
     report.verdicts = "Replayed on " + servers + ":\n" + format_table(rows, /*indent=*/2);
   }
@@ -183,7 +181,7 @@ ServerReport make_server_report(const cluster::ServerBinary& binary,
   report.json = {{"path", binary.path},
                  {"product", binary.product},
                  {"version", binary.version()},
-                 {"replays", std::move(replays)},
+                 {"replays", map_to_vector(confirmations, confirmation_to_json)},
                  {"model_only", model_only}};
   return report;
 }

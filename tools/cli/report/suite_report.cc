@@ -10,7 +10,6 @@
 #include "sim/base/text.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/verdict_text.h"
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/verdicts.h"
@@ -100,12 +99,10 @@ std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport
   text += fmt::format("\n{} passed, {} failed",
                       format_count(count_cases(reports, CaseStatus::passed), "case"),
                       count_cases(reports, CaseStatus::failed));
-  if (const auto count = count_cases(reports, CaseStatus::inconclusive)) {
-    text += fmt::format(", {} inconclusive", count);
-  }
-  if (const auto count = count_cases(reports, CaseStatus::bad_input)) {
-    text += fmt::format(", {} bad input", count);
-  }
+  const std::size_t inconclusive = count_cases(reports, CaseStatus::inconclusive);
+  const std::size_t invalid = count_cases(reports, CaseStatus::bad_input);
+  if (inconclusive > 0) text += fmt::format(", {} inconclusive", inconclusive);
+  if (invalid > 0) text += fmt::format(", {} bad input", invalid);
   if (const auto replays = count_replays(reports)) {
     text += fmt::format("\nReplays on the server: {} confirmed, {} diverged, {} inconclusive",
                         replays->confirmed, replays->diverged, replays->inconclusive);

@@ -6,7 +6,6 @@
 // permanent, in ascending severity. A run is inapplicable if its fault could not be injected.
 #include "tools/cli/report/test_report.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -18,10 +17,10 @@
 #include "models/properties/violation_text.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/test/command_log.h"
 #include "tools/cli/report/answer_report.h"
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/test_replay.h"
 #include "tools/cli/report/wrap.h"
@@ -70,9 +69,7 @@ std::vector<RunGroup> group_runs(const std::vector<TestRun>& runs) {
     const Key key{outcome.severity(), outcome.timed_out, is_inconclusive, worst_properties};
     groups[key].push_back(&run);
   }
-  std::vector<RunGroup> out;
-  for (auto& [key, group] : groups) out.push_back(std::move(group));
-  return out;
+  return map_to_vector(groups, [](const auto& entry) { return entry.second; });
 }
 
 RunGroup list_all_runs(const CampaignResult& result) {
@@ -152,19 +149,14 @@ std::string format_fault_row(const RunGroup& row) {
   std::set<std::uint64_t> commands;
   for (const TestRun* run : row) {
     commands.insert(run->request.faults.back().command());
-    const std::string fault = format_run_faults(*run);
-    if (std::ranges::count(faults, fault) == 0) faults.push_back(fault);
-  }
-  if (const std::size_t count = faults.size(); count > kMaxFaultsShown) {
-    faults.resize(kMaxFaultsShown);
-    faults.push_back(fmt::format("and {} more", count - kMaxFaultsShown));
+    append_if_absent(faults, format_run_faults(*run));
   }
   const test::RunRequest& first = row.front()->request;
   const test::TestFault& last = first.faults.back();
   std::string text = fmt::format("{:>4}  {}", last.command(), last.command_text);
   if (first.seed != 1) text += fmt::format(" (seed {})", first.seed);
   if (commands.size() != 1) text += fmt::format(" (and {} similar)", commands.size() - 1);
-  return text + "\n" + wrap_list("        ", faults);
+  return text + "\n" + wrap_list("        ", faults, kMaxFaultsShown);
 }
 
 std::string format_run_group(const ToolTestOptions& options, const RunGroup& group) {
@@ -394,9 +386,9 @@ std::string describe_test_damage(const CampaignResult& result, const Report& rep
   if (!report.findings.empty())
     return std::ranges::max_element(report.findings, {}, &ReportedFinding::severity)->outcome;
   for (const TestRun* run : list_all_runs(result)) {
-    for (const test::TestViolation& each : run->outcome.violations) {
-      if (each.is_documented_loss()) return properties::format_outcome(each);
-    }
+    const auto* loss =
+        find_first_if(run->outcome.violations, &test::TestViolation::is_documented_loss);
+    if (loss) return properties::format_outcome(*loss);
   }
   return "";
 }
@@ -438,9 +430,8 @@ std::string format_campaign(const ToolTestOptions& options, const CampaignResult
 }
 
 Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResult& result) {
-  Json baselines = Json::array(), runs = Json::array(), commands = Json::array();
-  for (const TestRun& run : result.baselines) baselines.push_back(test_run_to_json(options, run));
-  for (const TestRun& run : result.runs) runs.push_back(test_run_to_json(options, run));
+  const auto run_to_json = [&](const TestRun& run) { return test_run_to_json(options, run); };
+  Json commands = Json::array();
   for (const test::ToolCommand& command : select_listed_run(options, result).faultable_commands()) {
     commands.push_back({{"node", command.node}, {"command", command.text()}});
   }
@@ -456,8 +447,8 @@ Json campaign_details_to_json(const ToolTestOptions& options, const CampaignResu
             {"shortened_runs", count_shortened_runs(result)}}},
           {"real_time_runs", count_real_time_runs(result)},
           {"commands", std::move(commands)},
-          {"baselines", std::move(baselines)},
-          {"runs", std::move(runs)}};
+          {"baselines", map_to_vector(result.baselines, run_to_json)},
+          {"runs", map_to_vector(result.runs, run_to_json)}};
 }
 
 std::vector<TestReportCase> make_test_cases(const ToolTestOptions& options,
@@ -507,11 +498,9 @@ void add_test_run(const ToolTestOptions& options, const TestRun& run, Report& re
     }
     found->details["runs"] = found->details.value("runs", 0) + 1;
   }
-  std::vector<std::string> reasons = run.outcome.inconclusive;
-  if (run.outcome.timed_out) reasons.emplace_back("the end of a run that timed out is unknown");
-  for (const std::string& reason : reasons) {
-    if (std::ranges::count(report.unchecked, reason) == 0) report.unchecked.push_back(reason);
-  }
+  for (const auto& reason : run.outcome.inconclusive) append_if_absent(report.unchecked, reason);
+  if (run.outcome.timed_out)
+    append_if_absent(report.unchecked, "the end of a run that timed out is unknown");
 }
 
 }  // namespace
@@ -525,7 +514,7 @@ Report make_test_report(const ToolTestOptions& options, const CampaignResult& re
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     report.unchecked = {reason};
   for (const TestRun* run : list_all_runs(result)) add_test_run(options, *run, report);
-  for (const std::string& item : list_unchecked(options, result)) report.unchecked.push_back(item);
+  append_range(report.unchecked, list_unchecked(options, result));
   report.text = format_test_banner(result, report) + format_campaign(options, result);
   return report;
 }

@@ -1,11 +1,11 @@
 #include "tools/cli/report/verbose_sections.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/cli/report/wrap.h"
@@ -42,11 +42,8 @@ std::string format_search_counts(const CheckResult& result) {
 
 std::string format_search_bounds(const sim::ExploreResult& result) {
   if (result.bounds.empty()) return "";
-  std::vector<std::string> parts;
-  for (const sim::Bound& bound : result.bounds) {
-    parts.push_back(bound.name + (bound.hit ? "*" : ""));
-  }
-  std::string text = wrap_list("Bounds:     ", parts);
+  const auto mark_if_hit = [](const sim::Bound& each) { return each.name + (each.hit ? "*" : ""); };
+  std::string text = wrap_list("Bounds:     ", map_to_vector(result.bounds, mark_if_hit));
   if (std::ranges::none_of(result.bounds, &sim::Bound::hit)) return text;
   return text + "            (* bound reached: behaviour beyond it was not explored)\n";
 }

@@ -1,13 +1,12 @@
 // A CheckResult has the verdicts on all runs. A RunVerdict, from `show`, is about a single run.
 #include "tools/cli/report/verdicts.h"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
-#include "tools/cli/report/assumptions.h"
 #include "tools/cli/report/colour.h"
+#include "tools/cli/report/report.h"
 #include "tools/cli/report/table.h"
 #include "tools/cli/report/wrap.h"
 
@@ -74,18 +73,14 @@ std::string format_verdicts(const CheckTarget& target, const CheckResult& result
   return text + "\n" + format_severity_search(result) + format_assumptions(result.assumptions);
 }
 
-Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts) {
-  Json json = Json::array();
-  for (const RunVerdict& verdict : verdicts) {
-    json.push_back({{"name", verdict.name},
-                    {"modality", sim::modality_name(verdict.modality)},
-                    {"violated", verdict.violated},
-                    {"severity", severity_or_null(verdict.severity)},
-                    {"event", value_or_null(verdict.event)},
-                    {"holds_at_end", verdict.holds_at_end},
-                    {"explanation", verdict.explanation}});
-  }
-  return json;
+Json run_verdict_to_json(const RunVerdict& verdict) {
+  return {{"name", verdict.name},
+          {"modality", sim::modality_name(verdict.modality)},
+          {"violated", verdict.violated},
+          {"severity", severity_or_null(verdict.severity)},
+          {"event", value_or_null(verdict.event)},
+          {"holds_at_end", verdict.holds_at_end},
+          {"explanation", verdict.explanation}};
 }
 
 std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts) {

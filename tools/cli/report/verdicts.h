@@ -19,6 +19,6 @@ std::string format_verdicts(const CheckTarget& target, const CheckResult& result
 
 // Formats one line per property of a run.
 std::string format_run_verdicts(const std::vector<RunVerdict>& verdicts);
-Json run_verdicts_to_json(const std::vector<RunVerdict>& verdicts);
+Json run_verdict_to_json(const RunVerdict& verdict);
 
 }  // namespace slotlab::cli

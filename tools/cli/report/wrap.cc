@@ -46,7 +46,12 @@ std::string format_labelled_paragraph(const std::string& label, const std::strin
   return text.empty() ? text : wrap_text(fmt::format("{:<12}", label), text);
 }
 
-std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts) {
+std::string wrap_list(const std::string& prefix, std::vector<std::string> parts,
+                      std::size_t limit) {
+  if (const std::size_t count = parts.size(); count > limit) {
+    parts.resize(limit);
+    parts.push_back(fmt::format("and {} more", count - limit));
+  }
   return fill_lines(prefix, parts, ", ", /*columns=*/100);
 }
 

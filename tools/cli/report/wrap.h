@@ -1,7 +1,7 @@
 // Word wrapping for terminal output.
 #pragma once
 
-#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -13,7 +13,9 @@ std::string wrap_text(const std::string& prefix, const std::string& text,
                       std::size_t columns = 100);
 // Returns `text` as a paragraph after a `label` of up to 11 characters, or "" if `text` is empty.
 std::string format_labelled_paragraph(const std::string& label, const std::string& text);
-// Like wrap_text(), but joins `parts` with commas and breaks lines only between them.
-std::string wrap_list(const std::string& prefix, const std::vector<std::string>& parts);
+// Like wrap_text(), but joins `parts` with commas and breaks lines only between them. The parts
+// beyond `limit` become "and 3 more".
+std::string wrap_list(const std::string& prefix, std::vector<std::string> parts,
+                      std::size_t limit = SIZE_MAX);
 
 }  // namespace slotlab::cli

@@ -2,12 +2,11 @@
 // is a GET on a copy of a node, with which the page shows where a client would be redirected.
 #include "tools/cli/web/cluster_json.h"
 
-#include <algorithm>
-
 #include "models/node/migration/jobs.h"
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"
+#include "sim/base/ranges.h"
 #include "sim/trace/event_text.h"
 #include "tools/cluster/cluster.h"
 
@@ -164,7 +163,7 @@ Json probes_to_json(const learn::Driver& driver, protocol::Slot slot) {
   if (const protocol::NodeId owner = roles.initial_owner[*slot_class]; owner != protocol::kNoNode) {
     entries.insert(entries.begin(), roles.directory[owner].actor);
   }
-  const auto first = std::ranges::find_if(entries, [&](sim::ActorId id) {
+  const sim::ActorId* first = find_first_if(entries, [&](sim::ActorId id) {
     return driver.world().system().is_up(driver.world().environment(), id);
   });
   std::set<std::string> keys;  // includes the initial keys, even if no node has them now
@@ -175,7 +174,7 @@ Json probes_to_json(const learn::Driver& driver, protocol::Slot slot) {
     for (const auto& [key, value] : driver.get_node(id).state().keys[*slot_class]) keys.insert(key);
   }
   for (const std::string& key : keys) {
-    if (first == entries.end() || json.size() == kMaxProbedKeys) break;
+    if (first == nullptr || json.size() == kMaxProbedKeys) break;
     json.push_back(probe_to_json(driver, *first, key));
   }
   return json;

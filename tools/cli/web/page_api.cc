@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "models/scenario/build.h"
+#include "sim/base/ranges.h"
 #include "sim/trace/event_text.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/learn/crash_map.h"
@@ -36,10 +37,8 @@ std::vector<std::string> identify_page_session(const Json& request) {
 
 std::optional<protocol::Slot> find_first_single_slot(
     const std::vector<protocol::SlotRange>& ranges) {
-  for (const protocol::SlotRange range : ranges) {
-    if (range.first == range.last) return range.first;
-  }
-  return std::nullopt;
+  const auto* single = find_first_if(ranges, [](auto range) { return range.first == range.last; });
+  return single ? std::optional(single->first) : std::nullopt;
 }
 
 Json level_to_page_json(const learn::Level& level) {
@@ -53,11 +52,9 @@ Json level_to_page_json(const learn::Level& level) {
   json["node"] = level.node;
   json["procedure"] = level.procedure;
   json["solution"] = level.solution;
-  for (const char* key : {"goals", "steps"}) json[key] = Json::array();
-  for (const learn::Condition& goal : level.goals) json["goals"].push_back(goal.text);
-  for (const learn::LevelStep& step : level.steps) {
-    json["steps"].push_back(Json::array({step.text, step.line}));
-  }
+  json["goals"] = map_to_vector(level.goals, &learn::Condition::text);
+  json["steps"] = map_to_vector(
+      level.steps, [](const auto& step) { return Json::array({step.text, step.line}); });
   return json;
 }
 
@@ -135,7 +132,7 @@ class PageApi::Attempt {
                      : find_first_single_slot(scenario::named_slots(session_.scenario()))) {
     const PageLines setup = level_ ? level_->setup : PageLines();
     PageLines all = read_page_lines(request);
-    all.insert(all.end(), setup.begin(), setup.end());
+    append_range(all, setup);
     session_.prepare(all);  // rebuilds the model once, rather than for each new kind of command
     for (const std::string& text : setup) {
       const std::vector<learn::Answer> answers = session_.execute(session_.parse(text));

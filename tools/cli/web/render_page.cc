@@ -9,7 +9,7 @@
 #include "models/scenario/load.h"
 #include "sim/base/text.h"
 #include "tools/analysis/learn/level.h"
-#include "tools/cli/report/assumptions.h"
+#include "tools/cli/report/report.h"
 #include "tools/cli/web/page_api.h"
 #include "tools/cli/web/page_template.h"
 

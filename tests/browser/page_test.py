@@ -315,6 +315,25 @@ def test_the_log_and_the_task_do_not_run_ahead_of_the_picture(page):
     assert page.evaluate("[...seen]") == [True]
 
 
+def test_a_slot_belongs_to_the_promoted_replica_that_has_crashed(page):
+    go_to(page, level="sandbox", do="crash A\nsettle\ncrash A1")
+    assert page.text("#slot-status") == "Slot 749 belongs to A1, which is down"
+
+
+def test_migrate_with_copy_deletes_nothing(page):
+    lines = "B> CLUSTER SETSLOT 749 IMPORTING A\nA> MIGRATE B alice 0 5000 COPY"
+    go_to(page, level="sandbox", do=lines)
+    assert "keeps its own copy" in page.text("#narration")
+
+
+def test_a_damaged_engine_is_reported(browser, slotlab, tmp_path):
+    path = tmp_path / "page.html"
+    page = slotlab.output("show", WRONG_ORDER, "--format", "html")
+    path.write_text(page.replace('id="engine">', 'id="engine">!'), encoding="utf-8")
+    browser.open(path.as_uri() + "#do=next")
+    assert "the engine cannot run" in browser.text("#feedback")
+
+
 def test_show_writes_a_page_that_replays_without_an_engine(browser, slotlab, tmp_path):
     path = tmp_path / "page.html"
     page = slotlab.output("show", WRONG_ORDER, "--format", "html")

@@ -88,6 +88,7 @@ byId("open-editor").onclick = () => {
   };
   const run = async () => (await validate()) && open({ scenario: editor.value });
   const load = async ({ target }) => {
+    if (target.files.length === 0) return;
     const text = await target.files[0].text();
     if (!text.startsWith("slotlab-trace ")) {
       editor.value = text;

@@ -26,19 +26,19 @@ async function startWorker() {
   const worker = new Worker(URL.createObjectURL(code));
   worker.onmessage = ({ data: response }) => waiting.shift()(response);
   worker.postMessage({ module });
-  return worker;
+  return { worker, failure: new Promise((_, reject) => (worker.onerror = reject)) };
 }
 
 async function postToWorker(request) {
-  const worker = await (workerStarted ??= startWorker());
+  const { worker, failure } = await (workerStarted ??= startWorker());
   worker.postMessage({ request });
-  return new Promise((resolve) => waiting.push(resolve));
+  return Promise.race([failure, new Promise((resolve) => waiting.push(resolve))]);
 }
 
-// Resolves to the response, or rejects with {text, line, column}.
+// Resolves to the response, or rejects with {text} and, for bad input, `line` and `column`.
 export async function callEngine(request) {
   const post = catalog.served ? postToServer : postToWorker;
-  const response = await post(request);
+  const response = await post(request).catch(() => ({ error: { text: "the engine cannot run" } }));
   if (response.error) throw response.error;
   return response;
 }

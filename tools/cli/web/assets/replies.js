@@ -69,6 +69,9 @@ export function explainReply(node, words, reply, before, after) {
       (isOwner ? "owns." : "is importing.") + (isCopied ? " Its replica has no copy yet." : "");
   }
   if (name === "MIGRATE" && reply.is_ok) {
+    const keepsKeys = findNode(after, node).key_count === findNode(before, node).key_count;
+    const isCopy = keepsKeys && words.some((word) => word.toUpperCase() === "COPY"); // not a key
+    if (isCopy) return `**${node}** has copied data to **${words[1]}**, and keeps its own copy.`;
     return `**${node}** has moved data to **${words[1]}**: it sent each key, waited for OK, and ` +
       "then deleted its own copy.";
   }

@@ -21,15 +21,14 @@ export function summarizeSlot(cluster, slot) {
   if (owners.length === 0) {
     // A crashed master still counts as the owner if a running node regards it as such, and none of
     // its replicas in the initial state (`app.root`) has been promoted.
-    const [down] = claiming(cluster.nodes);
-    const isKnown = live.some((node) => lookUp(node.owners, slot) === down);
-    const isReplaced = live.some(
-      (node) => !node.master && findNode(app.root.cluster, node.name).master === down,
-    );
-    if (down && isKnown && !isReplaced) {
-      return result("unserved", `belongs to **${down}**, which is down`, [down]);
-    }
-    return result("unowned", down ? "has no owner among the running nodes" : "has no owner");
+    const isKnown = (name) => live.some((node) => lookUp(node.owners, slot) === name);
+    const isReplaced = (name) =>
+      live.some((node) => !node.master && findNode(app.root.cluster, node.name).master === name);
+    const crashed = claiming(cluster.nodes);
+    if (crashed.length === 0) return result("unowned", "has no owner");
+    const down = crashed.find((name) => isKnown(name) && !isReplaced(name));
+    if (down) return result("unserved", `belongs to **${down}**, which is down`, [down]);
+    return result("unowned", "has no owner among the running nodes");
   }
   const text = `belongs to **${owners[0]}**`;
   const target = lookUp(findNode(cluster, owners[0]).migrating, slot);

@@ -92,6 +92,11 @@ def test_link_does_not_reveal_another_file(slotlab, tmp_path):
         assert "s3cr3t2" not in slotlab.expect(2, "symbolic link", "check", path)
 
 
+@pytest.mark.parametrize("command", [("route", "key", "--nodes"), ("crash-points",)])
+def test_a_path_that_cannot_be_examined_is_bad_input(slotlab, command):
+    assert slotlab.run(*command, "x" * 300).returncode == 2
+
+
 @pytest.mark.no_sanitize
 def test_resource_limits_are_reported(slotlab, tmp_path):
     def limit(kind, value):

@@ -20,6 +20,11 @@ def test_scenario_format_rejects_a_dialect(slotlab):
     slotlab.expect_error("omit --dialect", *args)
 
 
+def test_scenario_format_rejects_a_trace(slotlab, tmp_path):
+    args = ("show", RIGHT_ORDER, "--format", "scenario", "--trace", tmp_path / "run.trace")
+    slotlab.expect_error("--trace", *args)
+
+
 def test_seed_determines_timed_run(slotlab, tmp_path):
     texts, traces = [], []
     for seed in (7, 7, 8):

@@ -35,7 +35,8 @@ struct CrashPointsOptions {
 
 // A file takes precedence over a tool of the same name.
 std::optional<scenario::Scenario> find_tool_scenario(const CrashPointsOptions& options) {
-  if (!options.file || std::filesystem::exists(*options.file)) return std::nullopt;
+  std::error_code ignored;
+  if (!options.file || std::filesystem::exists(*options.file, ignored)) return std::nullopt;
   const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
   require_dialect(dialect);
   return crash_points::make_tool_scenario(*options.file, dialect);

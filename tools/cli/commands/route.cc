@@ -31,7 +31,8 @@ bool has_cluster(const RouteOptions& options) {
 // An existing file takes precedence over a built-in scenario of the same name.
 bool names_scenario(const std::string& file) {
   if (file.ends_with(".yaml") || file.ends_with(".yml")) return true;
-  return !std::filesystem::exists(file) && scenario::find_builtin(file);
+  std::error_code ignored;
+  return scenario::find_builtin(file) && !std::filesystem::exists(file, ignored);
 }
 
 repair::RoutingResult compute_routes(const RouteOptions& options) {

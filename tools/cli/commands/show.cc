@@ -206,8 +206,8 @@ ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) 
 }
 
 ExitStatus show_file(const ShowOptions& options) {
-  if (options.dialect && options.format == "scenario") {
-    throw InputError("show: --format scenario prints the scenario unchanged; omit --dialect");
+  if ((options.dialect || options.trace) && options.format == "scenario") {
+    throw InputError("show: --format scenario only prints the file; omit --dialect and --trace");
   }
   if (options.out) require_writable("--out", *options.out);
   if (options.trace) require_writable("--trace", *options.trace);

@@ -170,6 +170,8 @@ std::string format_repair_result(const RepairResult& result, const RepairJournal
         "Duplicates:",
         fmt::format("some keys existed on several nodes. The losing copies ({}) are in {}",
                     format_number(result.duplicates), printable(journal.duplicates_path())));
+  } else {  // A repair that stops may have saved the last key that it moved.
+    text += format_section("Duplicates:", printable(journal.duplicates_path()));
   }
   return text + format_section("Journal:", printable(journal.path())) +
          format_section("Next step:", next_step);

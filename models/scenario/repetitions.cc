@@ -1,5 +1,7 @@
 #include "models/scenario/repetitions.h"
 
+#include <optional>
+
 #include "sim/base/ranges.h"
 
 namespace slotlab::scenario {

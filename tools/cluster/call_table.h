@@ -2,7 +2,9 @@
 // repeatedly, so it is freed only when poll() has returned it and its connection is used again.
 #pragma once
 
+#include <map>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "tools/cluster/cluster.h"

@@ -1,5 +1,7 @@
 #include "tools/analysis/cause/candidate.h"
 
+#include <algorithm>
+
 #include "models/properties/violation_text.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/assert.h"

@@ -2,7 +2,12 @@
 // query a Candidate, and return a Match if it is that cause. Internal to tools/analysis/cause.
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <span>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "models/properties/violation.h"
 #include "tools/analysis/cause/history.h"

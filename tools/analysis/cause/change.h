@@ -2,7 +2,10 @@
 // binaries is recorded as a list of changes (history.h), which is searched for a violation's cause.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "models/properties/snapshot.h"
 #include "models/protocol/resp.h"

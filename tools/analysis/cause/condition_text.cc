@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <optional>
 #include <set>
+#include <vector>
 
 #include "sim/base/text.h"
 #include "tools/analysis/cause/mention.h"

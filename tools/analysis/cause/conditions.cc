@@ -4,6 +4,10 @@
 // A position is the number of an event, from 1; `op` is an index of the scenario's operators.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
+#include <set>
+
 #include "models/protocol/rules.h"
 #include "models/scenario/involvement.h"
 #include "tools/analysis/cause/condition_text.h"

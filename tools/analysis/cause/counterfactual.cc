@@ -1,5 +1,6 @@
 #include "tools/analysis/cause/counterfactual.h"
 
+#include <algorithm>
 #include <stdexcept>
 
 #include "models/properties/view.h"

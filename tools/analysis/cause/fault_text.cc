@@ -1,6 +1,7 @@
 // Phrases for the faults and delays of a run.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 

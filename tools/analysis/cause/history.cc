@@ -1,5 +1,7 @@
 #include "tools/analysis/cause/history.h"
 
+#include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "models/protocol/key_slot.h"

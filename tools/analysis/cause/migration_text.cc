@@ -3,6 +3,7 @@
 // and history.slot() is the slot that the violation concerns.
 #include <fmt/format.h>
 
+#include <optional>
 #include <set>
 
 #include "models/properties/view.h"

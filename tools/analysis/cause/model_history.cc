@@ -4,6 +4,8 @@
 // "The slot" and "the key" are those that the violation concerns, run_.slot() and run_.key().
 #include "tools/analysis/cause/model_history.h"
 
+#include <algorithm>
+
 #include "models/properties/names.h"
 #include "tools/analysis/cause/cause.h"
 #include "tools/analysis/cause/model_symptoms.h"

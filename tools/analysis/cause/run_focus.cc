@@ -6,6 +6,8 @@
 //    9  the cluster has settled                size()
 // Here outcome_position() is 4, as the violation passes. If B never took the slot, that would be
 // lasting damage, and outcome_position() would be 9.
+#include <algorithm>
+
 #include "models/properties/names.h"
 #include "models/properties/view.h"
 #include "sim/base/text.h"

@@ -1,5 +1,6 @@
 #include "tools/analysis/check/brief_answer.h"
 
+#include <algorithm>
 #include <tuple>
 
 #include "sim/base/assert.h"

@@ -8,6 +8,8 @@
 // A loss is "documented" if Redis allows it, as for an unreplicated write. Its `excuse` says why.
 #include "tools/analysis/check/classifier.h"
 
+#include <algorithm>
+
 #include "models/properties/predicates.h"
 #include "models/properties/violation_kinds.h"
 #include "models/properties/violation_text.h"

@@ -1,5 +1,8 @@
 #include "tools/analysis/check/continuation.h"
 
+#include <algorithm>
+#include <functional>
+
 namespace slotlab {
 namespace {
 

@@ -1,5 +1,6 @@
 #include "tools/analysis/check/node_id_chooser.h"
 
+#include <algorithm>
 #include <map>
 
 #include "models/scenario/involvement.h"

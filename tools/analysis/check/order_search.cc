@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/stages.h"
 

@@ -6,6 +6,8 @@
 // Searches go level by level. Level N has the runs with up to N delays, such as late messages.
 #include "tools/analysis/check/procedure_stop.h"
 
+#include <algorithm>
+
 #include "models/properties/names.h"
 #include "models/properties/view.h"
 #include "models/scenario/default_checks.h"

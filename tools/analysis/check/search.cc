@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/node/node.h"
 #include "models/properties/names.h"
 #include "models/scenario/involvement.h"

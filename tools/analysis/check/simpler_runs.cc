@@ -3,6 +3,8 @@
 // faults. No run is returned, because OrderSearch keeps the best one that any search finds.
 //   level N  all runs with up to N delays, such as late messages
 //   order    one choice of the initial config epochs and node IDs
+#include <algorithm>
+
 #include "tools/analysis/check/order_search.h"
 #include "tools/analysis/check/stages.h"
 

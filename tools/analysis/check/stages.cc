@@ -6,6 +6,8 @@
 //   default properties  those of a scenario without a `check` key, which tolerate mild violations
 #include "tools/analysis/check/stages.h"
 
+#include <algorithm>
+
 #include "models/scenario/default_checks.h"
 #include "tools/analysis/check/client_probes.h"
 #include "tools/analysis/check/procedure_stop.h"

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "models/node/node.h"
 #include "models/operator/binding.h"
 #include "models/protocol/command.h"

@@ -1,5 +1,7 @@
 #include "tools/analysis/check/validation.h"
 
+#include <algorithm>
+
 #include "models/protocol/packet.h"
 #include "sim/base/encoder.h"
 #include "sim/drive/replay.h"

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/protocol/dialect.h"
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"

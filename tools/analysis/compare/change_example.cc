@@ -6,6 +6,9 @@
 // If the change is a known difference between releases, `change.rule` names it. Such a change may
 // have shown in no run. Its group is then empty, and its example is default-constructed.
 
+#include <algorithm>
+#include <ranges>
+
 #include "sim/os/pinned_workers.h"
 #include "tools/analysis/compare/change_finder.h"
 #include "tools/analysis/compare/replayed_run.h"

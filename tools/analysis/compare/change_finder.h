@@ -8,6 +8,7 @@
 #pragma once
 
 #include <deque>
+#include <span>
 
 #include "tools/analysis/compare/change_group.h"
 #include "tools/analysis/compare/side_runner.h"

@@ -2,7 +2,13 @@
 // Mismatch is one value in which the two servers differ, and an Occurrence is that with its run.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <set>
 #include <span>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "tools/analysis/compare/compare.h"
 

@@ -7,6 +7,8 @@
 // ChangeFinder sorts their mismatches into groups, one for each change.
 #include "tools/analysis/compare/compare.h"
 
+#include <algorithm>
+#include <span>
 #include <utility>
 
 #include "sim/base/assert.h"

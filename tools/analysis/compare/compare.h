@@ -4,7 +4,12 @@
 // probe of a rule is a short run that tells whether a binary has it. See docs/reference/compare.md.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <optional>
 #include <set>
+#include <string>
+#include <vector>
 
 #include "tools/analysis/compare/mismatch.h"
 #include "tools/analysis/context.h"

@@ -1,5 +1,7 @@
 #include "tools/analysis/compare/migration_steps.h"
 
+#include <map>
+
 #include "models/node/migration/jobs.h"
 #include "sim/base/ranges.h"
 #include "tools/cluster/cluster.h"

@@ -2,6 +2,8 @@
 // point or inspect its internal state, so they require model nodes.
 #pragma once
 
+#include <string>
+
 #include "tools/analysis/compare/name_map.h"
 #include "tools/analysis/compare/transcript.h"
 #include "tools/cluster/model/simulated_cluster.h"

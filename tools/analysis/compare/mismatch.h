@@ -1,7 +1,9 @@
 // Finds and names the values in which the old and the new side of a comparison differ in one run.
 #pragma once
 
+#include <string>
 #include <tuple>
+#include <vector>
 
 #include "tools/analysis/compare/test_run.h"
 

@@ -5,6 +5,8 @@
 
 #include <fmt/ranges.h>
 
+#include <map>
+#include <optional>
 #include <set>
 
 #include "models/protocol/key_slot.h"

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <vector>
 
 #include "tools/analysis/compare/name_map.h"
 #include "tools/analysis/compare/transcript.h"

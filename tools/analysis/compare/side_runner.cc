@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <tuple>
+
 #include "sim/os/clock.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/compare/suite.h"

@@ -1,8 +1,10 @@
 // Executes runs on both sides of a comparison, on threads or MPI ranks.
 #pragma once
 
+#include <cstdint>
 #include <mutex>
 #include <span>
+#include <vector>
 
 #include "tools/analysis/compare/compare.h"
 

@@ -7,6 +7,12 @@
 //   transcript  like "timed", but recorded on real servers
 #pragma once
 
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
 #include "tools/analysis/compare/replayed_run.h"
 #include "tools/analysis/compare/suite_tables.h"
 #include "tools/analysis/replay/probe_table.h"

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <span>
+#include <string>
+#include <vector>
 
 #include "models/protocol/dialect.h"
 #include "tools/analysis/compare/transcript.h"

@@ -4,7 +4,13 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "models/protocol/rules.h"
 #include "sim/base/ranges.h"

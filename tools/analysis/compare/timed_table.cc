@@ -1,5 +1,6 @@
 // Parses the runs of tests/data/suite/timed.yaml, such as "A: GET k; kill A; wait 3 B is ok; look".
 #include <iomanip>
+#include <span>
 #include <sstream>
 
 #include "sim/base/assert.h"

@@ -1,6 +1,8 @@
 // Converts a node snapshot to a transcript view: role, epochs, owners, open slots and keys.
 #include <fmt/ranges.h>
 
+#include <map>
+
 #include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
 #include "sim/base/ranges.h"

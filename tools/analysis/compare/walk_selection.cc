@@ -1,5 +1,6 @@
 // Selects the random walks of a comparison. Of the walks with the seeds 1 to 20, it takes the two
 // that exercise the most behaviour of a node that the other runs do not.
+#include <algorithm>
 #include <numeric>
 #include <tuple>
 #include <typeinfo>

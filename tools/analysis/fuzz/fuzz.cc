@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <tuple>
+#include <utility>
+
 #include "models/scenario/write.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"

@@ -1,5 +1,7 @@
 #include "tools/analysis/learn/model.h"
 
+#include <cstdint>
+
 #include "models/scenario/build.h"
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"

@@ -3,6 +3,10 @@
 // is resumed by calling it again. See docs/reference/diagnose.md.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+#include <string>
+
 #include "models/operator/step_cursor.h"
 #include "tools/analysis/diagnose/evidence/cluster_probe.h"
 #include "tools/analysis/diagnose/plan/planner.h"

@@ -2,6 +2,7 @@
 // neither own nor import, so each such slot is opened, counted and closed within a transaction.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <span>
 #include <utility>
 

@@ -2,6 +2,10 @@
 // that other clients or tools make meanwhile. Internal to this directory.
 #pragma once
 
+#include <map>
+#include <memory>
+#include <string>
+
 #include "tools/analysis/repair/executor.h"
 
 namespace slotlab::repair {

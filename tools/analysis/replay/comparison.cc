@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 #include <openssl/sha.h>
 
+#include <algorithm>
 #include <array>
 
 #include "models/node/persistence/nodes_format.h"

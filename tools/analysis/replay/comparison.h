@@ -1,6 +1,12 @@
 // Compares the state and the replies of a server with those of its model node.
 #pragma once
 
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
 #include "models/protocol/nodes_text.h"
 #include "tools/analysis/replay/server_group.h"
 

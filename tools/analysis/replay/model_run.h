@@ -3,6 +3,7 @@
 
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "models/node/node.h"
 #include "models/node/step_codes.h"

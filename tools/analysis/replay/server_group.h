@@ -2,6 +2,8 @@
 // goes to the replay. Their clocks are stopped unless the replay advances them.
 #pragma once
 
+#include <utility>
+
 #include "models/protocol/reply_reader.h"
 #include "sim/process/simulation.h"
 #include "tools/analysis/replay/model_run.h"

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/protocol/server_text.h"

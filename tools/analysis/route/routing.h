@@ -2,6 +2,9 @@
 // are initialized from the cluster's state.
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "models/scenario/scenario.h"
 #include "tools/analysis/context.h"
 #include "tools/analysis/diagnose/evidence/evidence.h"

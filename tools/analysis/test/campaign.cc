@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <memory>
+
 #include "models/scenario/requests.h"
 #include "sim/base/quantities.h"
 #include "sim/parallel/batch.h"

@@ -4,7 +4,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
 #include <set>
+#include <tuple>
 
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/server_text.h"

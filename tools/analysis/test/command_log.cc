@@ -1,5 +1,7 @@
 #include "tools/analysis/test/command_log.h"
 
+#include <set>
+
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "models/scenario/script.h"

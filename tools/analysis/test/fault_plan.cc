@@ -3,6 +3,9 @@
 // their faults, if any, and in their seed, which determines the order of CLUSTER NODES.
 #include "tools/analysis/test/fault_plan.h"
 
+#include <array>
+#include <map>
+
 #include "sim/random/random.h"
 
 namespace slotlab::test {

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cctype>
+#include <map>
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"

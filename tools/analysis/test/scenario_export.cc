@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "models/node/modules.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/default_checks.h"

@@ -4,6 +4,8 @@
 // Progress is a CLUSTER, MIGRATE or RESTORE command that was not sent recently.
 #include "tools/analysis/test/supervisor.h"
 
+#include <utility>
+
 #include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
 

@@ -2,6 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
+#include <set>
+
 #include "models/protocol/key_slot.h"
 #include "tools/cluster/workload/workload.h"
 

@@ -1,5 +1,7 @@
 #include "tools/cluster/model/simulated_cluster.h"
 
+#include <utility>
+
 #include "models/node/served_settings.h"
 #include "models/operator/operator.h"
 #include "models/scenario/build.h"

@@ -5,7 +5,11 @@
 // messages, two message streams from each node to each other, failure detection, all 16384 slots.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "models/node/node.h"
 #include "models/properties/registry.h"

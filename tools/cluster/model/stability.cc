@@ -1,5 +1,7 @@
 // Implements Cluster::wait_until_stable() on the state of model nodes.
 
+#include <map>
+
 #include "sim/base/assert.h"
 #include "tools/cluster/model/simulated_cluster.h"
 

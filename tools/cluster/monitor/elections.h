@@ -2,7 +2,10 @@
 // SOURCE: Redis Cluster specification, "Replica election and promotion".
 #pragma once
 
+#include <map>
+#include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "tools/cluster/cluster.h"

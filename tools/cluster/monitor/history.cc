@@ -1,5 +1,7 @@
 #include "tools/cluster/monitor/history.h"
 
+#include <algorithm>
+
 #include "sim/base/text.h"
 #include "tools/cluster/workload/workload.h"
 

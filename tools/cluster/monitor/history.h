@@ -5,6 +5,12 @@
 // Since History sees every fault and failover, it also keeps the facts about them for other checks.
 #pragma once
 
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
 #include "tools/cluster/monitor/elections.h"
 #include "tools/cluster/monitor/risks.h"
 #include "tools/cluster/workload/routing_client.h"

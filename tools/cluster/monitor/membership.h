@@ -7,6 +7,8 @@
 #pragma once
 
 #include <set>
+#include <string>
+#include <vector>
 
 #include "models/scenario/scenario.h"
 #include "tools/cluster/cluster.h"

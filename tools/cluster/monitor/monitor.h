@@ -3,6 +3,10 @@
 // The members are the nodes that belong to the checked cluster; the others are not judged.
 #pragma once
 
+#include <set>
+#include <string>
+#include <vector>
+
 #include "tools/cluster/monitor/quiescence.h"
 #include "tools/cluster/monitor/server_checks.h"
 #include "tools/cluster/monitor/verdicts.h"

@@ -1,6 +1,8 @@
 #include "tools/cluster/monitor/quiescence.h"
 
 #include <algorithm>
+#include <map>
+#include <vector>
 
 #include "sim/base/text.h"
 

@@ -4,6 +4,8 @@
 //   long   otherwise 4 node timeouts plus 12 s, which outlasts an election retry and a write pause.
 #pragma once
 
+#include <functional>
+
 #include "tools/cluster/monitor/membership.h"
 
 namespace slotlab::cluster {

@@ -1,6 +1,8 @@
 // The checks that apply to every run on server binaries, whatever the scenario's properties.
 #pragma once
 
+#include <optional>
+
 #include "models/properties/violation.h"
 #include "tools/cluster/cluster.h"
 #include "tools/cluster/workload/routing_client.h"

@@ -1,5 +1,7 @@
 #include "tools/cluster/monitor/values.h"
 
+#include <algorithm>
+
 #include "models/client/program.h"
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"

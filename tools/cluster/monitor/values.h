@@ -3,6 +3,12 @@
 // In this file, `members` is the checked cluster, and `is_final` means that down nodes stay down.
 #pragma once
 
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
 #include "models/client/history.h"
 #include "tools/cluster/monitor/history.h"
 

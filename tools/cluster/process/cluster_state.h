@@ -1,6 +1,10 @@
 // The private state of a ProcessCluster. It is a value, so that a snapshot can copy it.
 #pragma once
 
+#include <map>
+#include <string>
+#include <vector>
+
 #include "models/protocol/reply_reader.h"
 #include "tools/cluster/call_table.h"
 #include "tools/cluster/process/process_cluster.h"

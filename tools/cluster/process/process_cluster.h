@@ -2,7 +2,12 @@
 // the same IDs and addresses as in the model. The threading rules and errors of Simulation apply.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "models/scenario/scenario.h"
 #include "sim/process/simulation.h"

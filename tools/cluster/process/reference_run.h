@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "sim/process/simulation.h"
 #include "tools/cluster/process/server_binary.h"

@@ -1,6 +1,8 @@
 // The snapshots and the stability of a ProcessCluster, obtained through the servers' commands.
 #include <fmt/format.h>
 
+#include <map>
+
 #include "models/protocol/server_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"

@@ -1,6 +1,10 @@
 // Translates a scenario into the command lines and initial files of server binaries.
 #pragma once
 
+#include <map>
+#include <string>
+#include <vector>
+
 #include "models/scenario/scenario.h"
 #include "sim/process/types.h"
 #include "tools/cluster/cluster.h"

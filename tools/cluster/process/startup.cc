@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "models/protocol/server_text.h"
 #include "sim/base/assert.h"

@@ -2,6 +2,8 @@
 // (control_syntax.h) or from an analysis, and run immediately or when a trigger fires.
 #pragma once
 
+#include <cstdint>
+#include <string>
 #include <variant>
 
 #include "sim/system/fault.h"

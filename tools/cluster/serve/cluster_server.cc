@@ -4,6 +4,8 @@
 // close any connection, so functions pass a client's ID, and never a reference to it.
 #include "tools/cluster/serve/cluster_server.h"
 
+#include <utility>
+
 #include "models/protocol/slot_ranges.h"
 #include "models/scenario/build.h"
 #include "sim/base/assert.h"

@@ -10,7 +10,13 @@
 #pragma once
 
 #include <deque>
+#include <functional>
+#include <map>
 #include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "models/protocol/directory.h"
 #include "models/protocol/resp.h"

@@ -3,6 +3,7 @@
 // reply is one JSON object, sent once the request has taken effect.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 #include "tools/cluster/serve/cluster_server.h"

@@ -1,8 +1,10 @@
 // Parses and formats the control language of a served cluster. See docs/reference/serve.md.
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "tools/cluster/cluster.h"
 #include "tools/cluster/serve/actions.h"

@@ -5,6 +5,9 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "tools/cluster/cluster.h"
 #include "tools/cluster/serve/transport.h"

@@ -1,7 +1,9 @@
 // Runs the operators of a scenario against server binaries, one command at a time and on request.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <vector>
 
 #include "tools/cluster/actor_driver.h"
 #include "tools/cluster/process/process_cluster.h"

@@ -4,6 +4,7 @@
 #include "tools/cluster/serve/program_runner.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace slotlab::serve {
 namespace {

@@ -11,6 +11,9 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 
+#include <functional>
+#include <optional>
+
 #include "sim/os/child_process.h"
 #include "tools/cluster/serve/program_output.h"
 #include "tools/cluster/serve/socket_frontend.h"

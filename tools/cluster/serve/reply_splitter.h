@@ -3,6 +3,8 @@
 // SOURCE: the RESP3 specification; Redis 7.0.15, clientCommand and resetClient in src/networking.c.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <string_view>
 
 #include "tools/cluster/serve/node_backend.h"

@@ -2,6 +2,9 @@
 // with its virtual time. Replaying the trace needs no client and produces the same replies.
 #pragma once
 
+#include <optional>
+#include <string>
+
 #include "sim/trace/trace.h"
 #include "sim/trace/trace_keywords.h"
 #include "tools/cluster/serve/cluster_server.h"

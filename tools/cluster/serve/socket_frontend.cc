@@ -12,6 +12,9 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <csignal>
+#include <deque>
+#include <map>
+#include <utility>
 
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"

@@ -3,7 +3,10 @@
 // arrival. The replies to the commands of one socket read are sent in one write.
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
 
 #include "sim/os/clock.h"
 #include "tools/cluster/serve/cluster_server.h"

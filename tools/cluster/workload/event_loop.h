@@ -1,7 +1,12 @@
 // Runs concurrent activities, such as clients and operators, on one Cluster.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <set>
+#include <string>
+#include <vector>
 
 #include "tools/cluster/actor_driver.h"
 #include "tools/cluster/cluster.h"

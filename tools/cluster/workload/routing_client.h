@@ -2,6 +2,11 @@
 // that may have been executed.
 #pragma once
 
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
 #include "models/protocol/server_text.h"
 #include "tools/cluster/workload/event_loop.h"
 

@@ -3,6 +3,12 @@
 // that was rejected or never sent. This is the method of Jepsen's set checker.
 #pragma once
 
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
 #include "models/client/history.h"
 #include "models/scenario/script.h"
 #include "sim/random/random.h"

@@ -7,6 +7,8 @@
 // also counts the initial owner. c.peer_claims_slot() is the state at the time of `c`.
 #include "tools/analysis/cause/mechanisms/claims.h"
 
+#include <algorithm>
+
 namespace slotlab::cause {
 namespace {
 

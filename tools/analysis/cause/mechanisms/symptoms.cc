@@ -1,6 +1,8 @@
 // Describes what clients and operators run into: a wrong reply, a redirection, an error or a node
 // that is down. Such a change `c` of `c.node` is reported as the cause if nothing better is known.
 // c.find_*() returns the latest such change before `c`, or null. c.match(title, text) blames `c`.
+#include <algorithm>
+
 #include "models/properties/names.h"
 #include "sim/base/printable.h"
 #include "tools/analysis/cause/mechanisms/mechanisms.h"

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"

@@ -1,8 +1,12 @@
 // The facts that were read from a cluster or from saved files, and the queries that failed.
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
+#include <string>
+#include <vector>
 
 #include "models/protocol/dialect.h"
 #include "sim/base/ranges.h"

@@ -1,5 +1,7 @@
 #include "tools/analysis/diagnose/evidence/info_text.h"
 
+#include <algorithm>
+
 #include "models/protocol/server_text.h"
 #include "sim/base/text.h"
 

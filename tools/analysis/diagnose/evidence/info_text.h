@@ -1,6 +1,9 @@
 // Parses the replies to INFO. They are untrusted: a malformed value is an error, not a default.
 #pragma once
 
+#include <cstdint>
+#include <string_view>
+
 #include "tools/analysis/diagnose/evidence/evidence.h"
 
 namespace slotlab::repair {

@@ -3,6 +3,8 @@
 // INFO keyspace has 10 keys and the slots add up to 8, either 2 are hidden or a client wrote in
 // between. The counting functions rule out the latter, by a transaction or by two equal passes.
 
+#include <ranges>
+
 #include "models/protocol/key_slot.h"
 #include "models/protocol/rules.h"
 #include "tools/analysis/diagnose/evidence/info_text.h"

@@ -1,5 +1,7 @@
 #include "tools/analysis/diagnose/evidence/node_queries.h"
 
+#include <algorithm>
+
 #include "models/protocol/key_slot.h"
 #include "models/protocol/server_text.h"
 #include "sim/base/text.h"

@@ -1,5 +1,6 @@
 #include "tools/analysis/diagnose/evidence/saved_views.h"
 
+#include <algorithm>
 #include <span>
 
 #include "sim/base/input_error.h"

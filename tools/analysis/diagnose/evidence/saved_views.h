@@ -2,6 +2,8 @@
 // reports of other tools omit state, so conclusions from them would be guesses.
 #pragma once
 
+#include <vector>
+
 #include "models/scenario/import.h"
 #include "tools/analysis/diagnose/evidence/evidence.h"
 

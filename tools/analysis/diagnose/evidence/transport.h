@@ -5,6 +5,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "models/protocol/resp.h"
 #include "sim/time/instant.h"

@@ -2,6 +2,11 @@
 // unmet conditions, but does not advise how to fix a node.
 #pragma once
 
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
 #include "tools/analysis/context.h"
 #include "tools/analysis/diagnose/findings/topology.h"
 

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 

@@ -3,6 +3,10 @@
 // target of the slot's migration.
 #pragma once
 
+#include <map>
+#include <string>
+#include <vector>
+
 #include "tools/analysis/diagnose/findings/conditions.h"
 #include "tools/analysis/diagnose/findings/slot_status.h"
 

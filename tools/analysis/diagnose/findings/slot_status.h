@@ -2,7 +2,13 @@
 // states, and key locations. Slots with equal status are reported and repaired together.
 #pragma once
 
+#include <algorithm>
 #include <compare>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "models/protocol/slots.h"
 #include "tools/analysis/diagnose/findings/topology.h"

@@ -2,6 +2,8 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "models/protocol/server_text.h"
 #include "sim/base/input_error.h"
 

@@ -5,6 +5,10 @@
 #pragma once
 
 #include <bitset>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "models/scenario/import.h"
 #include "tools/analysis/diagnose/evidence/evidence.h"

@@ -3,6 +3,8 @@
 //   views {A: A, B: A}, the owner that each master lists; migrating {A: B}; importing {B: A}.
 #include "tools/analysis/diagnose/plan/candidates.h"
 
+#include <algorithm>
+
 #include "models/properties/names.h"
 #include "sim/base/assert.h"
 #include "tools/analysis/diagnose/plan/steps.h"

@@ -2,6 +2,9 @@
 // checker has accepted them (verification.h). docs/reference/diagnose.md describes the strategy.
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "tools/analysis/diagnose/plan/slot_scenario.h"
 
 namespace slotlab::repair {

@@ -2,6 +2,10 @@
 // plan is model-checked (verification.h).
 #pragma once
 
+#include <optional>
+#include <string>
+#include <vector>
+
 #include "models/scenario/assumptions.h"
 #include "tools/analysis/context.h"
 #include "tools/analysis/diagnose/findings/diagnosis.h"

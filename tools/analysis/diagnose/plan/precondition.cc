@@ -6,6 +6,8 @@
 // replica. Where keys depend on which of them it is, check_failed_masters() demands a proof.
 #include "tools/analysis/diagnose/plan/precondition.h"
 
+#include <algorithm>
+
 #include "models/protocol/rules.h"
 #include "tools/analysis/diagnose/plan/candidates.h"
 

@@ -3,6 +3,8 @@
 // describe the cluster, a checked plan proves nothing, so none is made.
 #pragma once
 
+#include <vector>
+
 #include "tools/analysis/diagnose/findings/diagnosis.h"
 
 namespace slotlab::repair {

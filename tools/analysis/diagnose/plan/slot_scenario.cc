@@ -3,6 +3,8 @@
 // with keys, and `views` maps each master to the owner that it lists.
 #include "tools/analysis/diagnose/plan/slot_scenario.h"
 
+#include <algorithm>
+
 #include "models/protocol/key_slot.h"
 #include "sim/base/input_error.h"
 #include "tools/analysis/diagnose/plan/steps.h"

@@ -1,6 +1,8 @@
 // Reduces a diagnosed cluster to the initial state of a model check of one slot.
 #pragma once
 
+#include <string>
+
 #include "models/operator/plan.h"
 #include "sim/parallel/budget.h"
 #include "tools/analysis/diagnose/findings/slot_status.h"

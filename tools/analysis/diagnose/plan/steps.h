@@ -2,6 +2,8 @@
 // checks, which only read. All steps have the error policy oper::kStopOnFailure.
 #pragma once
 
+#include <string>
+
 #include "models/operator/binding.h"
 #include "tools/analysis/diagnose/findings/topology.h"
 

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/properties/names.h"
 #include "models/scenario/default_checks.h"
 #include "sim/base/input_error.h"

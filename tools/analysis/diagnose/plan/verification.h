@@ -2,6 +2,9 @@
 // slot (slot_scenario.h). Searches are limited by states, not time, so their results repeat.
 #pragma once
 
+#include <optional>
+#include <string>
+
 #include "sim/trace/trace.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/diagnose/plan/candidates.h"

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sim/base/quantities.h"
 #include "sim/os/clock.h"
 #include "sim/parallel/batch.h"

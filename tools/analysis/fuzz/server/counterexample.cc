@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sim/base/quantities.h"
 #include "sim/os/clock.h"
 #include "sim/os/pinned_workers.h"

@@ -1,5 +1,7 @@
 #include "tools/analysis/fuzz/server/key_reads.h"
 
+#include <algorithm>
+
 #include "sim/base/text.h"
 
 namespace slotlab::fuzz::server {

@@ -1,5 +1,8 @@
 #include "tools/analysis/fuzz/server/reduction.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace slotlab::fuzz::server {
 namespace {
 

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
+
 #include "models/scenario/server_options.h"
 
 namespace slotlab::fuzz::server {

@@ -6,6 +6,8 @@
 // deliberate merge, `merges_` records each request to meet: a CLUSTER MEET, or a run of a tool.
 #include "tools/analysis/fuzz/server/timeline.h"
 
+#include <utility>
+
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/key_reads.h"

@@ -2,10 +2,8 @@
 // the same order reconstructs the states and labels the edges.
 #include "sim/explain/event_graph.h"
 
-#include <algorithm>
-
+#include "sim/base/ranges.h"
 #include "sim/liveness/fair_components.h"
-#include "sim/search/run_path.h"
 
 namespace slotlab::sim {
 
@@ -31,13 +29,12 @@ void add_events(const Space& space, const EventGraphOptions& options, EventGraph
   graph.width = space.width();
   std::vector<std::uint32_t>& components = graph.components;
   components.reserve(graph.state_count() * graph.width);
-  for (const auto& state : space.initial())
-    components.insert(components.end(), state.begin(), state.end());
+  for (const auto& state : space.initial()) append_range(components, state);
   std::map<EventId, LabelId> ids;
   Successors successors;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
     if (s % kLabelBudgetCheckInterval == 0) options.budget.check();
-    const std::vector<std::uint32_t> state = graph.tuple(s);
+    const std::vector<std::uint32_t> state(graph.state(s).begin(), graph.state(s).end());
     successors.clear();
     space.expand(state, space.fingerprint(state), successors);
     std::uint32_t edge = graph.first_edge[s];
@@ -46,7 +43,7 @@ void add_events(const Space& space, const EventGraphOptions& options, EventGraph
       graph.label.push_back(
           intern_label(space.describe(state, entry.action), entry.action.kind(), ids, graph));
       if (graph.target[edge++] * graph.width < components.size()) continue;  // already stored
-      components.insert(components.end(), state.begin(), state.end());
+      append_range(components, state);
       successors.apply(entry, std::span(components).last(graph.width));
     }
   }
@@ -113,8 +110,7 @@ EventGraph track_obligations(const EventGraph& graph, std::size_t property) {
     const PropertyBits bit = PropertyBits{1} << property;
     const bool can_avoid_q = has_obligation && components.is_in_fair_component(state);
     out.bits.push_back(can_avoid_q ? graph.bits[state] & ~bit : graph.bits[state] | bit);
-    out.components.insert(out.components.end(), graph.state(state).begin(),
-                          graph.state(state).end());
+    append_range(out.components, graph.state(state));
     out.first_edge.push_back(static_cast<std::uint32_t>(out.target.size()));
     for (std::uint32_t e = graph.first_edge[state]; e < graph.first_edge[state + 1]; ++e) {
       out.target.push_back(intern_node(graph.target[e], has_obligation));

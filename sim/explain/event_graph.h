@@ -28,10 +28,6 @@ struct EventGraph : StateGraph {
   std::span<const std::uint32_t> state(std::uint32_t number) const {
     return std::span(components).subspan(std::size_t{number} * width, width);
   }
-  std::vector<std::uint32_t> tuple(std::uint32_t number) const {
-    const auto at = state(number);
-    return {at.begin(), at.end()};
-  }
   // Returns the edge that leaves `state` with the given action, or UINT32_MAX.
   std::uint32_t find_edge(std::uint32_t state, Action taken) const;
   // Returns the position of each label's first occurrence in the run, or kNoGraphIndex if absent.

@@ -2,10 +2,11 @@
 // latest `before` event and the earliest `after` event.
 #include "sim/explain/explain.h"
 
-#include <algorithm>
 #include <queue>
 #include <set>
 #include <tuple>
+
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 
@@ -18,8 +19,8 @@ constexpr std::size_t kMaxFaultSets = 100;          // Limits the candidate sets
 // Returns the edges of a run from a state in `from` to a state flagged in `targets` with the fewest
 // faults, then the fewest steps. Returns nullopt if there is no such run.
 std::optional<std::vector<std::uint32_t>> find_cheapest_run(
-    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-    const std::vector<std::uint32_t>& from, const std::vector<std::uint8_t>& targets) {
+    const EventGraph& graph, const Outcome& outcome, const std::vector<std::uint32_t>& from,
+    const std::vector<std::uint8_t>& targets) {
   using Cost = std::pair<std::uint32_t, std::uint32_t>;  // (faults, steps)
   using QueueEntry = std::tuple<Cost, std::uint32_t>;
   const Cost infinite{kNoGraphIndex, kNoGraphIndex};
@@ -37,7 +38,7 @@ std::optional<std::vector<std::uint32_t>> find_cheapest_run(
     if (current_cost != cost[s]) continue;
     if (targets[s] != 0) return tree.list_edges_to(s);
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-      if (!can_traverse(graph, outcome, allowed, s, e)) continue;
+      if (!can_traverse(graph, outcome, s, e)) continue;
       const Cost next{current_cost.first + graph.fault[graph.label[e]], current_cost.second + 1};
       const std::uint32_t to = graph.target[e];
       if (!(next < cost[to])) continue;
@@ -57,7 +58,6 @@ class CaseExplainer {
                 Outcome outcome)
       : graph_(graph),
         options_(options),
-        allowed_(allow_faults(graph, faults)),
         complete_(std::move(outcome)),
         truncated_(truncate_at_no_return(complete_)) {
     result_.faults = std::move(faults);
@@ -105,11 +105,7 @@ class CaseExplainer {
   std::vector<std::uint32_t> find_cheapest(const std::vector<std::uint8_t>& targets) const {
     std::vector<std::uint32_t> initial(graph_.initial_count);
     for (std::uint32_t s = 0; s < graph_.initial_count; ++s) initial[s] = s;
-    return find_cheapest_run(graph_, complete_, allowed_, initial, targets).value();
-  }
-
-  bool is_fault_of_set(LabelId label) const {
-    return std::binary_search(result_.faults.begin(), result_.faults.end(), label);
+    return find_cheapest_run(graph_, complete_, initial, targets).value();
   }
 
   // Prefers, in this order: an ordering that involves a fault of the set; a `before` event late in
@@ -117,17 +113,15 @@ class CaseExplainer {
   void sort_by_tightness(std::vector<Ordering>& orderings) const {
     std::ranges::sort(orderings, {}, [&](const Ordering& o) {
       const bool alone = o.after == kNoLabel;
-      const bool involved = is_fault_of_set(o.before) || is_fault_of_set(o.after);
+      const bool involved = contains(result_.faults, o.before) || contains(result_.faults, o.after);
       return std::tuple(!involved, kNoGraphIndex - violating_position_[o.before], !alone,
                         alone ? 0 : safe_position_[o.after], o.before, o.after);
     });
   }
 
   Candidates find_candidates(const Outcome& outcome) const {
-    const std::vector<LabelId> before_labels =
-        find_unavoidable(graph_, outcome, allowed_, outcome.violating);
-    const std::vector<LabelId> in_all_safe =
-        find_unavoidable(graph_, outcome, allowed_, outcome.safe);
+    const std::vector<LabelId> before_labels = find_unavoidable(graph_, outcome, outcome.violating);
+    const std::vector<LabelId> in_all_safe = find_unavoidable(graph_, outcome, outcome.safe);
     const bool try_all_pairs =
         before_labels.size() * graph_.event_labels.size() <= kMaxOrderingPairs;
     std::vector<LabelId> after_labels;
@@ -135,11 +129,11 @@ class CaseExplainer {
       const bool is_relevant = std::ranges::binary_search(before_labels, label) ||
                                std::ranges::binary_search(in_all_safe, label) ||
                                graph_.fault[label] != 0 || safe_position_[label] != kNoGraphIndex;
-      if (allowed_[label] != 0 && (try_all_pairs || is_relevant)) after_labels.push_back(label);
+      if (outcome.allowed[label] && (try_all_pairs || is_relevant)) after_labels.push_back(label);
     }
     Candidates candidates;
-    for (const OrderingResult& evaluated : evaluate_orderings(
-             graph_, outcome, allowed_, before_labels, after_labels, options_.budget)) {
+    for (const OrderingResult& evaluated :
+         evaluate_orderings(graph_, outcome, before_labels, after_labels, options_.budget)) {
       if (!evaluated.in_all_violating) continue;
       candidates.necessary.push_back(evaluated.ordering);
       if (evaluated.in_no_safe) candidates.decisive.push_back(evaluated.ordering);
@@ -162,7 +156,7 @@ class CaseExplainer {
       return true;
     }
     if (max_orderings < 2) return false;
-    auto found = find_separating_orderings(graph_, outcome, allowed_, candidates.necessary);
+    auto found = find_separating_orderings(graph_, outcome, candidates.necessary);
     if (!found || found->size() > max_orderings) return false;
     result_.orderings = std::move(*found);
     result_.exact = true;
@@ -191,9 +185,8 @@ class CaseExplainer {
   void add_fault_window(const Candidates& candidates) {
     for (const LabelId fault : result_.faults) {
       const auto add_first = [&](auto matches) {
-        const auto at = std::ranges::find_if(candidates.necessary, matches);
-        if (at == candidates.necessary.end()) return;
-        if (std::ranges::count(result_.orderings, *at) == 0) result_.fault_window.push_back(*at);
+        const Ordering* first = find_first_if(candidates.necessary, matches);
+        if (first && !contains(result_.orderings, *first)) result_.fault_window.push_back(*first);
       };
       add_first([&](const Ordering& o) { return o.after == fault; });
       add_first([&](const Ordering& o) {
@@ -204,7 +197,6 @@ class CaseExplainer {
 
   const EventGraph& graph_;
   const ExplainOptions& options_;
-  const LabelMask allowed_;
   const Outcome complete_, truncated_;
   FaultCase result_;
   std::vector<std::uint32_t> violating_position_, safe_position_;  // Indexed by label.
@@ -249,20 +241,20 @@ std::vector<std::uint32_t> path_states(const EventGraph& graph,
 
 // Extends the given run, if any, past the point of no return to a state in which P is false.
 void find_run(const EventGraph& graph, const ExplainOptions& options, const Outcome& outcome,
-              const LabelMask& all, Explanation& explanation) {
+              Explanation& explanation) {
   if (options.run) {
     explanation.run = *options.run;
     explanation.given_length = explanation.run.size();
   }
   std::vector<std::uint32_t> states = path_states(graph, explanation.run);
   const auto is_inevitable = [&](std::uint32_t s) { return outcome.must_violate[s] != 0; };
-  auto first_inevitable = std::find_if(states.begin(), states.end(), is_inevitable);
+  auto first_inevitable = std::ranges::find_if(states, is_inevitable);
   if (first_inevitable == states.end()) {
-    auto rest = find_cheapest_run(graph, outcome, all, {states.back()}, outcome.must_violate);
-    if (!rest) rest = find_cheapest_run(graph, outcome, all, {states.back()}, outcome.violating);
-    if (rest) explanation.run.insert(explanation.run.end(), rest->begin(), rest->end());
+    auto rest = find_cheapest_run(graph, outcome, {states.back()}, outcome.must_violate);
+    if (!rest) rest = find_cheapest_run(graph, outcome, {states.back()}, outcome.violating);
+    if (rest) append_range(explanation.run, *rest);
     states = path_states(graph, explanation.run);
-    first_inevitable = std::find_if(states.begin(), states.end(), is_inevitable);
+    first_inevitable = std::ranges::find_if(states, is_inevitable);
   }
   explanation.is_final = first_inevitable != states.end();
   if (!explanation.is_final) --first_inevitable;
@@ -271,30 +263,26 @@ void find_run(const EventGraph& graph, const ExplainOptions& options, const Outc
   if (explanation.is_final && std::none_of(first_inevitable, states.end(), violates)) {
     std::vector<std::uint8_t> violating(graph.state_count());
     for (std::uint32_t s = 0; s < graph.state_count(); ++s) violating[s] = violates(s) ? 1 : 0;
-    if (const auto rest = find_cheapest_run(graph, outcome, all, {states.back()}, violating)) {
-      explanation.run.insert(explanation.run.end(), rest->begin(), rest->end());
+    if (const auto rest = find_cheapest_run(graph, outcome, {states.back()}, violating)) {
+      append_range(explanation.run, *rest);
     }
     states = path_states(graph, explanation.run);
   }
-  const auto violating = std::find_if(states.begin(), states.end(), violates);
-  if (violating != states.end()) {
-    explanation.first_violation = static_cast<std::size_t>(violating - states.begin());
-  }
+  explanation.first_violation = find_index(states, true, violates);
 }
 
-void find_safe_run(const EventGraph& graph, const Outcome& outcome, const LabelMask& all,
-                   Explanation& explanation) {
+void find_safe_run(const EventGraph& graph, const Outcome& outcome, Explanation& explanation) {
   if (explanation.point_of_no_return == 0) return;
   std::vector<std::uint32_t> prefix = explanation.run;
   prefix.resize(explanation.point_of_no_return - 1);
   const std::uint32_t from = path_states(graph, prefix).back();
-  const auto rest = find_cheapest_run(graph, outcome, all, {from}, outcome.safe);
+  const auto rest = find_cheapest_run(graph, outcome, {from}, outcome.safe);
   if (!rest) return;
   explanation.safe_run = prefix;
-  explanation.safe_run->insert(explanation.safe_run->end(), rest->begin(), rest->end());
+  append_range(*explanation.safe_run, *rest);
 }
 
-void check_combined_cases(const EventGraph& graph, const Outcome& complete, const LabelMask& all,
+void check_combined_cases(const EventGraph& graph, const Outcome& complete,
                           Explanation& explanation) {
   std::vector<std::vector<Ordering>> groups;
   std::size_t count = 0;
@@ -302,21 +290,16 @@ void check_combined_cases(const EventGraph& graph, const Outcome& complete, cons
     // A case without orderings would match every run, including those without its faults.
     if (!fault_case.exact || fault_case.orderings.empty()) return;
     groups.push_back(fault_case.orderings);
-    groups.back().insert(groups.back().end(), fault_case.fault_window.begin(),
-                         fault_case.fault_window.end());
+    append_range(groups.back(), fault_case.fault_window);
     count += groups.back().size();
   }
   if (!can_build_product(graph, count)) {
-    count = 0;
-    groups.clear();
-    for (const FaultCase& fault_case : explanation.cases) {
-      groups.push_back(fault_case.orderings);
-      count += fault_case.orderings.size();
-    }
+    groups = map_to_vector(explanation.cases, &FaultCase::orderings);
+    for (const FaultCase& fault_case : explanation.cases) count -= fault_case.fault_window.size();
   }
   if (!can_build_product(graph, count)) return;
-  explanation.exact = groups_are_exact(graph, truncate_at_no_return(complete), all, groups) ||
-                      groups_are_exact(graph, complete, all, groups);
+  explanation.exact = groups_are_exact(graph, truncate_at_no_return(complete), groups) ||
+                      groups_are_exact(graph, complete, groups);
 }
 
 }  // namespace
@@ -327,15 +310,15 @@ std::optional<Explanation> explain(const EventGraph& graph, const ExplainOptions
   if (!outcome.any_violating) return std::nullopt;
   Explanation explanation;
   explanation.violation_kind = options.violation_kind;
-  find_run(graph, options, outcome, all, explanation);
-  find_safe_run(graph, outcome, all, explanation);
+  find_run(graph, options, outcome, explanation);
+  find_safe_run(graph, outcome, explanation);
   const Outcome truncated = truncate_at_no_return(outcome);
-  explanation.unavoidable = find_unavoidable(graph, truncated, all, truncated.violating);
+  explanation.unavoidable = find_unavoidable(graph, truncated, truncated.violating);
   const std::vector<std::uint32_t> position = graph.find_first_positions(explanation.run);
   std::ranges::sort(explanation.unavoidable, {},
                     [&](LabelId label) { return std::pair(position[label], label); });
   explanation.cases_complete = add_fault_cases(graph, options, explanation.cases);
-  check_combined_cases(graph, outcome, all, explanation);
+  check_combined_cases(graph, outcome, explanation);
   return explanation;
 }
 

@@ -2,9 +2,8 @@
 // product of the graph with a three-state automaton per ordering.
 #include "sim/explain/orderings.h"
 
-#include <algorithm>
-
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 
@@ -17,14 +16,13 @@ constexpr std::size_t kMaxProductNodes = 1 << 25;  // Each node takes 8 bytes.
 // Calls visit(state, edge) for all traversable edges in `outcome.order`, and repeats until every
 // call in a pass returns false.
 template <class Visit>
-void iterate_to_fixpoint(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-                         const Visit& visit) {
+void iterate_to_fixpoint(const EventGraph& graph, const Outcome& outcome, const Visit& visit) {
   bool changed = true;
   while (changed) {
     changed = false;
     for (const std::uint32_t s : outcome.order) {
       for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-        if (can_traverse(graph, outcome, allowed, s, e) && visit(s, e)) changed = true;
+        if (can_traverse(graph, outcome, s, e) && visit(s, e)) changed = true;
       }
     }
   }
@@ -45,7 +43,7 @@ struct OrderingStatus {
 };
 
 // Evaluates up to 64 orderings.
-void evaluate_batch(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+void evaluate_batch(const EventGraph& graph, const Outcome& outcome,
                     std::span<OrderingResult> orderings) {
   std::vector<std::uint64_t> before(graph.event_labels.size(), 0);
   std::vector<std::uint64_t> after(graph.event_labels.size(), 0);
@@ -56,7 +54,7 @@ void evaluate_batch(const EventGraph& graph, const Outcome& outcome, const Label
   }
   std::vector<OrderingStatus> status(graph.state_count());
   for (std::uint32_t s = 0; s < graph.initial_count; ++s) status[s].neither = UINT64_MAX;
-  iterate_to_fixpoint(graph, outcome, allowed, [&](std::uint32_t s, std::uint32_t e) {
+  iterate_to_fixpoint(graph, outcome, [&](std::uint32_t s, std::uint32_t e) {
     const std::uint64_t b = before[graph.label[e]];
     const std::uint64_t a = after[graph.label[e]];
     const OrderingStatus& from = status[s];
@@ -105,7 +103,6 @@ bool orderings_hold(std::uint32_t code, std::size_t first, std::size_t count) {
 template <class Stop>
 std::optional<std::vector<std::uint32_t>> search_product(const EventGraph& graph,
                                                          const Outcome& outcome,
-                                                         const LabelMask& allowed,
                                                          const std::vector<Ordering>& orderings,
                                                          const Stop& stop) {
   SIM_ASSERT(can_build_product(graph, orderings.size()), "the product graph is too large");
@@ -120,7 +117,7 @@ std::optional<std::vector<std::uint32_t>> search_product(const EventGraph& graph
     const std::uint32_t s = node / codes;
     if (stop(s, node % codes)) return tree.list_edges_to(node);
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-      if (!can_traverse(graph, outcome, allowed, s, e)) continue;
+      if (!can_traverse(graph, outcome, s, e)) continue;
       const std::uint32_t code = advance_status_code(orderings, node % codes, graph.label[e]);
       const std::uint32_t next = graph.target[e] * codes + code;
       if (tree.contains(next)) continue;
@@ -134,7 +131,6 @@ std::optional<std::vector<std::uint32_t>> search_product(const EventGraph& graph
 }  // namespace
 
 std::vector<LabelId> find_unavoidable(const EventGraph& graph, const Outcome& outcome,
-                                      const LabelMask& allowed,
                                       const std::vector<std::uint8_t>& targets) {
   std::vector<LabelId> found;
   const std::size_t labels = graph.event_labels.size();
@@ -142,7 +138,7 @@ std::vector<LabelId> find_unavoidable(const EventGraph& graph, const Outcome& ou
     // For each state, the labels that at least one run to it avoids.
     std::vector<std::uint64_t> avoidable(graph.state_count(), 0);
     for (std::uint32_t s = 0; s < graph.initial_count; ++s) avoidable[s] = UINT64_MAX;
-    iterate_to_fixpoint(graph, outcome, allowed, [&](std::uint32_t s, std::uint32_t e) {
+    iterate_to_fixpoint(graph, outcome, [&](std::uint32_t s, std::uint32_t e) {
       const std::size_t label = graph.label[e];
       const bool in_batch = label >= base && label < base + kMaskBits;
       const std::uint64_t taken = in_batch ? std::uint64_t{1} << (label - base) : 0;
@@ -163,7 +159,6 @@ std::vector<LabelId> find_unavoidable(const EventGraph& graph, const Outcome& ou
 }
 
 std::vector<OrderingResult> evaluate_orderings(const EventGraph& graph, const Outcome& outcome,
-                                               const LabelMask& allowed,
                                                const std::vector<LabelId>& before_labels,
                                                const std::vector<LabelId>& after_labels,
                                                const Budget& budget) {
@@ -179,7 +174,7 @@ std::vector<OrderingResult> evaluate_orderings(const EventGraph& graph, const Ou
       all.resize(at);
       break;
     }
-    evaluate_batch(graph, outcome, allowed,
+    evaluate_batch(graph, outcome,
                    std::span(all).subspan(at, std::min(kMaskBits, all.size() - at)));
   }
   return all;
@@ -191,10 +186,10 @@ bool can_build_product(const EventGraph& graph, std::size_t orderings) {
   return orderings <= kMaxProductOrderings && nodes <= kMaxProductNodes;
 }
 
-bool groups_are_exact(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+bool groups_are_exact(const EventGraph& graph, const Outcome& outcome,
                       const std::vector<std::vector<Ordering>>& groups) {
   std::vector<Ordering> all;
-  for (const auto& group : groups) all.insert(all.end(), group.begin(), group.end());
+  for (const auto& group : groups) append_range(all, group);
   const auto predicts_violation = [&](std::uint32_t code) {
     std::size_t at = 0;
     for (const auto& group : groups) {
@@ -203,18 +198,16 @@ bool groups_are_exact(const EventGraph& graph, const Outcome& outcome, const Lab
     }
     return false;
   };
-  return !search_product(graph, outcome, allowed, all,
-                         [&](std::uint32_t state, std::uint32_t code) {
-                           return (outcome.violating[state] != 0 && !predicts_violation(code)) ||
-                                  (outcome.safe[state] != 0 && predicts_violation(code));
-                         });
+  return !search_product(graph, outcome, all, [&](std::uint32_t state, std::uint32_t code) {
+    return (outcome.violating[state] != 0 && !predicts_violation(code)) ||
+           (outcome.safe[state] != 0 && predicts_violation(code));
+  });
 }
 
 std::optional<std::vector<Ordering>> find_separating_orderings(
-    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-    const std::vector<Ordering>& necessary) {
+    const EventGraph& graph, const Outcome& outcome, const std::vector<Ordering>& necessary) {
   const auto find_safe_run_with = [&](const std::vector<Ordering>& orderings) {
-    return search_product(graph, outcome, allowed, orderings, [&](auto state, auto code) {
+    return search_product(graph, outcome, orderings, [&](auto state, auto code) {
       return outcome.safe[state] != 0 && orderings_hold(code, 0, orderings.size());
     });
   };
@@ -226,8 +219,8 @@ std::optional<std::vector<Ordering>> find_separating_orderings(
       return position[o.before] == kNoGraphIndex ||
              (o.after != kNoLabel && position[o.after] < position[o.before]);
     };
-    const auto next = std::find_if(necessary.begin(), necessary.end(), excludes_run);
-    if (next == necessary.end()) return std::nullopt;
+    const Ordering* next = find_first_if(necessary, excludes_run);
+    if (!next) return std::nullopt;
     chosen.push_back(*next);
   }
   // Remove the orderings that later choices made redundant.

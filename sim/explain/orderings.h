@@ -22,7 +22,6 @@ struct Ordering {
 // generalizes dominators from edges to labels: a label on many edges can be unavoidable even though
 // none of those edges is.
 std::vector<LabelId> find_unavoidable(const EventGraph& graph, const Outcome& outcome,
-                                      const LabelMask& allowed,
                                       const std::vector<std::uint8_t>& targets);
 
 struct OrderingResult {
@@ -33,7 +32,6 @@ struct OrderingResult {
 // Evaluates each label in `before_labels`, alone and paired with each label in `after_labels`. The
 // result is truncated if the budget is exhausted.
 std::vector<OrderingResult> evaluate_orderings(const EventGraph& graph, const Outcome& outcome,
-                                               const LabelMask& allowed,
                                                const std::vector<LabelId>& before_labels,
                                                const std::vector<LabelId>& after_labels,
                                                const Budget& budget);
@@ -44,14 +42,13 @@ bool can_build_product(const EventGraph& graph, std::size_t orderings);
 // True if the violating runs of the subgraph are exactly those that satisfy all orderings of at
 // least one group.
 // REQUIRES: can_build_product() for the total number of orderings.
-bool groups_are_exact(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
+bool groups_are_exact(const EventGraph& graph, const Outcome& outcome,
                       const std::vector<std::vector<Ordering>>& groups);
 
 // Selects a subset of `necessary` whose conjunction holds in no safe run. Each iteration finds a
 // safe run that satisfies the subset and adds the first ordering that excludes it. Returns nullopt
 // if there is no such subset or the selection exceeds the limits of can_build_product().
 std::optional<std::vector<Ordering>> find_separating_orderings(
-    const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-    const std::vector<Ordering>& necessary);
+    const EventGraph& graph, const Outcome& outcome, const std::vector<Ordering>& necessary);
 
 }  // namespace slotlab::sim

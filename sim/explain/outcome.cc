@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/graph/compressed_sparse_row_graph.hpp>
 #include <boost/graph/strong_components.hpp>
+#include <ranges>
 
 #include "sim/liveness/fair_components.h"
 
@@ -14,12 +15,11 @@ namespace {
 using Csr = boost::compressed_sparse_row_graph<boost::directedS>;
 
 // Returns each state's strongly connected component, numbered in reverse topological order.
-std::vector<std::uint32_t> compute_sccs(const EventGraph& graph, const Outcome& outcome,
-                                        const LabelMask& allowed) {
+std::vector<std::uint32_t> compute_sccs(const EventGraph& graph, const Outcome& outcome) {
   std::vector<std::pair<std::size_t, std::size_t>> edges;
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-      if (can_traverse(graph, outcome, allowed, s, e)) edges.emplace_back(s, graph.target[e]);
+      if (can_traverse(graph, outcome, s, e)) edges.emplace_back(s, graph.target[e]);
     }
   }
   const Csr csr(boost::edges_are_sorted, edges.begin(), edges.end(), graph.state_count());
@@ -48,14 +48,15 @@ std::vector<std::uint8_t> find_stop_states(const EventGraph& graph, std::size_t 
 
 // Fills outcome.violating and outcome.safe.
 void classify_run_ends(const EventGraph& graph, std::size_t property, Outcome& outcome) {
-  const LabelMask without_faults = allow_faults(graph, {});
-  const std::vector<std::uint32_t> component = compute_sccs(graph, outcome, without_faults);
+  Outcome without_faults = outcome;
+  without_faults.allowed = allow_faults(graph, {});
+  const std::vector<std::uint32_t> component = compute_sccs(graph, without_faults);
   std::vector<bool> is_terminal(graph.state_count(), true);     // Indexed by component.
   std::vector<bool> has_violation(graph.state_count(), false);  // Indexed by component.
   for (std::uint32_t s = 0; s < graph.state_count(); ++s) {
     if (!graph.holds(s, property)) has_violation[component[s]] = true;
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-      if (!can_traverse(graph, outcome, without_faults, s, e)) continue;
+      if (!can_traverse(graph, without_faults, s, e)) continue;
       if (component[graph.target[e]] != component[s]) is_terminal[component[s]] = false;
     }
   }
@@ -68,8 +69,7 @@ void classify_run_ends(const EventGraph& graph, std::size_t property, Outcome& o
 }
 
 // Returns the reachable states, with their components in topological order.
-std::vector<std::uint32_t> list_reachable_states(const EventGraph& graph, const Outcome& outcome,
-                                                 const LabelMask& allowed) {
+std::vector<std::uint32_t> list_reachable_states(const EventGraph& graph, const Outcome& outcome) {
   std::vector<std::uint8_t> reached(graph.state_count(), 0);
   std::vector<std::uint32_t> states;
   const auto visit = [&](std::uint32_t state) {
@@ -80,25 +80,23 @@ std::vector<std::uint32_t> list_reachable_states(const EventGraph& graph, const 
   for (std::size_t i = 0; i < states.size(); ++i) {
     const std::uint32_t s = states[i];
     for (std::uint32_t e = graph.first_edge[s]; e < graph.first_edge[s + 1]; ++e) {
-      if (can_traverse(graph, outcome, allowed, s, e)) visit(graph.target[e]);
+      if (can_traverse(graph, outcome, s, e)) visit(graph.target[e]);
     }
   }
-  const auto scc = compute_sccs(graph, outcome, allowed);
+  const auto scc = compute_sccs(graph, outcome);
   std::ranges::stable_sort(states, std::greater(), [&](std::uint32_t s) { return scc[s]; });
   return states;
 }
 
 // Flags the reachable states that cannot reach a safe end.
-std::vector<std::uint8_t> find_no_return_states(const EventGraph& graph, const Outcome& outcome,
-                                                const LabelMask& allowed) {
+std::vector<std::uint8_t> find_no_return_states(const EventGraph& graph, const Outcome& outcome) {
   std::vector<std::uint8_t> must_violate(graph.state_count(), 0);
   for (const std::uint32_t s : outcome.order) must_violate[s] = outcome.safe[s] == 0;
   for (bool changed = true; changed;) {
     changed = false;
-    for (auto at = outcome.order.rbegin(); at != outcome.order.rend(); ++at) {
-      const std::uint32_t s = *at;
+    for (const std::uint32_t s : std::views::reverse(outcome.order)) {
       for (auto e = graph.first_edge[s]; must_violate[s] != 0 && e < graph.first_edge[s + 1]; ++e) {
-        if (must_violate[graph.target[e]] == 0 && can_traverse(graph, outcome, allowed, s, e)) {
+        if (must_violate[graph.target[e]] == 0 && can_traverse(graph, outcome, s, e)) {
           must_violate[s] = 0;
           changed = true;
         }
@@ -122,10 +120,11 @@ LabelMask allow_faults(const EventGraph& graph, const std::vector<LabelId>& faul
 Outcome compute_outcome(const EventGraph& graph, std::size_t property, ViolationKind violation_kind,
                         const LabelMask& allowed) {
   Outcome outcome;
+  outcome.allowed = allowed;
   outcome.stop = find_stop_states(graph, property, violation_kind);
   classify_run_ends(graph, property, outcome);
-  outcome.order = list_reachable_states(graph, outcome, allowed);
-  outcome.must_violate = find_no_return_states(graph, outcome, allowed);
+  outcome.order = list_reachable_states(graph, outcome);
+  outcome.must_violate = find_no_return_states(graph, outcome);
   for (const std::uint32_t s : outcome.order) {
     if (outcome.violating[s] != 0) outcome.any_violating = true;
     if (outcome.safe[s] != 0) outcome.any_safe = true;

@@ -26,8 +26,9 @@ LabelMask allow_all(const EventGraph& graph);
 LabelMask allow_faults(const EventGraph& graph, const std::vector<LabelId>& faults);
 
 // The classification of the states of a subgraph. Self-loops are ignored, and faults may still lead
-// out of a terminal component. All vectors except `order` are flags indexed by state.
+// out of a terminal component. The vectors after `order` are flags indexed by state.
 struct Outcome {
+  LabelMask allowed;                       // The subgraph.
   std::vector<std::uint32_t> order;        // Reachable states, components in topological order.
   std::vector<std::uint8_t> violating;     // A violating run ends here.
   std::vector<std::uint8_t> safe;          // A safe run ends here.
@@ -44,9 +45,9 @@ Outcome compute_outcome(const EventGraph& graph, std::size_t property, Violation
 Outcome truncate_at_no_return(Outcome outcome);
 
 // True if the edge has an allowed label, is not a self-loop, and runs are not truncated at `from`.
-inline bool can_traverse(const EventGraph& graph, const Outcome& outcome, const LabelMask& allowed,
-                         std::uint32_t from, std::uint32_t edge) {
-  if (allowed[graph.label[edge]] == 0 || graph.target[edge] == from) return false;
+inline bool can_traverse(const EventGraph& graph, const Outcome& outcome, std::uint32_t from,
+                         std::uint32_t edge) {
+  if (outcome.allowed[graph.label[edge]] == 0 || graph.target[edge] == from) return false;
   return outcome.stop[from] == 0;
 }
 

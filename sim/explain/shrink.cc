@@ -3,9 +3,9 @@
 #include "sim/explain/shrink.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
-#include "sim/explain/event_graph.h"
 #include "sim/search/run_path.h"
 
 namespace slotlab::sim {

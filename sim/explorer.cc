@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cmath>
 #include <stdexcept>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/liveness/liveness.h"
 #include "sim/liveness/state_graph.h"
 #include "sim/os/memory.h"
@@ -52,27 +52,19 @@ double collision_probability(std::uint64_t states) {
   return std::min(1.0, std::ldexp(n * n, -65));
 }
 
-bool is_liveness_modality(Modality modality) {
-  return modality == Modality::eventually_always || modality == Modality::leads_to;
-}
-
 // Reconstructs the actions along a chain of fingerprints. If several actions connect two states,
 // the first in action order is chosen.
 Run rebuild_run(const Space& space, const std::vector<Fingerprint>& chain) {
-  Run run;
   const auto initial = space.initial();
-  const auto start = std::ranges::find_if(
-      initial, [&](const auto& state) { return space.fingerprint(state) == chain[0]; });
-  SIM_ASSERT(start != initial.end(), "the run does not start in an initial state");
-  run.initial = static_cast<std::size_t>(start - initial.begin());
-  std::vector<std::uint32_t> state = *start;
+  const auto start = find_index(initial, chain[0], std::bind_front(&Space::fingerprint, &space));
+  SIM_ASSERT(start, "the run does not start in an initial state");
+  Run run{.initial = *start, .actions = {}};
+  std::vector<std::uint32_t> state = initial[*start];
   for (std::size_t i = 1; i < chain.size(); ++i) {
     const Successors successors = list_successors(space, state);
-    const auto taken =
-        std::ranges::find(successors.entries, chain[i], &Successors::Entry::fingerprint);
-    SIM_ASSERT(taken != successors.entries.end(),
-               "recorded successor not found; successors must be "
-               "a pure function of the state");
+    const auto* taken = find_by(successors.entries, &Successors::Entry::fingerprint, chain[i]);
+    SIM_ASSERT(taken,
+               "recorded successor not found; successors must be a pure function of the state");
     run.actions.push_back(taken->action);
     successors.apply(*taken, state);
   }
@@ -111,11 +103,10 @@ class Exploration {
   ExploreResult run() {
     search_in_rounds();
     for (std::size_t p = 0; p < space_.property_count(); ++p) {
-      PropertyResult property;
+      PropertyResult& property = result_.properties.emplace_back();
       property.name = space_.property_name(p);
       property.modality = space_.property_modality(p);
       if (!is_liveness_modality(property.modality)) decide_state_property(p, property);
-      result_.properties.push_back(std::move(property));
     }
     // Free the search's memory before building the state graph.
     searches_.clear();

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <bit>
 #include <functional>
 
 #include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "sim/search/model_space.h"
 
 namespace slotlab::textbook::handover {
@@ -321,16 +321,15 @@ std::unique_ptr<sim::Space> make_space(std::string_view parameters) {
   const std::string_view rest = parameters.substr(members.size());
   const bool has_sizes = (members.size() == 2 || members.size() == 3) && rest.size() >= 2 &&
                          rest[0] == '-' && rest[1] >= '1' && rest[1] <= '9';
-  const auto* control =
-      has_sizes ? std::ranges::find(kControls, rest.substr(2)) : std::end(kControls);
-  if (control == std::end(kControls)) {
+  const auto control = has_sizes ? find_index(kControls, rest.substr(2)) : std::nullopt;
+  if (!control) {
     throw InputError(
         fmt::format("handover: expected the members (1 to 3) of two or three shards and the "
                     "handovers (1 to 9), as in handover/32-2, and optionally one of{}",
                     fmt::join(kControls, " ")));
   }
   Specification spec{.max_version = static_cast<Index>(rest[1] - '0'),
-                     .control = static_cast<Control>(control - kControls)};
+                     .control = static_cast<Control>(*control)};
   for (Index shard = 0; shard < members.size(); ++shard) {
     spec.shard_of.insert(spec.shard_of.end(), static_cast<Index>(members[shard] - '0'), shard);
   }

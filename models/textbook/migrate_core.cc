@@ -320,17 +320,14 @@ std::unique_ptr<sim::SystemSpace> make_migrate_core(const MigrateCore& parameter
   const ActorId admin{parameters.nodes};
   spec.names.push_back("admin");
   spec.actors.push_back(std::make_shared<Admin>(parameters));
-  sim::FaultRule crash;
-  crash.kind = sim::FaultKind::crash;
-  crash.name = "crash of any node";
-  crash.actors = masters;
-  crash.max_count = parameters.max_crashes;
-  sim::FaultRule stop;
-  stop.kind = sim::FaultKind::abort;
-  stop.name = "abort of the admin";
-  stop.actors = {admin};
-  stop.max_count = parameters.max_admin_aborts;
-  spec.faults = {crash, stop};
+  spec.faults.push_back({.kind = sim::FaultKind::crash,
+                         .name = "crash of any node",
+                         .actors = masters,
+                         .max_count = parameters.max_crashes});
+  spec.faults.push_back({.kind = sim::FaultKind::abort,
+                         .name = "abort of the admin",
+                         .actors = {admin},
+                         .max_count = parameters.max_admin_aborts});
   std::vector<sim::Property> properties = make_properties(parameters.nodes);
   if (parameters.safety_only) properties.pop_back();
   return std::make_unique<sim::SystemSpace>(

@@ -17,7 +17,6 @@
 #include <string_view>
 #include <tuple>
 #include <type_traits>
-#include <utility>
 #include <vector>
 
 namespace slotlab::sim {
@@ -39,9 +38,6 @@ class Encoder {
 };
 
 template <class T>
-concept HasMembers = requires(const T& value) { value.members(); };
-
-template <class T>
 concept HasFixedSize = requires { std::tuple_size<T>::value; };  // a tuple, pair or array
 
 template <class T>
@@ -55,7 +51,7 @@ void encode(Encoder& out, const T& value) {
     if (value) encode(out, *value);
   } else if constexpr (HasFixedSize<T> && !requires { value.begin(); }) {
     std::apply([&](const auto&... part) { (encode(out, part), ...); }, value);
-  } else if constexpr (HasMembers<T>) {
+  } else if constexpr (requires { value.members(); }) {
     encode(out, value.members());
   } else if constexpr (requires { value.encode(out); }) {
     value.encode(out);

@@ -37,8 +37,7 @@ class FlatMap {
   bool contains(Key key) const { return find(key) != end(); }
   std::size_t count(Key key) const { return contains(key) ? 1 : 0; }
   const_iterator upper_bound(Key key) const {
-    return std::upper_bound(begin(), end(), key,
-                            [](Key k, const Entry& entry) { return k < entry.first; });
+    return std::ranges::upper_bound(entries_, key, {}, &Entry::first);
   }
   // ERRORS: throws std::out_of_range if the key is absent.
   const Value& at(Key key) const { return require_found(find(key))->second; }
@@ -67,8 +66,7 @@ class FlatMap {
 
  private:
   iterator lower_bound(Key key) {
-    return std::lower_bound(begin(), end(), key,
-                            [](const Entry& entry, Key k) { return entry.first < k; });
+    return std::ranges::lower_bound(entries_, key, {}, &Entry::first);
   }
   // Returns the key's index, or size() if it is absent. O(1) if the keys are 0, 1, 2, ...
   std::ptrdiff_t find_index(Key key) const {

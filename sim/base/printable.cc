@@ -1,4 +1,3 @@
-// Escapes control characters.
 #include "sim/base/printable.h"
 
 #include <fmt/format.h>

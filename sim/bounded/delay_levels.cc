@@ -252,8 +252,7 @@ void DelayLevels::check_memory() const {
 // Neighbouring branches lead to similar states, so they stay together.
 void DelayLevels::split_stacks(std::vector<Stack>& stacks) const {
   while (stacks.size() < std::min(kMaxStacks, 1 + states() / kStatesPerStack)) {
-    Stack& largest =
-        *std::ranges::max_element(stacks, {}, [](const Stack& stack) { return stack.size(); });
+    Stack& largest = *std::ranges::max_element(stacks, {}, std::ranges::size);
     if (largest.size() < 2) return;
     const auto middle = largest.begin() + std::ssize(largest) / 2;
     Stack lower(std::make_move_iterator(largest.begin()), std::make_move_iterator(middle));

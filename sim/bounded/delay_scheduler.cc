@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "sim/base/ranges.h"
 #include "sim/search/fingerprint.h"
 
 namespace slotlab::sim {
@@ -232,15 +233,15 @@ void DelayScheduler::add_stale_heartbeats(const ScheduledState& state, Choice ch
     // The heartbeat must not use link capacity that the external step needs.
     LinkId reserved = kNoLink;
     if (choice.action->a() == index(server)) {
-      reserved = std::ranges::find(steps, choice.action->b(), &EnabledAction::code)->required_link;
+      reserved = find_by(steps, &EnabledAction::code, choice.action->b())->required_link;
     }
     for (const EnabledAction& step : steps) {
       if (step.required_link == reserved || !stepper_.has_capacity(state, step) ||
           !stepper_.is_heartbeat(state, server, step)) {
         continue;
       }
-      const auto later = std::ranges::find(later_steps, step.code, &EnabledAction::code);
-      if (later != later_steps.end() && stepper_.is_heartbeat(lookahead_, server, *later) &&
+      const EnabledAction* later = find_by(later_steps, &EnabledAction::code, step.code);
+      if (later && stepper_.is_heartbeat(lookahead_, server, *later) &&
           later->message == step.message) {
         continue;
       }

@@ -1,11 +1,11 @@
 // Uses integer arithmetic only, so that a seed gives the same walks on every platform.
 #include "sim/bounded/guided_walks.h"
 
-#include <algorithm>
 #include <bit>
 #include <utility>
 
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/bounded/priority_scheduler.h"
 
 namespace slotlab::sim {
@@ -217,8 +217,8 @@ class GuidedWalks::Walk {
     for (;;) {
       if (path_.size() >= options_.max_depth) return;
       worker_.scheduler.list_choices(state_, 0, choices_);
-      const auto fair = std::ranges::find_if(choices_, &Choice::is_fair);
-      if (fair == choices_.end()) break;
+      const Choice* fair = find_first_if(choices_, &Choice::is_fair);
+      if (!fair) break;
       if (path_.size() >= end || !seen.try_emplace(state_.compute_key()).second) {
         worker_.monitor.check_liveness(state_, path_, 0);
         break;
@@ -251,18 +251,18 @@ class GuidedWalks::Walk {
       if (std::exchange(features_[a], changed) == changed) continue;
       for (std::size_t b = 0; b < features_.size(); ++b) {
         const Fingerprint pair = changed + compute_feature(b);
-        const auto known = walks_.corpus_ids_.find(pair);
-        has_new_pair_ = has_new_pair_ || known == walks_.corpus_ids_.end();
-        if (known == walks_.corpus_ids_.end() ||
-            path_.size() < walks_.corpus_[known->second].start->prefix.path.size()) {
+        const Id* known = find_or_null(walks_.corpus_ids_, pair);
+        if (!known) has_new_pair_ = true;
+        if (!known || path_.size() < walks_.corpus_[*known].start->prefix.path.size()) {
           pairs.push_back(pair);
         } else {
-          result_.hits.push_back(known->second);
+          result_.hits.push_back(*known);
         }
       }
     }
     if (pairs.empty()) return;
-    result_.discoveries.push_back({make_prefix(state_, path_), std::move(pairs)});
+    RunPrefix prefix{path_, state_.suspended, state_.is_gossiping, state_.unmet};
+    result_.discoveries.push_back({std::move(prefix), std::move(pairs)});
   }
 
   const GuidedWalks& walks_;

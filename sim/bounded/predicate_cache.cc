@@ -38,7 +38,7 @@ void PredicateCache::add(const Predicate& predicate, std::size_t bit) {
 }
 
 PropertyBits PredicateCache::evaluate(const Group& group, std::span<const Id> state) const {
-  const StateView view = tables_.view(state);
+  const StateView view(tables_, state);
   PropertyBits bits = 0;
   for (const auto& [predicate, bit] : group.predicates) {
     if ((*predicate)(view)) bits |= bit;

@@ -91,9 +91,7 @@ void ResultCollector::merge(const TaskReport& report, SearchStage stage) {
     }
   }
   for (std::size_t p = 0; p < results_.size(); ++p) {
-    const Modality modality = results_[p].modality;
-    if (results_[p].run || modality == Modality::always || modality == Modality::sometimes)
-      continue;
+    if (results_[p].run || !is_liveness_modality(results_[p].modality)) continue;
     if (report.is_unsettled) gaps_[p] = "a fair run neither ends nor repeats a state";
     const std::string& bound = report.blocking_bounds[p];
     if (bound.empty()) continue;
@@ -163,8 +161,7 @@ void ResultCollector::examine(const CandidateRun& candidate, SearchStage stage) 
   gaps_[p] = replay.overflows ? kOverflowGap : "";
   if (replay.overflows) return;
   worst_[p] = candidate.severity;
-  if (is_witness) return;
-  if (model_.make_classifier) result.severity = candidate.severity;
+  if (!is_witness && model_.make_classifier) result.severity = candidate.severity;
 }
 
 void ResultCollector::report_progress(std::string stage) {

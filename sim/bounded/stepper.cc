@@ -1,8 +1,7 @@
 #include "sim/bounded/stepper.h"
 
-#include <algorithm>
-
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/statespace/successor_builder.h"
 
 namespace slotlab::sim {
@@ -81,14 +80,13 @@ StepList Stepper::make_step_list(const GlobalState& state, ActorId actor) {
 }
 
 const EnabledAction& Stepper::find_step(const GlobalState& state, ActorId actor, StepCode code) {
-  const auto steps = list_steps(state, actor);
-  return *std::ranges::find(steps, code, &EnabledAction::code);
+  return *find_by(list_steps(state, actor), &EnabledAction::code, code);
 }
 
 std::span<const EnabledFault> Stepper::list_faults(const GlobalState& state) {
   for (;;) {
-    const auto found = tables_.fault_ids.find(tables_.fault_key(state.components));
-    if (found != tables_.fault_ids.end()) return tables_.fault_sets[found->second];
+    const Id* set = find_or_null(tables_.fault_ids, tables_.fault_key(state.components));
+    if (set) return tables_.fault_sets[*set];
     compute({.kind = CacheMiss::Kind::faults}, state);
   }
 }
@@ -127,21 +125,18 @@ bool Stepper::is_enabled(const GlobalState& state, Action action) {
     return has_message(state, action.a()) && can_receive(state, action.a());
   }
   if (action.kind() == ActionKind::step) {
-    const auto steps = list_steps(state, static_cast<ActorId>(action.a()));
-    const auto step = std::ranges::find(steps, action.b(), &EnabledAction::code);
-    return step != steps.end() && has_capacity(state, *step);
+    const auto* step = find_by(list_steps(state, action.actor()), &EnabledAction::code, action.b());
+    return step && has_capacity(state, *step);
   }
-  const auto faults = list_faults(state);
-  return std::ranges::find(faults, action, &EnabledFault::action) != faults.end();
+  return contains(list_faults(state), action, &EnabledFault::action);
 }
 
 bool Stepper::build(SuccessorBuilder& builder, const GlobalState& state, Action action) {
   if (action.kind() == ActionKind::deliver) return builder.deliver(action.a());
   if (action.kind() == ActionKind::fault || action.kind() == ActionKind::recovery) {
-    const auto faults = list_faults(state);
-    return builder.fault(*std::ranges::find(faults, action, &EnabledFault::action));
+    return builder.fault(*find_by(list_faults(state), &EnabledFault::action, action));
   }
-  const auto actor = static_cast<ActorId>(action.a());
+  const ActorId actor = action.actor();
   const EnabledAction& step = find_step(state, actor, action.b());
   if (step.path == EnabledAction::Path::unknown) compute_path(state, actor, step);
   if (action.kind() == ActionKind::step) return builder.step(actor, step);
@@ -158,9 +153,8 @@ void Stepper::prefetch(ActorId actor, Id local) const {
 // Most events are heartbeats on an empty link, or deliveries without outputs. These two functions
 // take such an event without a SuccessorBuilder, and return false for any other.
 bool Stepper::try_heartbeat(GlobalState& state, ActorId actor, StepCode code) {
-  const std::vector<ScheduledTimer>& timers = find_step_list(state, actor).timers;
-  const auto timer = std::ranges::find(timers, code, &ScheduledTimer::code);
-  if (timer == timers.end() || timer->heartbeat == kUnknown) return false;
+  const auto* timer = find_by(find_step_list(state, actor).timers, &ScheduledTimer::code, code);
+  if (!timer || timer->heartbeat == kUnknown) return false;
   Id& channel = state.components[tables_.link_component(timer->link)];
   const std::vector<SingletonChannel>& singletons = tables_.links[timer->link].singletons;
   if (channel != 0 || timer->heartbeat >= singletons.size()) return false;
@@ -187,10 +181,7 @@ bool Stepper::try_silent_delivery(GlobalState& state, LinkId link) {
 [[gnu::flatten]] void Stepper::take(GlobalState& state, Action action) {
   meter_.add(1);
   if (action.kind() == ActionKind::deliver && try_silent_delivery(state, action.a())) return;
-  if (action.kind() == ActionKind::step &&
-      try_heartbeat(state, static_cast<ActorId>(action.a()), action.b())) {
-    return;
-  }
+  if (action.kind() == ActionKind::step && try_heartbeat(state, action.actor(), action.b())) return;
   take_with_builder(state, action);
 }
 

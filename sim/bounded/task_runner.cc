@@ -12,10 +12,6 @@ constexpr std::uint64_t kMaxCachedTransitions = 1'000'000;
 
 }  // namespace
 
-RunPrefix make_prefix(const ScheduledState& state, const std::vector<Action>& path) {
-  return {path, state.suspended, state.is_gossiping, state.unmet};
-}
-
 TaskWorker::TaskWorker(const BoundedModel& model, const Budget& budget)
     : space(model.system, model.properties),
       meter(budget),

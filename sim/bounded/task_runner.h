@@ -9,7 +9,6 @@
 #include "sim/bounded/property_monitor.h"
 #include "sim/bounded/routine_events.h"
 #include "sim/parallel/batch.h"
-#include "sim/parallel/communicator.h"
 #include "sim/parallel/worker_pool.h"
 
 namespace slotlab::sim {
@@ -22,8 +21,6 @@ struct RunPrefix {
   std::uint32_t unmet = 0;
   auto members() { return std::tie(path, suspended, is_gossiping, unmet); }
 };
-
-RunPrefix make_prefix(const ScheduledState& state, const std::vector<Action>& path);
 
 // The data of one thread or rank. Apart from caches, it keeps nothing between tasks.
 struct TaskWorker {

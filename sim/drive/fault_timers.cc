@@ -1,7 +1,8 @@
 #include "sim/drive/fault_timers.h"
 
-#include <algorithm>
 #include <bit>
+
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 namespace {
@@ -68,8 +69,7 @@ void FaultTimers::refresh_windows(const std::vector<ActorId>& touched, Instant n
   for (std::size_t r = 0; r < rules_.size(); ++r) {
     const auto& window = world_.system().spec().faults[r].window;
     if (rules_[r].uses_left == 0 || !window) continue;
-    if (std::find(touched.begin(), touched.end(), window->actor) == touched.end()) continue;
-    refresh_window(r, now);
+    if (contains(touched, window->actor)) refresh_window(r, now);
   }
 }
 
@@ -82,10 +82,9 @@ std::optional<Action> FaultTimers::on_fault_due(std::uint32_t rule) {
     drop_next_reply_[index(caller)] = true;
     return std::nullopt;
   }
-  std::vector<Action> targets;
-  for (const Action action : world_.enabled_faults()) {
-    if (action.kind() == ActionKind::fault && action.rule() == rule) targets.push_back(action);
-  }
+  const std::vector<Action> targets = filter_to_vector(world_.enabled_faults(), [&](Action action) {
+    return action.kind() == ActionKind::fault && action.rule() == rule;
+  });
   if (targets.empty()) return std::nullopt;
   --r.uses_left;
   return targets[r.random.below(targets.size())];
@@ -122,9 +121,8 @@ void FaultTimers::refresh_recoveries(Instant now) {
 }
 
 bool FaultTimers::has_pending() const {
-  return !recoveries_.empty() || std::any_of(rules_.begin(), rules_.end(), [this](const Rule& r) {
-    return schedule_.contains(r.due);
-  });
+  return !recoveries_.empty() ||
+         std::ranges::any_of(rules_, [this](const Rule& r) { return schedule_.contains(r.due); });
 }
 
 }  // namespace slotlab::sim

@@ -1,9 +1,7 @@
 #include "sim/drive/step_timers.h"
 
-#include <algorithm>
-#include <iterator>
-
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 namespace {
@@ -80,8 +78,8 @@ void StepTimers::refresh(ActorId id, Instant now) {
 void StepTimers::arm_taken(ActorId id, const std::vector<EnabledStep>& enabled_steps, Instant now) {
   Timers& timers = actors_[index(id)];
   for (const StepCode code : timers.taken) {
-    const auto enabled = std::ranges::find(enabled_steps, code, &EnabledStep::code);
-    if (enabled == enabled_steps.end() || find(id, code) != nullptr) continue;
+    const EnabledStep* enabled = find_by(enabled_steps, &EnabledStep::code, code);
+    if (enabled == nullptr || find(id, code) != nullptr) continue;
     if (!world_.system().permits_step(world_.environment(), id, *enabled)) continue;
     arm(*timers.armed.insert(find_position(id, code), {.enabled = *enabled}), id, Duration{}, now);
   }
@@ -112,7 +110,7 @@ void StepTimers::arm_all(ActorId id, const std::vector<EnabledStep>& enabled_ste
 void StepTimers::refresh_all(Instant now) {
   for (std::size_t a = 0; a < actors_.size(); ++a) {
     actors_[a].version.reset();  // `armed` may be stale even if the version is unchanged.
-    refresh(ActorId{static_cast<std::uint8_t>(a)}, now);
+    refresh(static_cast<ActorId>(a), now);
   }
 }
 

@@ -41,7 +41,6 @@ class TimedDriver::Impl {
       schedule(schedule_, options_.plan[i].at,
                {.kind = ScheduledEvent::Kind::planned, .target = i});
     }
-    planned_left_ = options_.plan.size();
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
       const auto id = static_cast<ActorId>(a);
       blocked_.push_back(world.process(id).is_blocked());
@@ -122,13 +121,13 @@ class TimedDriver::Impl {
         return world_.is_enabled(deliver) ? std::optional(deliver) : std::nullopt;
       }
       case ScheduledEvent::Kind::step:
-        return resolve_step(ActorId{static_cast<std::uint8_t>(due.target)}, due.step_code);
+        return resolve_step(static_cast<ActorId>(due.target), due.step_code);
       case ScheduledEvent::Kind::fault:
         return faults_.on_fault_due(due.target);
       case ScheduledEvent::Kind::recovery:
         return faults_.on_recovery_due(due.recovery);
     }
-    SIM_ASSERT(false, std::string("invalid kind of scheduled event"));
+    SIM_ASSERT(false, "invalid kind of scheduled event");
   }
 
   std::optional<Action> resolve_planned(std::size_t entry) {
@@ -159,7 +158,7 @@ class TimedDriver::Impl {
   // Updates the link, step and fault timers after an event.
   void update_timers(Action action, const World::Event& event, bool consumed_budget) {
     touched_ = event.touched;
-    std::sort(touched_.begin(), touched_.end());
+    std::ranges::sort(touched_);
     touched_.erase(std::unique(touched_.begin(), touched_.end()), touched_.end());
 
     // A dropped reply is both a step and a fault.
@@ -227,7 +226,7 @@ class TimedDriver::Impl {
   LinkClocks links_;
   StepTimers steps_;
   FaultTimers faults_;
-  std::size_t planned_left_ = 0;
+  std::size_t planned_left_ = options_.plan.size();
   std::vector<std::size_t> skipped_;
   std::vector<ActorId> touched_;
   std::vector<bool> blocked_;             // Last seen value for each actor.

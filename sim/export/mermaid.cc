@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <optional>
 #include <set>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/drive/replay.h"
 #include "sim/system/world.h"
@@ -36,8 +36,7 @@ struct EventParticipants {
 };
 
 std::size_t find_participant(const System& system, const std::string& name) {
-  const std::vector<std::string>& names = system.spec().names;
-  return static_cast<std::size_t>(std::ranges::find(names, name) - names.begin());
+  return find_index(system.spec().names, name).value_or(system.actor_count());
 }
 
 EventParticipants find_participants(const System& system, Action action, const EventLabel& label) {

@@ -2,8 +2,7 @@
 // the component, so one state in which no step is blocked makes the component's cycle fair.
 #include "sim/liveness/blocked_runs.h"
 
-#include <algorithm>
-
+#include "sim/base/ranges.h"
 #include "sim/liveness/fair_components.h"
 
 namespace slotlab::sim {
@@ -24,9 +23,8 @@ void exclude_blocked_runs(const Space& space, const Budget& budget, StateGraph& 
     for (std::uint32_t component = 0; component < components.fair.size(); ++component) {
       if (components.fair[component] == 0) continue;
       const auto members = components.members(component);
-      const auto failing =
-          std::ranges::find_if(members, fails, [&](auto state) { return graph.bits[state]; });
-      if (failing == members.end()) continue;
+      const auto* failing = find_first_if(members, [&](auto s) { return fails(graph.bits[s]); });
+      if (!failing) continue;
       budget.check();
       std::vector<std::uint32_t> stuck;
       replay_lasso(space, graph, {paths.find_root(*failing), paths.list_edges_to(*failing)}, stuck);

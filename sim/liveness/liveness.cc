@@ -3,10 +3,10 @@
 // obligation until all are met.
 #include "sim/liveness/liveness.h"
 
-#include <algorithm>
 #include <functional>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/liveness/fair_components.h"
 
 namespace slotlab::sim {
@@ -47,13 +47,10 @@ class CycleBuilder {
   }
 
  private:
-  bool has_obligations() const {
-    return must_visit_ || std::find(satisfied_.begin(), satisfied_.end(), 0) != satisfied_.end();
-  }
+  bool has_obligations() const { return must_visit_ || contains(satisfied_, 0); }
 
   bool is_enabled(std::uint32_t state, std::uint16_t fairness_class) const {
-    const auto classes = graph_.classes(state);
-    return std::find(classes.begin(), classes.end(), fairness_class) != classes.end();
+    return contains(graph_.classes(state), fairness_class);
   }
 
   // Whether taking `edge` meets an outstanding obligation.
@@ -121,8 +118,7 @@ void append_cycle(const StateGraph& graph, const FairComponents& components, std
                   std::function<bool(std::uint32_t)> must_visit, Lasso& lasso) {
   if (graph.targets(entry).empty()) return;
   lasso.cycle_start = lasso.edges.size();
-  const auto cycle = CycleBuilder(graph, components, entry, std::move(must_visit)).build();
-  lasso.edges.insert(lasso.edges.end(), cycle.begin(), cycle.end());
+  append_range(lasso.edges, CycleBuilder(graph, components, entry, std::move(must_visit)).build());
 }
 
 // Returns a shortest path from an initial state to `goal`.

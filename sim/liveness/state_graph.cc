@@ -56,8 +56,7 @@ class Builder {
     return static_cast<std::uint32_t>(graph_.first_edge.size() - 1);
   }
 
-  std::uint32_t intern_state(const Fingerprint& fingerprint,
-                             const std::vector<std::uint32_t>& state) {
+  std::uint32_t intern_state(Fingerprint fingerprint, const std::vector<std::uint32_t>& state) {
     const auto [at, added] = state_ids_.try_emplace(fingerprint, graph_.state_count());
     if (added) {
       graph_.bits.push_back(space_.check(state));

@@ -15,6 +15,7 @@
 #include <fstream>
 
 #include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::os {
@@ -70,8 +71,7 @@ void add_process_activity(std::string_view pid, ChildProcess::Activity& activity
 
 ChildProcess::ChildProcess(std::vector<std::string> args, int output,
                            const SleepInterceptor* interceptor) {
-  std::vector<char*> argv;
-  for (std::string& arg : args) argv.push_back(arg.data());
+  std::vector<char*> argv = map_to_vector(args, std::ranges::data);
   argv.push_back(nullptr);
   pid_ = fork();
   if (pid_ == 0) exec_child(argv.data(), output, interceptor);

@@ -1,7 +1,5 @@
 #include "sim/parallel/thread_group.h"
 
-#include <utility>
-
 namespace slotlab::sim {
 
 namespace {

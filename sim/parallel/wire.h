@@ -8,7 +8,6 @@
 #include <string_view>
 #include <tuple>
 #include <type_traits>
-#include <vector>
 
 #include "sim/base/assert.h"
 #include "sim/parallel/flat_vector.h"

@@ -8,11 +8,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstring>
 #include <ctime>
 
 #include "sim/base/printable.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/os/clock.h"
 #include "sim/process/control_block.h"
@@ -184,9 +184,7 @@ class LinuxGuest final : public Guest {
       return {.kind = Termination::Kind::signal, .code = SIGSEGV};
     }
     Termination end{.code = control_.code};
-    const std::string text = read_text();
-    for (const std::string_view function : split_whitespace(text))
-      end.stack.push_back(printable(function));
+    end.stack = map_to_vector(split_whitespace(read_text()), printable);
     if (outcome == GuestOutcome::escaped) {
       fail(fmt::format(
           "system call {} ({}){} would escape the simulation; disable the feature that uses it",

@@ -3,10 +3,10 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include <algorithm>
 #include <cerrno>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim::process {
 namespace {
@@ -42,11 +42,6 @@ Duration Network::sample_latency() {
 
 // Opening and closing.
 
-HostId Network::find_route(SocketAddress address, HostId fallback) const {
-  const auto it = routes_.find(address);
-  return it == routes_.end() ? fallback : it->second;
-}
-
 void Network::reroute(HostId from, HostId to) {
   for (auto& [address, host] : routes_) {
     if (host == from) host = to;
@@ -67,7 +62,8 @@ Network::End& Network::create_connection(HostId from, HostId to, SocketAddress a
 }
 
 StreamId Network::connect(SocketAddress address, bool immediate) {
-  End& end = create_connection(kExternalHost, find_route(address, kExternalHost), address);
+  End& end =
+      create_connection(kExternalHost, find_or_default(routes_, address, kExternalHost), address);
   end.immediate = opposite(end).immediate = immediate;
   end.local_port = kernel_->allocate_port();
   send(end, Segment::Type::syn);
@@ -78,7 +74,7 @@ void Network::connect_socket(HostId host, File& socket) {
   const bool is_loopback = socket.remote_ip >> 24 == kLoopbackIp >> 24;
   SocketAddress address{socket.remote_ip, socket.remote_port};
   if (!routes_.contains(address)) address.ip = kSharedIp;
-  const HostId destination = is_loopback ? find_route(address, host) : host;
+  const HostId destination = is_loopback ? find_or_default(routes_, address, host) : host;
   End& end = create_connection(host, intercepting_ ? kExternalHost : destination, address);
   end.socket = kernel_->ref(socket);
   end.unroutable = !is_loopback && !intercepting_;
@@ -338,8 +334,7 @@ void Network::set_powered(HostId host, bool powered) {
 }
 
 Link Network::link(HostId from, HostId to) const {
-  const auto it = links_.find({from, to});
-  return it == links_.end() ? Link{} : it->second;
+  return find_or_default(links_, std::pair(from, to));
 }
 
 void Network::set_link(HostId from, HostId to, Link link) {
@@ -361,9 +356,6 @@ std::vector<const Stream*> Network::streams(HostId from, HostId to) const {
   return result;
 }
 
-const Stream* Network::find_stream(StreamId stream) const {
-  const auto it = ends_.find(stream);
-  return it == ends_.end() ? nullptr : &it->second;
-}
+const Stream* Network::find_stream(StreamId stream) const { return find_or_null(ends_, stream); }
 
 }  // namespace slotlab::sim::process

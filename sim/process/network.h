@@ -98,7 +98,6 @@ class Network {
   Instant now() const { return {static_cast<std::uint64_t>(kernel_->now)}; }
   End& opposite(const End& end) { return ends_.at(reverse(end.id)); }
   File* find_socket(const End& end) { return end.socket ? &(*kernel_)[end.socket] : nullptr; }
-  HostId find_route(SocketAddress address, HostId fallback) const;
   End& create_connection(HostId from, HostId to, SocketAddress address);
   void connect_socket(HostId host, File& socket);
   void close_socket(File& socket);

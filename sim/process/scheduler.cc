@@ -1,9 +1,9 @@
 // The processes and the event loop of a Simulation.
-#include <algorithm>
 #include <csignal>
 #include <cstring>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/process/simulation.h"
 
 namespace slotlab::sim::process {
@@ -12,16 +12,15 @@ namespace {
 constexpr std::size_t kMaxOutputBytes = std::size_t{8} << 20;
 
 std::vector<ScheduledProcess> copy_processes(const std::vector<ScheduledProcess>& processes) {
-  std::vector<ScheduledProcess> copies;
-  for (const ScheduledProcess& each : processes)
-    copies.push_back({each.host, each.task, each.guest->copy()});
-  return copies;
+  return map_to_vector(processes, [](const ScheduledProcess& each) {
+    return ScheduledProcess{each.host, each.task, each.guest->copy()};
+  });
 }
 
 // A child that exits, or that its parent kills, has not failed.
 bool is_fatal_error(const Termination& end) {
   constexpr int kErrorSignals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT};
-  if (end.kind == Termination::Kind::signal) return std::ranges::count(kErrorSignals, end.code) > 0;
+  if (end.kind == Termination::Kind::signal) return contains(kErrorSignals, end.code);
   return end.kind == Termination::Kind::hang;
 }
 
@@ -63,15 +62,15 @@ void Simulation::crash(HostId host, CrashKind kind) {
 }
 
 void Simulation::send_signal(HostId host, int signal) {
-  const auto it = std::ranges::find(processes_, host, &ScheduledProcess::host);
-  SIM_ASSERT(it != processes_.end() && signal >= 1 && signal <= 64);
-  kernel_[it->task].pending_signals |= std::uint64_t{1} << (signal - 1);
+  const ScheduledProcess* process = find_by(processes_, &ScheduledProcess::host, host);
+  SIM_ASSERT(process && signal >= 1 && signal <= 64);
+  kernel_[process->task].pending_signals |= std::uint64_t{1} << (signal - 1);
   ++machine(host).changes;
 }
 
 int Simulation::pid(HostId host) const {
-  const auto it = std::ranges::find(processes_, host, &ScheduledProcess::host);
-  return it == processes_.end() ? 0 : it->guest->pid();
+  const ScheduledProcess* process = find_by(processes_, &ScheduledProcess::host, host);
+  return process ? process->guest->pid() : 0;
 }
 
 std::int64_t Simulation::find_wake_time(const ScheduledProcess& process) const {
@@ -119,11 +118,7 @@ void Simulation::run_host(HostId host) {
   const auto is_runnable = [&](const ScheduledProcess& process) {
     return process.host == host && find_wake_time(process) == kernel_.now;
   };
-  while (true) {
-    const auto it = std::ranges::find_if(processes_, is_runnable);
-    if (it == processes_.end()) return;
-    activate(static_cast<std::size_t>(it - processes_.begin()));
-  }
+  while (const auto index = find_index(processes_, true, is_runnable)) activate(*index);
 }
 
 void Simulation::flush(StreamId connection) {
@@ -174,7 +169,7 @@ void Simulation::handle_termination(std::size_t index, Termination end) {
   const Ref<Task> task = processes_[index].task;
   end.host = processes_[index].host;
   end.is_child = kernel_[task].parent_pid != 0;
-  end.time = {static_cast<std::uint64_t>(kernel_.now)};
+  end.time = now();
   if (!end.is_child || is_fatal_error(end)) terminations_.push_back(end);
   if (!end.is_child) return crash(end.host, CrashKind::process_kill);
   for (const ScheduledProcess& process : processes_) {

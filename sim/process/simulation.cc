@@ -46,12 +46,6 @@ void Simulation::set_paused(HostId host, bool paused) {
   hosts_[host].status = paused ? Status::paused : Status::up;
 }
 
-Status Simulation::status(HostId host) const { return hosts_.at(host).status; }
-
-const std::vector<Termination>& Simulation::terminations() const { return terminations_; }
-
-const std::string& Simulation::output(HostId host) const { return hosts_.at(host).output; }
-
 std::string_view Simulation::output_since(HostId host, std::size_t start) const {
   const std::string_view kept = output(host);
   return kept.substr(kept.size() - std::min(kept.size(), output_bytes(host) - start));
@@ -96,8 +90,6 @@ std::vector<std::string> Simulation::list_files(HostId host) const {
   return paths;
 }
 
-Instant Simulation::now() const { return {static_cast<std::uint64_t>(kernel_.now)}; }
-
 bool Simulation::advance(Duration time, const std::function<bool()>& until) {
   const Instant deadline = now() + time;
   std::uint64_t events_at_instant = 0;
@@ -128,8 +120,6 @@ void Simulation::reseed(std::uint64_t seed, const LatencyProfile& latency) {
   network_.reseed(Random(seed).stream("latency"), latency);
 }
 
-void Simulation::set_hang_cpu_time(Duration limit) { hang_cpu_time_ = limit; }
-
 void Simulation::write(StreamId connection, std::string_view bytes) {
   network_.write(connection, std::string(bytes));
   if (network_.is_immediate(connection)) flush(connection);
@@ -138,12 +128,6 @@ void Simulation::write(StreamId connection, std::string_view bytes) {
 StreamId Simulation::connect(std::uint16_t port, bool immediate, IpAddress ip) {
   return network_.connect({ip, port}, immediate);
 }
-
-std::string Simulation::read(StreamId connection) { return network_.read(connection); }
-
-bool Simulation::is_open(StreamId connection) const { return network_.is_open(connection); }
-
-void Simulation::close(StreamId connection) { network_.close(connection); }
 
 std::uint64_t Simulation::digest() const {
   std::uint64_t result = network_.digest();
@@ -160,10 +144,6 @@ std::uint64_t Simulation::event_count() const {
   std::uint64_t count = network_.delivery_count();
   for (const HostState& host : hosts_) count += host.activations;
   return count;
-}
-
-std::uint64_t Simulation::activation_count(HostId host) const {
-  return hosts_.at(host).activations;
 }
 
 }  // namespace slotlab::sim::process

@@ -13,7 +13,6 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -74,12 +73,12 @@ class Simulation {
   // Gives the host another address. Connections to its previous one get no response, until that is
   // assigned again. REQUIRES: the host is down.
   void set_address(HostId host, const std::vector<std::uint16_t>& ports, IpAddress ip);
-  void set_paused(HostId host, bool paused);             // like SIGSTOP: segments still arrive
-  Status status(HostId host) const;                      // up, paused or down
-  const std::vector<Termination>& terminations() const;  // oldest first
+  void set_paused(HostId host, bool paused);  // like SIGSTOP: segments still arrive
+  Status status(HostId host) const { return hosts_.at(host).status; }  // up, paused or down
+  const std::vector<Termination>& terminations() const { return terminations_; }  // oldest first
   // Returns the standard output and error of all programs that have run on the host. Beyond 8 MiB,
   // the older half is discarded.
-  const std::string& output(HostId host) const;
+  const std::string& output(HostId host) const { return hosts_.at(host).output; }
   // output_bytes() also counts discarded bytes. `start` is such a count, at most the current one.
   std::size_t output_bytes(HostId host) const { return hosts_.at(host).output_bytes; }
   std::string_view output_since(HostId host, std::size_t start) const;
@@ -100,7 +99,7 @@ class Simulation {
 
   // Time.
 
-  Instant now() const;
+  Instant now() const { return {static_cast<std::uint64_t>(kernel_.now)}; }
   std::optional<Instant> next_due() const;  // of the next event; never before now()
   // Runs all events of the next `time`. Stops early and returns true once `until` holds, which is
   // evaluated first and after every event. It may use immediate connections.
@@ -113,7 +112,7 @@ class Simulation {
   void step_wall_clock(HostId host, std::int64_t step_us);
   // Replaces the source of future latencies and entropy, typically after restore().
   void reseed(std::uint64_t seed, const LatencyProfile& latency = {});
-  void set_hang_cpu_time(Duration limit);
+  void set_hang_cpu_time(Duration limit) { hang_cpu_time_ = limit; }
 
   // The caller's connections, identified by their outgoing stream. Their buffers are unlimited.
 
@@ -121,9 +120,11 @@ class Simulation {
   // write() runs the receiving host, and no other, until it blocks.
   StreamId connect(std::uint16_t port, bool immediate = false, IpAddress ip = kSharedIp);
   void write(StreamId connection, std::string_view bytes);
-  std::string read(StreamId connection);    // removes and returns the bytes that have arrived
-  bool is_open(StreamId connection) const;  // false once refused, reset or closed by the peer
-  void close(StreamId connection);          // invalidates the ID
+  // Removes and returns the bytes that have arrived.
+  std::string read(StreamId connection) { return network_.read(connection); }
+  // False once refused, reset or closed by the peer.
+  bool is_open(StreamId connection) const { return network_.is_open(connection); }
+  void close(StreamId connection) { network_.close(connection); }  // invalidates the ID
 
   // For faults and interception. It runs no process: call settle() to let the receivers react.
   Network& network() { return network_; }
@@ -142,7 +143,7 @@ class Simulation {
   // Counts deliveries and process activations: a deterministic measure of work.
   std::uint64_t event_count() const;
   // Counts the activations on one host. Its programs change its output and files only in these.
-  std::uint64_t activation_count(HostId host) const;
+  std::uint64_t activation_count(HostId host) const { return hosts_.at(host).activations; }
 
  private:
   Machine& machine(HostId host) const { return kernel_[hosts_.at(host).machine]; }

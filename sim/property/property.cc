@@ -13,7 +13,7 @@ std::vector<Fact> collect_local_views(const SystemView& view) {
       facts.push_back(
           {.subject = std::string(kStatus), .value = text, .text = text, .essential = true});
     }
-    for (Fact& fact : view.process(ActorId{static_cast<std::uint8_t>(a)}).local_view()) {
+    for (Fact& fact : view.process(static_cast<ActorId>(a)).local_view()) {
       facts.push_back(std::move(fact));
     }
     for (std::size_t i = first; i < facts.size(); ++i) facts[i].actor = system.spec().names[a];

@@ -28,6 +28,10 @@ constexpr const char* modality_name(Modality modality) {
   return kModalityNames[static_cast<std::size_t>(modality)];
 }
 
+constexpr bool is_liveness_modality(Modality modality) {
+  return modality == Modality::eventually_always || modality == Modality::leads_to;
+}
+
 // The part of a global state that predicates can read.
 class SystemView {
  public:

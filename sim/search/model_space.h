@@ -58,16 +58,12 @@ class ModelSpace final : public Space {
   std::vector<Fact> local_view(std::span<const std::uint32_t> state) const override {
     if constexpr (requires { model_.local_view(to_state(state)); }) {
       return model_.local_view(to_state(state));
-    } else {
-      return {};
     }
+    return {};
   }
   std::vector<Bound> bounds() const override {
-    if constexpr (requires { model_.bounds(); }) {
-      return model_.bounds();
-    } else {
-      return {};
-    }
+    if constexpr (requires { model_.bounds(); }) return model_.bounds();
+    return {};
   }
 
  private:

@@ -127,7 +127,7 @@ void PackedQueue::open_block(const std::uint32_t* state) {
   for (std::size_t i = 0; i < seen_.size(); ++i) seen_[i] |= state[i];
   auto needed = PackedLayout::for_bits(seen_);
   if (needed->bytes != layout_->bytes) layout_ = std::move(needed);
-  std::fill(seen_.begin(), seen_.end(), 0u);
+  std::ranges::fill(seen_, 0u);
   blocks_.push_back(std::make_unique<PackedBlock>(layout_));
   bytes_ += blocks_.back()->bytes();
 }

@@ -9,7 +9,6 @@
 #include <memory>
 #include <vector>
 
-#include "sim/base/assert.h"
 #include "sim/search/space.h"
 
 namespace slotlab::sim {
@@ -21,7 +20,7 @@ inline constexpr std::uint64_t kMaxStateCount = kNoState;  // limited by the ran
 
 class ParentLog {
  public:
-  void append(const Fingerprint& fingerprint, StateId parent) {
+  void append(Fingerprint fingerprint, StateId parent) {
     const std::size_t offset = size_ % kSegmentSize;
     // Left uninitialized, so that a small search touches only the pages that it uses.
     if (offset == 0) segments_.push_back(std::make_unique_for_overwrite<Segment>());

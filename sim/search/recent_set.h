@@ -16,7 +16,7 @@ class RecentSet {
   RecentSet() : slots_(std::make_unique<std::uint64_t[]>(kSlots)) {}
 
   // Inserts `fingerprint` and returns whether it was already cached.
-  bool test_and_insert(const Fingerprint& fingerprint) {
+  bool test_and_insert(Fingerprint fingerprint) {
     const std::uint64_t key = VisitedSet::to_key(fingerprint);
     std::uint64_t& slot = slots_[key % kSlots];
     if (slot == key) return true;

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <stdexcept>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 
@@ -19,8 +19,8 @@ bool try_take(const Space& space, std::vector<std::uint32_t>& state, Action acti
               Successors& scratch) {
   scratch.clear();
   space.expand(state, space.fingerprint(state), scratch);
-  const auto taken = std::ranges::find(scratch.entries, action, &Successors::Entry::action);
-  if (taken == scratch.entries.end()) return false;
+  const auto* taken = find_by(scratch.entries, &Successors::Entry::action, action);
+  if (!taken) return false;
   scratch.apply(*taken, state);
   return true;
 }

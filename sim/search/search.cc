@@ -53,7 +53,7 @@ void Search::begin() {
 }
 
 // Assigns the next ID to a state that is known to be new.
-void Search::register_state(const Fingerprint& fingerprint, StateId parent) {
+void Search::register_state(Fingerprint fingerprint, StateId parent) {
   if (fingerprint_owner(fingerprint) == communicator_.rank()) visit(fingerprint);
   if (is_local(states_)) log_.append(fingerprint, parent);
   ++states_;

@@ -90,7 +90,7 @@ class Search {
   };
 
   // The rank whose visited set is responsible for `fingerprint`.
-  unsigned fingerprint_owner(const Fingerprint& fingerprint) const {
+  unsigned fingerprint_owner(Fingerprint fingerprint) const {
     return static_cast<unsigned>((fingerprint & UINT32_MAX) * communicator_.size() >> 32);
   }
   // The rank that stores and expands state `id`.
@@ -121,7 +121,7 @@ class Search {
   }
 
   // Marks `fingerprint` as visited and returns true if it is new. REQUIRES: this rank owns it.
-  bool visit(const Fingerprint& fingerprint) {
+  bool visit(Fingerprint fingerprint) {
     if (!visited_.has_capacity()) visited_.grow();
     return visited_.insert(fingerprint);
   }
@@ -133,7 +133,7 @@ class Search {
   void count_hits(PropertyBits hits, StateId id);
   // Whether all verdicts are final, so that the search can stop early.
   bool is_decided(const HitCounts& hit_counts) const;
-  void register_state(const Fingerprint& fingerprint, StateId parent);
+  void register_state(Fingerprint fingerprint, StateId parent);
   bool begin_level();
   void search_level();
   Cursor load(const PackedQueue& queue, Cursor cursor, std::size_t count,

@@ -258,7 +258,7 @@ void Search::process_replies(const std::vector<std::string_view>& replies) {
   std::size_t kept = 0;
   std::vector<std::size_t> bit_offsets(communicator_.size());
   for (std::uint32_t i = 0; i < candidates_.size(); ++i) {
-    const unsigned owner = this->fingerprint_owner(candidates_[i].fingerprint);
+    const unsigned owner = fingerprint_owner(candidates_[i].fingerprint);
     const std::size_t bit = bit_offsets[owner]++;
     new_indices[kept] = i;
     kept += static_cast<std::size_t>(bits[owner][bit / 8] >> bit % 8 & 1);
@@ -290,7 +290,7 @@ void Search::build_rows() {
         const Change& change = successors_.changes[candidate.first_change + i];
         state[change.component] = change.value;
       }
-      SendBuffer& row = rows_[this->state_owner(id)];
+      SendBuffer& row = rows_[state_owner(id)];
       put(row, candidate.fingerprint);
       put_varint(row, static_cast<std::uint32_t>(candidate.parent - parents));
       if (same_process) {

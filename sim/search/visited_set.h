@@ -9,7 +9,6 @@
 
 #include <cstdint>
 
-#include "sim/base/assert.h"
 #include "sim/os/memory.h"
 #include "sim/search/space.h"
 
@@ -23,15 +22,13 @@ class VisitedSet {
   VisitedSet& operator=(const VisitedSet&) = delete;
 
   // 0 marks an empty slot, so fingerprint 0 is stored as 1.
-  static std::uint64_t to_key(const Fingerprint& fingerprint) {
-    return fingerprint + (fingerprint == 0);
-  }
+  static std::uint64_t to_key(Fingerprint fingerprint) { return fingerprint + (fingerprint == 0); }
   // Prefetches the fingerprint's line. Call this a dozen or more insertions ahead.
-  void prefetch(const Fingerprint& fingerprint) const {
+  void prefetch(Fingerprint fingerprint) const {
     __builtin_prefetch(find_line(to_key(fingerprint)));
   }
   // Returns true if `fingerprint` is new. REQUIRES: has_capacity().
-  bool insert(const Fingerprint& fingerprint) {
+  bool insert(Fingerprint fingerprint) {
     const std::uint64_t key = to_key(fingerprint);
     std::uint64_t* line = find_line(key);
     while (true) {

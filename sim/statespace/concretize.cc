@@ -1,10 +1,10 @@
 #include "sim/statespace/concretize.h"
 
-#include <algorithm>
 #include <map>
 #include <optional>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/search/run_path.h"
 
 namespace slotlab::sim {
@@ -15,10 +15,8 @@ using State = std::vector<std::uint32_t>;
 
 class Concretizer {
  public:
-  Concretizer(const Space& full, std::size_t initial) : full_(full) {
-    run_.initial = initial;
-    state_ = full.initial()[initial];
-  }
+  Concretizer(const Space& full, std::size_t initial)
+      : full_(full), run_{.initial = initial, .actions = {}}, state_(full.initial()[initial]) {}
 
   // Takes event `i` of the reduced run, preceded by the no-op deliveries that enable it. A
   // self-loop that cannot be enabled, because its link is full, is skipped. Returns false if the
@@ -44,10 +42,8 @@ class Concretizer {
   void drain(const Space& space, const State& reduced) {
     const Successors kept = list_successors(space, reduced);
     const auto is_kept = [&](Action action) {
-      return std::any_of(kept.entries.begin(), kept.entries.end(), [&](const auto& entry) {
-        return entry.action == action &&
-               space.describe(reduced, action).id == full_.describe(state_, action).id;
-      });
+      return contains(kept.entries, action, &Successors::Entry::action) &&
+             space.describe(reduced, action).id == full_.describe(state_, action).id;
     };
     while (const auto no_op =
                find_no_op_delivery([&](Action action) { return !is_kept(action); })) {
@@ -69,14 +65,12 @@ class Concretizer {
 
  private:
   bool is_enabled(Action action, const EventId& id) {
-    const Successors all = list_successors(full_, state_);
-    const bool found = std::ranges::count(all.entries, action, &Successors::Entry::action) > 0;
-    return found && full_.describe(state_, action).id == id;
+    return contains(list_successors(full_, state_).entries, action, &Successors::Entry::action) &&
+           full_.describe(state_, action).id == id;
   }
 
   // Returns a delivery that satisfies `accept` and changes only its own link, if there is one.
-  template <class Filter>
-  std::optional<Action> find_no_op_delivery(Filter accept) {
+  std::optional<Action> find_no_op_delivery(auto accept) {
     for (const auto& entry : list_successors(full_, state_).entries) {
       if (entry.action.kind() != ActionKind::deliver || entry.change_count != 1) continue;
       if (accept(entry.action)) return entry.action;

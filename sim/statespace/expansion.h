@@ -14,7 +14,7 @@ class Expansion {
  public:
   // `done` is the number of successors appended by earlier attempts that ended in a cache miss.
   Expansion(const SystemTables& tables, std::span<const std::uint32_t> state,
-            const Fingerprint& fingerprint, Successors& out, std::size_t done)
+            Fingerprint fingerprint, Successors& out, std::size_t done)
       : tables_(tables),
         state_(state),
         out_(out),
@@ -131,7 +131,7 @@ class Expansion {
 // Implements Space::expand(). Expands under the shared lock; on a cache miss, computes the entry
 // under the exclusive lock and resumes.
 inline void expand_state(SystemTables& tables, std::span<const std::uint32_t> state,
-                         const Fingerprint& fingerprint, Successors& out) {
+                         Fingerprint fingerprint, Successors& out) {
   const std::size_t entries = out.entries.size();
   const std::size_t changes = out.changes.size();
   const std::uint64_t lookups = out.lookups;

@@ -1,6 +1,6 @@
 #include "sim/statespace/inert.h"
 
-#include <algorithm>
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 
@@ -11,7 +11,7 @@ void InertMessages::add_edge(ActorId actor, Id from, Id to) {
   Graph& known = actors_[index(actor)].known;
   if (from == to) return;
   if (known.size() <= from) known.resize(from + 1);
-  if (std::ranges::find(known[from], to) == known[from].end()) known[from].push_back(to);
+  append_if_absent(known[from], to);
 }
 
 bool InertMessages::is_inert(const Graph& graph, ActorId actor, Id state, Id input) const {

@@ -2,10 +2,10 @@
 // without limit, so the run is continued with the budgets lifted and without further faults. If it
 // recovers, the state is not a liveness counterexample. See "Exhausted budgets" in
 // docs/internals/abstractions.md.
-#include <algorithm>
 #include <optional>
 #include <shared_mutex>
 
+#include "sim/base/ranges.h"
 #include "sim/random/random.h"
 #include "sim/statespace/system_tables.h"
 
@@ -17,8 +17,7 @@ constexpr int kMaxContinuationEvents = 50'000;
 constexpr int kStableEvents = 200;  // how long the goal of eventually-always must stay true
 
 const EnabledStep& find_step(const World& world, Action action) {
-  const auto& steps = world.enabled_steps(ActorId{static_cast<std::uint8_t>(action.a())});
-  return *std::ranges::find(steps, action.b(), &EnabledStep::code);
+  return *find_by(world.enabled_steps(action.actor()), &EnabledStep::code, action.b());
 }
 
 // Returns the index of an exhausted budget that alone disables a fair step.
@@ -42,11 +41,11 @@ std::optional<std::size_t> find_blocking_budget(const SystemTables& tables,
 
 // Returns a world in `state` in which every step budget has kMaxRetries uses left.
 World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> state) {
-  const StateView view = tables.view(state);
+  const StateView view(tables, state);
   SystemSpec spec = tables.system.spec();
   for (StepBudget& budget : spec.step_budgets) budget.max_count = kMaxRetries;
   for (std::size_t i = 0; i < spec.actors.size(); ++i) {
-    spec.actors[i] = view.actor(ActorId{static_cast<std::uint8_t>(i)}).clone();
+    spec.actors[i] = view.actor(static_cast<ActorId>(i)).clone();
   }
   Environment environment = view.environment();
   std::ranges::fill(environment.steps_used, 0);

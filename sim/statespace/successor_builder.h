@@ -13,7 +13,7 @@ namespace slotlab::sim {
 class SuccessorBuilder {
  public:
   SuccessorBuilder(const SystemTables& tables, std::span<const std::uint32_t> state,
-                   const Fingerprint& from, Successors& out)
+                   Fingerprint from, Successors& out)
       : tables_(tables), state_(state.data()), from_(from), out_(out) {}
 
   CacheMiss miss;
@@ -96,7 +96,7 @@ class SuccessorBuilder {
   }
   const EnvironmentInfo& env() const { return tables_.environments[get(0)]; }
   // `delta` is the XOR of the component's current hash and the hash of `value`.
-  void set(std::size_t component, std::uint32_t value, const Fingerprint& delta) {
+  void set(std::size_t component, std::uint32_t value, Fingerprint delta) {
     for (std::size_t i = first_; i < out_.changes.size(); ++i) {
       if (out_.changes[i].component == component) {
         out_.changes[i].value = value;
@@ -111,7 +111,7 @@ class SuccessorBuilder {
     set(component, value, hashes[get(component)] ^ hashes[value]);
   }
   // REQUIRES: this successor has not changed the component yet.
-  void set_new(std::size_t component, std::uint32_t value, const Fingerprint& delta) {
+  void set_new(std::size_t component, std::uint32_t value, Fingerprint delta) {
     out_.changes.push_back({static_cast<std::uint32_t>(component), value});
     fingerprint_ ^= delta;
   }

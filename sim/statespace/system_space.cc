@@ -1,9 +1,9 @@
 #include "sim/statespace/system_space.h"
 
-#include <algorithm>
 #include <mutex>
 #include <shared_mutex>
 
+#include "sim/base/ranges.h"
 #include "sim/statespace/expansion.h"
 
 namespace slotlab::sim {
@@ -88,8 +88,7 @@ PropertyBits SystemSpace::check(std::span<const std::uint32_t> state) const {
   SystemTables& tables = *tables_;
   {
     const std::shared_lock lock(tables.mutex);
-    const auto found = tables.checks.find(tables.check_key(state));
-    if (found != tables.checks.end()) return found->second;
+    if (const auto* known = find_or_null(tables.checks, tables.check_key(state))) return *known;
   }
   const std::lock_guard lock(tables.mutex);
   const PropertyBits bits = tables.evaluate_properties(state);
@@ -107,13 +106,13 @@ Modality SystemSpace::property_modality(std::size_t property) const {
 
 std::string SystemSpace::explain(std::size_t property, std::span<const std::uint32_t> state) const {
   const Property& p = tables_->properties[property];
-  return p.explain ? p.explain(tables_->view(state)) : std::string();
+  return p.explain ? p.explain(StateView(*tables_, state)) : std::string();
 }
 
 EventLabel SystemSpace::describe(std::span<const std::uint32_t> state, Action action) const {
   const SystemTables& tables = *tables_;
   const std::shared_lock lock(tables.mutex);
-  const StateView view = tables.view(state);
+  const StateView view(tables, state);
   switch (action.kind()) {
     case ActionKind::deliver: {
       const LinkId link = action.a();
@@ -133,12 +132,12 @@ EventLabel SystemSpace::describe(std::span<const std::uint32_t> state, Action ac
 }
 
 std::vector<Fact> SystemSpace::local_view(std::span<const std::uint32_t> state) const {
-  return collect_local_views(tables_->view(state));
+  return collect_local_views(StateView(*tables_, state));
 }
 
 void SystemSpace::visit_state(std::span<const std::uint32_t> state,
                               const std::function<void(const SystemView&)>& visitor) const {
-  visitor(tables_->view(state));
+  visitor(StateView(*tables_, state));
 }
 
 std::vector<Bound> SystemSpace::bounds() const {

@@ -1,7 +1,6 @@
 // Interning and cache miss handling. All non-const functions require the tables' exclusive lock.
 #include "sim/statespace/system_tables.h"
 
-#include <algorithm>
 #include <cstring>
 #include <optional>
 
@@ -9,6 +8,7 @@
 #include <xxhash.h>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 
@@ -44,12 +44,11 @@ SystemTables::SystemTables(std::shared_ptr<const System> model, std::vector<Prop
     links_into[index(link.to)].push_back(id);
     receivers.push_back(link.to);
   }
-  std::set<ActorId> dependencies;
   for (const FaultRule& rule : system.spec().faults) {
-    if (rule.window) dependencies.insert(rule.window->actor);
-    if (rule.kind == FaultKind::abort) dependencies.insert(rule.actors.begin(), rule.actors.end());
+    if (rule.window) append_if_absent(fault_dependencies, rule.window->actor);
+    if (rule.kind != FaultKind::abort) continue;
+    for (const ActorId actor : rule.actors) append_if_absent(fault_dependencies, actor);
   }
-  fault_dependencies.assign(dependencies.begin(), dependencies.end());
 }
 
 Id SystemTables::register_state(ActorId actor, Id state) {
@@ -81,9 +80,8 @@ Id SystemTables::intern(const Environment& environment) {
     info.can_enqueue.push_back(system.can_enqueue(environment, link));
   }
   for (std::size_t pair = 0; pair < n * n; ++pair) {
-    info.reachable.push_back(system.is_reachable(environment,
-                                                 ActorId{static_cast<std::uint8_t>(pair / n)},
-                                                 ActorId{static_cast<std::uint8_t>(pair % n)}));
+    info.reachable.push_back(system.is_reachable(environment, static_cast<ActorId>(pair / n),
+                                                 static_cast<ActorId>(pair % n)));
   }
   component_hashes[0].push_back(hash_component(0, bytes));
   environments.push_back(std::move(info));
@@ -92,9 +90,7 @@ Id SystemTables::intern(const Environment& environment) {
 
 Id SystemTables::intern(LinkId link, const std::vector<Id>& items) {
   LinkTable& table = links[link];
-  if (const auto found = table.channel_ids.find(items); found != table.channel_ids.end()) {
-    return found->second;
-  }
+  if (const Id* known = find_or_null(table.channel_ids, items)) return *known;
   // Hash the encoded messages rather than their Ids, which depend on discovery order.
   Encoder out;
   std::uint16_t in_flight = 0;
@@ -165,8 +161,7 @@ Id SystemTables::find_enabled_actions(Id env, ActorId actor, Id state) const {
     const std::vector<Id>& action_sets = table.dense_action_sets[state];
     return env < action_sets.size() ? action_sets[env] : kUnknown;
   }
-  const auto found = table.action_set_ids.find(pair_key(env, state));
-  return found == table.action_set_ids.end() ? kUnknown : found->second;
+  return find_or_default(table.action_set_ids, pair_key(env, state), kUnknown);
 }
 
 // A window on the caller's phase is evaluated here, because the action set is keyed by the caller's
@@ -214,14 +209,11 @@ void SystemTables::compute_enabled_actions(Id env, ActorId actor, Id state) {
       bound_hit[rules + step.budget] = true;
     }
     if (!system.permits_step(environment, actor, step)) continue;
-    EnabledAction item;
-    item.code = step.code;
-    item.input = local.step_inputs[i];
+    EnabledAction item{.code = step.code, .input = local.step_inputs[i], .env = env};
     if (needs_capacity(step.guard)) {
       item.required_link = system.link(actor, step.peer, step.stream);
       if (item.required_link == kNoLink) continue;
     }
-    item.env = env;
     std::optional<Environment> after;
     if (step.budget != kNoBudget) {
       ++after.emplace(environment).steps_used[step.budget];
@@ -285,10 +277,8 @@ void SystemTables::compute_faults(std::span<const std::uint32_t> state) {
   }
   std::vector<EnabledFault> faults;
   for (const Action action : enabled) {
-    EnabledFault item;
-    item.action = action;
     Environment after = environment;
-    item.effect = system.apply_fault(after, action);
+    EnabledFault item{.action = action, .effect = system.apply_fault(after, action)};
     item.env = intern(after);
     if (action.kind() == ActionKind::recovery) item.fairness = intern_fairness_class(action);
     const auto set_input = [&](ActorId actor, Input::Kind kind, std::uint32_t source) {
@@ -358,30 +348,23 @@ std::uint64_t SystemTables::check_key(std::span<const std::uint32_t> state) cons
 
 bool SystemTables::is_blocked_on_link(ActorId actor, Id state, LinkId link) const {
   const LocalState& local = cache.state(actor, state);
-  return local.blocked &&
-         std::ranges::find(local.accepted_links, link) == local.accepted_links.end();
+  return local.blocked && !contains(local.accepted_links, link);
 }
 
 void SystemTables::compute(const CacheMiss& miss, std::span<const std::uint32_t> state) {
   switch (miss.kind) {
     case CacheMiss::Kind::transition:
-      compute_transition(miss.actor, miss.a, miss.b);
-      break;
+      return compute_transition(miss.actor, miss.a, miss.b);
     case CacheMiss::Kind::fast_path:
-      compute_fast_path(miss.actor, miss.a, miss.b);
-      break;
+      return compute_fast_path(miss.actor, miss.a, miss.b);
     case CacheMiss::Kind::enabled_actions:
-      compute_enabled_actions(miss.a, miss.actor, miss.b);
-      break;
+      return compute_enabled_actions(miss.a, miss.actor, miss.b);
     case CacheMiss::Kind::faults:
-      compute_faults(state);
-      break;
+      return compute_faults(state);
     case CacheMiss::Kind::push:
-      compute_push(miss.link, miss.a, miss.b);
-      break;
+      return compute_push(miss.link, miss.a, miss.b);
     case CacheMiss::Kind::filter:
-      compute_filter(miss.link, miss.a, miss.b);
-      break;
+      return compute_filter(miss.link, miss.a, miss.b);
   }
 }
 
@@ -392,7 +375,7 @@ std::string SystemTables::encode_miss(const CacheMiss& miss,
   std::vector<std::uint32_t> words = {static_cast<std::uint32_t>(miss.kind),
                                       static_cast<std::uint32_t>(miss.actor), miss.a, miss.b,
                                       miss.link};
-  if (miss.kind == CacheMiss::Kind::faults) words.insert(words.end(), state.begin(), state.end());
+  if (miss.kind == CacheMiss::Kind::faults) append_range(words, state);
   return {reinterpret_cast<const char*>(words.data()), words.size() * sizeof(std::uint32_t)};
 }
 
@@ -408,26 +391,16 @@ void SystemTables::compute_encoded_miss(std::string_view encoded) {
           std::span(words).subspan(kMissWords));
 }
 
-// Property evaluation.
-
 PropertyBits SystemTables::evaluate_properties(std::span<const std::uint32_t> state) const {
-  const StateView state_view = view(state);
+  const StateView state_view(*this, state);
   PropertyBits bits = 0;
   for (std::size_t p = 0; p < properties.size(); ++p) {
     if (properties[p].holds(state_view)) bits |= PropertyBits{1} << p;
     if (properties[p].modality == Modality::leads_to && properties[p].then(state_view)) {
-      bits |= PropertyBits{1} << (32 + p);
+      bits |= PropertyBits{1} << (kMaxProperties + p);
     }
   }
   return bits;
 }
-
-const Actor& StateView::actor(ActorId id) const {
-  return *tables_.cache.state(id, state_[tables_.state_component(id)]).actor;
-}
-const Environment& StateView::environment() const {
-  return tables_.environments[state_[0]].environment;
-}
-const System& StateView::system() const { return tables_.system; }
 
 }  // namespace slotlab::sim

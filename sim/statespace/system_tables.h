@@ -127,20 +127,6 @@ struct CacheMiss {
   LinkId link = kNoLink;
 };
 
-// A SystemView that resolves the Ids of a global state to their values.
-class StateView final : public SystemView {
- public:
-  StateView(const SystemTables& tables, std::span<const std::uint32_t> state)
-      : tables_(tables), state_(state) {}
-  const Actor& actor(ActorId id) const override;
-  const Environment& environment() const override;
-  const System& system() const override;
-
- private:
-  const SystemTables& tables_;
-  std::span<const std::uint32_t> state_;
-};
-
 struct SystemTables {
   SystemTables(std::shared_ptr<const System> model, std::vector<Property> properties,
                SystemSpaceOptions options);
@@ -189,7 +175,6 @@ struct SystemTables {
   Id find_enabled_actions(Id env, ActorId actor, Id state) const;
   // Returns the environment after the step's reply is dropped, or kUnknown if no rule applies.
   Id find_dropped_reply_env(const EnabledAction& step, std::span<const std::uint32_t> state) const;
-  StateView view(std::span<const std::uint32_t> state) const { return {*this, state}; }
   std::size_t state_component(ActorId actor) const { return 1 + index(actor); }
   std::size_t link_component(LinkId link) const { return first_link + link; }
   // Returns true if the actor is blocked in `state` and accepts no messages from `link`.
@@ -220,6 +205,24 @@ struct SystemTables {
   mutable std::vector<std::atomic<bool>> bound_hit;
   InertMessages inert;
   std::uint64_t computed = 0;
+};
+
+// A SystemView that resolves the Ids of a global state to their values.
+class StateView final : public SystemView {
+ public:
+  StateView(const SystemTables& tables, std::span<const std::uint32_t> state)
+      : tables_(tables), state_(state) {}
+  const Actor& actor(ActorId id) const override {
+    return *tables_.cache.state(id, state_[tables_.state_component(id)]).actor;
+  }
+  const Environment& environment() const override {
+    return tables_.environments[state_[0]].environment;
+  }
+  const System& system() const override { return tables_.system; }
+
+ private:
+  const SystemTables& tables_;
+  std::span<const std::uint32_t> state_;
 };
 
 }  // namespace slotlab::sim

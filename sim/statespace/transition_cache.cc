@@ -65,12 +65,11 @@ std::unique_ptr<Actor> TransitionCache::run_handler(ActorId actor, Id state, Id 
     }
     case Input::Kind::call:
     case Input::Kind::reply:
-      next->receive(ActorId{static_cast<std::uint8_t>(input.source)}, 0,
-                    input_message(actor, input_id), effects);
+      next->receive(static_cast<ActorId>(input.source), 0, input_message(actor, input_id), effects);
       break;
     case Input::Kind::call_failed:
-      next->on_call_failed(ActorId{static_cast<std::uint8_t>(input.source)},
-                           input_message(actor, input_id), effects);
+      next->on_call_failed(static_cast<ActorId>(input.source), input_message(actor, input_id),
+                           effects);
       break;
     case Input::Kind::step:
       next->take(input.source, effects);

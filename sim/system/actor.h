@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/assert.h"
 #include "sim/base/encoder.h"
 #include "sim/system/event.h"
 #include "sim/system/fact.h"
@@ -144,20 +145,22 @@ class Process {
   // accepts_while_blocked() is true then deliver messages; the others keep them queued. Calls are
   // still delivered.
   virtual bool is_blocked() const { return false; }
-  virtual bool accepts_while_blocked(ActorId from, std::uint8_t stream) const;
+  virtual bool accepts_while_blocked(ActorId /*from*/, std::uint8_t /*stream*/) const {
+    return false;
+  }
   // Handles a call that got no reply, because `to` was unreachable or the reply was dropped.
-  virtual void on_call_failed(ActorId to, const Message& request, Effects& effects);
+  virtual void on_call_failed(ActorId /*to*/, const Message& /*request*/, Effects&) {}
 
   // Crashes the process, keeping only the state that a restart would load.
-  virtual void crash(CrashKind kind);
+  virtual void crash(CrashKind) {}
   // Restarts the process from the state that crash() kept.
-  virtual void restart(Effects& effects);
+  virtual void restart(Effects&) {}
   // Permanently abandons the actor's work, such as an operator's procedure. REQUIRES: can_abort().
-  virtual void abort();
-  virtual bool can_abort() const;
+  virtual void abort() { SIM_ASSERT(false, "this actor cannot abort"); }
+  virtual bool can_abort() const { return false; }
 
   // Returns the actor's progress, which fault rules can refer to (see Window).
-  virtual std::uint32_t phase() const;
+  virtual std::uint32_t phase() const { return 0; }
 
   // Returns the label of a step. The caller fills in `from` and all of `id` except `id.args`, which
   // defaults to the step code. Distinct steps of one state must differ in `id.args` or `to`.
@@ -166,9 +169,9 @@ class Process {
   // then its fields. The default is the message's encoding in hexadecimal.
   virtual std::vector<std::string> identify_message(const Message& message) const;
   // Formats a message that this actor receives: "PING currentEpoch 4 configEpoch 3 slots {7}".
-  virtual std::string describe_message(const Message& message) const;
+  virtual std::string describe_message(const Message&) const { return "a message"; }
   // Returns the actor's local view in a deterministic order; the caller fills in Fact::actor.
-  virtual std::vector<Fact> local_view() const;
+  virtual std::vector<Fact> local_view() const { return {}; }
 };
 
 // A deterministic state machine. Its handlers must not use a clock, random numbers or the state of

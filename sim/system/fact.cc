@@ -1,6 +1,6 @@
 #include "sim/system/fact.h"
 
-#include <algorithm>
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 
@@ -21,16 +21,14 @@ std::string format_fact(const Fact& fact) {
 }
 
 std::vector<std::string> format_fact(const std::vector<Fact>& facts) {
-  std::vector<std::string> lines;
-  for (const Fact& fact : facts) lines.push_back(format_fact(fact));
-  return lines;
+  return map_to_vector(facts, [](const Fact& fact) { return format_fact(fact); });
 }
 
 std::vector<Fact> find_new_facts(const std::vector<Fact>& known, const std::vector<Fact>& facts) {
   std::vector<Fact> missing;
   auto next = known.begin();  // fast path: the lists mostly match, in the same order
   for (const Fact& fact : facts) {
-    if (next == known.end() || *next != fact) next = std::find(known.begin(), known.end(), fact);
+    if (next == known.end() || *next != fact) next = std::ranges::find(known, fact);
     if (next == known.end()) {
       missing.push_back(fact);
     } else {

@@ -68,15 +68,15 @@ struct Window {
 
 struct FaultRule {
   FaultKind kind = FaultKind::crash;
-  std::string name;                                // shown in the list of bounds: "crash of B"
-  std::vector<ActorId> actors;                     // the targets, unless they are links
-  std::vector<std::pair<ActorId, ActorId>> pairs;  // the targets, if they are links
-  bool single_target = false;                      // one injection affects all pairs
-  bool symmetric = true;                           // it affects both directions
-  bool recovers = true;                            // the target may restart, heal or resume
+  std::string name;                                     // shown in the list of bounds: "crash of B"
+  std::vector<ActorId> actors;                          // the targets, unless they are links
+  std::vector<std::pair<ActorId, ActorId>> pairs = {};  // the targets, if they are links
+  bool single_target = false;                           // one injection affects all pairs
+  bool symmetric = true;                                // it affects both directions
+  bool recovers = true;                                 // the target may restart, heal or resume
   CrashKind crash = CrashKind::process_kill;
   std::uint8_t max_count = 1;  // total injections over all targets, 0..254
-  std::optional<Window> window;
+  std::optional<Window> window = {};
 
   std::size_t target_count() const {
     return pairs.empty() ? actors.size() : single_target ? 1 : pairs.size();

@@ -1,27 +1,22 @@
 #include "sim/system/fault_kinds.h"
 
-#include <algorithm>
 #include <array>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::sim {
 namespace {
 
-using CanAbort = std::function<bool(ActorId)>;
 using FaultEffect = System::FaultEffect;
 using Links = std::vector<std::pair<ActorId, ActorId>>;
 
 const char* permanent_suffix(const FaultRule& rule) { return rule.recovers ? "" : " permanently"; }
 
-Status& target_status(const FaultTarget& target, Environment& environment) {
-  return environment.status[index(target.actor())];
-}
-
 void inject_crash(const FaultTarget& target, Environment& environment, FaultEffect& effect) {
   effect.crashed = target.actor();
   effect.crash = target.rule.crash;
-  target_status(target, environment) =
+  environment.status[index(target.actor())] =
       target.rule.recovers ? Status::down : Status::permanently_down;
   const auto& links = target.system.spec().links;
   for (LinkId id = 0; id < links.size(); ++id) {
@@ -43,9 +38,10 @@ Links list_partitioned_links(const FaultTarget& target) {
   return links;
 }
 
-void set_link_status(const System& system, const Links& links, LinkStatus status,
-                     Environment& environment, FaultEffect& effect) {
-  for (const auto& [x, y] : links) {
+void set_link_status(const FaultTarget& target, LinkStatus status, Environment& environment,
+                     FaultEffect& effect) {
+  const System& system = target.system;
+  for (const auto& [x, y] : list_partitioned_links(target)) {
     LinkStatus& current = environment.link_status[index(x) * system.actor_count() + index(y)];
     if (current == LinkStatus::permanently_partitioned || current == status) continue;
     current = status;
@@ -75,7 +71,7 @@ std::string format_partition_side(const FaultTarget& target,
   std::vector<ActorId> actors;
   std::string text;
   for (const auto& pair : target.pairs()) {
-    if (std::ranges::find(actors, pair.*side) != actors.end()) continue;
+    if (contains(actors, pair.*side)) continue;
     text += (actors.empty() ? "" : "+") + target.system.name(pair.*side);
     actors.push_back(pair.*side);
   }
@@ -118,8 +114,7 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
          [](const FaultTarget& target, Environment& environment, FaultEffect& effect) {
            const LinkStatus status =
                target.rule.recovers ? LinkStatus::partitioned : LinkStatus::permanently_partitioned;
-           set_link_status(target.system, list_partitioned_links(target), status, environment,
-                           effect);
+           set_link_status(target, status, environment, effect);
          },
      .describe =
          [](const FaultTarget& target) {
@@ -132,8 +127,7 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
          },
      .recover =
          [](const FaultTarget& target, Environment& environment, FaultEffect& effect) {
-           set_link_status(target.system, list_partitioned_links(target), LinkStatus::open,
-                           environment, effect);
+           set_link_status(target, LinkStatus::open, environment, effect);
          },
      .describe_recovery =
          [](const FaultTarget& target) {
@@ -145,7 +139,7 @@ constexpr std::array<FaultHandler, kRuleFaultKindCount> kFaultHandlers = {{
      .can_inject = [](const FaultTarget& target, const Environment& environment,
                       const CanAbort&) { return target.system.is_up(environment, target.actor()); },
      .inject = [](const FaultTarget& target, Environment& environment,
-                  FaultEffect&) { target_status(target, environment) = Status::paused; },
+                  FaultEffect&) { environment.status[index(target.actor())] = Status::paused; },
      .describe = [](const FaultTarget& target) { return target.name() + " pauses"; },
      .resulting_status = Status::paused},
     {.kind = FaultKind::abort,

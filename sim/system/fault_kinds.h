@@ -3,7 +3,6 @@
 // dispatch_outputs.h.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <string_view>
 
@@ -30,8 +29,7 @@ struct FaultHandler {
   std::string_view name;                // "crash"; both names are part of the trace format
   std::string_view recovery_name = {};  // "restart"; empty if there is no recovery
   bool targets_links = false;           // the targets are pairs of actors
-  bool (*can_inject)(const FaultTarget&, const Environment&,
-                     const std::function<bool(ActorId)>& can_abort);
+  bool (*can_inject)(const FaultTarget&, const Environment&, const CanAbort& can_abort);
   Apply inject;
   Describe describe;  // "A crashes"
 

@@ -1,8 +1,8 @@
 #include "sim/system/system.h"
 
-#include <algorithm>
 #include <stdexcept>
 
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/system/fault_kinds.h"
 
@@ -84,12 +84,10 @@ const Actor& System::initial_actor(ActorId id) const {
 }
 
 Environment System::initial_environment() const {
-  Environment env;
-  env.status.resize(actor_count(), Status::up);
-  env.link_status.resize(actor_count() * actor_count(), LinkStatus::open);
-  env.faults_used.resize(spec_.faults.size(), 0);
-  env.steps_used.resize(spec_.step_budgets.size(), 0);
-  return env;
+  return {.status = std::vector(actor_count(), Status::up),
+          .link_status = std::vector(actor_count() * actor_count(), LinkStatus::open),
+          .faults_used = std::vector<std::uint8_t>(spec_.faults.size()),
+          .steps_used = std::vector<std::uint8_t>(spec_.step_budgets.size())};
 }
 
 bool System::permits_step(const Environment& env, ActorId actor, const EnabledStep& enabled) const {
@@ -120,15 +118,13 @@ bool System::permits_step(const Environment& env, ActorId actor, const EnabledSt
   return false;
 }
 
-bool System::is_rule_active(const Environment& env, std::size_t rule,
-                            const std::function<std::uint32_t(ActorId)>& phase) const {
+bool System::is_rule_active(const Environment& env, std::size_t rule, const PhaseOf& phase) const {
   const FaultRule& r = spec_.faults[rule];
   return env.faults_used[rule] < r.max_count &&
          (!r.window || r.window->contains(phase(r.window->actor)));
 }
 
-void System::append_faults(const Environment& env, std::size_t rule,
-                           const std::function<bool(ActorId)>& can_abort,
+void System::append_faults(const Environment& env, std::size_t rule, const CanAbort& can_abort,
                            std::vector<Action>& out) const {
   const FaultRule& r = spec_.faults[rule];
   const auto rule_index = static_cast<std::uint32_t>(rule);
@@ -140,16 +136,14 @@ void System::append_faults(const Environment& env, std::size_t rule,
 }
 
 bool System::rule_has_target(const Environment& env, std::size_t rule,
-                             const std::function<bool(ActorId)>& can_abort) const {
+                             const CanAbort& can_abort) const {
   std::vector<Action> found;
   append_faults(env, rule, can_abort, found);
   return !found.empty();
 }
 
-void System::append_enabled_faults(const Environment& env,
-                                   const std::function<std::uint32_t(ActorId)>& phase,
-                                   const std::function<bool(ActorId)>& can_abort,
-                                   std::vector<Action>& out) const {
+void System::append_enabled_faults(const Environment& env, const PhaseOf& phase,
+                                   const CanAbort& can_abort, std::vector<Action>& out) const {
   for (std::size_t rule = 0; rule < spec_.faults.size(); ++rule) {
     if (is_rule_active(env, rule, phase)) append_faults(env, rule, can_abort, out);
   }
@@ -174,16 +168,7 @@ void System::append_enabled_faults(const Environment& env,
 
 bool System::drops_replies_to(ActorId actor, std::size_t rule) const {
   const FaultRule& r = spec_.faults[rule];
-  return r.kind == FaultKind::drop_reply &&
-         std::find(r.actors.begin(), r.actors.end(), actor) != r.actors.end();
-}
-
-std::size_t System::find_drop_reply_rule(const Environment& env, ActorId actor,
-                                         const std::function<std::uint32_t(ActorId)>& phase) const {
-  for (std::size_t rule = 0; rule < spec_.faults.size(); ++rule) {
-    if (drops_replies_to(actor, rule) && is_rule_active(env, rule, phase)) return rule;
-  }
-  return SIZE_MAX;
+  return r.kind == FaultKind::drop_reply && contains(r.actors, actor);
 }
 
 System::FaultEffect System::apply_fault(Environment& env, Action action) const {
@@ -195,8 +180,7 @@ System::FaultEffect System::apply_fault(Environment& env, Action action) const {
   } else if (!handler.changes_status()) {
     handler.recover({*this, spec_.faults[action.rule()], action.b()}, env, effect);
   } else {
-    if (env.status[action.b()] == Status::down)
-      effect.restarted = find_affected_actors(action).front();
+    if (env.status[action.b()] == Status::down) effect.restarted = static_cast<ActorId>(action.b());
     env.status[action.b()] = Status::up;
   }
   return effect;
@@ -205,15 +189,14 @@ System::FaultEffect System::apply_fault(Environment& env, Action action) const {
 std::vector<ActorId> System::find_affected_actors(Action action) const {
   const FaultHandler& handler = find_fault_handler(action.fault_kind());
   if (action.kind() == ActionKind::recovery && handler.changes_status()) {
-    return {ActorId{static_cast<std::uint8_t>(action.b())}};
+    return {static_cast<ActorId>(action.b())};
   }
   const FaultRule& rule = spec_.faults[action.rule()];
   if (!handler.targets_links) return {rule.actors[action.b()]};
   std::vector<ActorId> ends;
   for (const auto& [x, y] : rule.target_pairs(action.b())) {
-    for (const ActorId end : {x, y}) {
-      if (std::ranges::find(ends, end) == ends.end()) ends.push_back(end);
-    }
+    append_if_absent(ends, x);
+    append_if_absent(ends, y);
   }
   return ends;
 }

@@ -65,6 +65,10 @@ struct Bound {
 using LinkId = std::uint32_t;
 inline constexpr LinkId kNoLink = UINT32_MAX;
 
+// Process::phase() and Process::can_abort() in the current state.
+using PhaseOf = std::function<std::uint32_t(ActorId)>;
+using CanAbort = std::function<bool(ActorId)>;
+
 // A validated, immutable SystemSpec with lookup tables. Member functions keep no state.
 class System {
  public:
@@ -109,17 +113,11 @@ class System {
   // link capacity.
   bool permits_step(const Environment& env, ActorId actor, const EnabledStep& enabled) const;
 
-  // Appends the enabled faults and recoveries in canonical order. The callbacks return
-  // Process::phase() and Process::can_abort() in the current state.
-  void append_enabled_faults(const Environment& env,
-                             const std::function<std::uint32_t(ActorId)>& phase,
-                             const std::function<bool(ActorId)>& can_abort,
-                             std::vector<Action>& out) const;
+  // Appends the enabled faults and recoveries in canonical order.
+  void append_enabled_faults(const Environment& env, const PhaseOf& phase,
+                             const CanAbort& can_abort, std::vector<Action>& out) const;
   // Returns true if the rule drops replies to `actor`, ignoring its budget and window.
   bool drops_replies_to(ActorId actor, std::size_t rule) const;
-  // Returns the first active rule that can drop a reply to `actor`, or SIZE_MAX.
-  std::size_t find_drop_reply_rule(const Environment& env, ActorId actor,
-                                   const std::function<std::uint32_t(ActorId)>& phase) const;
 
   // Changes to actors and links that the caller must make after apply_fault(), which updates only
   // the environment.
@@ -146,15 +144,13 @@ class System {
   std::vector<Bound> bounds() const;
 
   // Returns true if the rule has budget left and the phase is within its window.
-  bool is_rule_active(const Environment& env, std::size_t rule,
-                      const std::function<std::uint32_t(ActorId)>& phase) const;
+  bool is_rule_active(const Environment& env, std::size_t rule, const PhaseOf& phase) const;
   // Returns true if the fault is applicable to some target, ignoring the rule's budget and window.
-  bool rule_has_target(const Environment& env, std::size_t rule,
-                       const std::function<bool(ActorId)>& can_abort) const;
+  bool rule_has_target(const Environment& env, std::size_t rule, const CanAbort& can_abort) const;
 
  private:
-  void append_faults(const Environment& env, std::size_t rule,
-                     const std::function<bool(ActorId)>& can_abort, std::vector<Action>& out) const;
+  void append_faults(const Environment& env, std::size_t rule, const CanAbort& can_abort,
+                     std::vector<Action>& out) const;
   SystemSpec spec_;
   std::vector<LinkId> link_index_;  // by (from * actors + to) * streams + stream
   std::size_t streams_ = 1;

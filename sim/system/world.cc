@@ -1,9 +1,9 @@
 #include "sim/system/world.h"
 
-#include <algorithm>
 #include <stdexcept>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/system/dispatch_outputs.h"
 
 namespace slotlab::sim {
@@ -75,10 +75,19 @@ std::uint64_t World::steps_version(ActorId id) const {
   return enabled_steps_[index(id)].version;
 }
 
+// Returns the first active rule that can drop a reply to `caller`.
+std::optional<std::size_t> World::find_drop_reply_rule(ActorId caller) const {
+  const auto phase = [this](ActorId a) { return process(a).phase(); };
+  for (std::size_t rule = 0; rule < system_->spec().faults.size(); ++rule) {
+    if (!system_->drops_replies_to(caller, rule)) continue;
+    if (system_->is_rule_active(environment_, rule, phase)) return rule;
+  }
+  return std::nullopt;
+}
+
 void World::append_steps(ActorId id, std::vector<Action>& out) const {
   if (!system_->is_up(environment_, id)) return;
-  const auto phase = [this](ActorId a) { return process(a).phase(); };
-  const bool may_drop_reply = system_->find_drop_reply_rule(environment_, id, phase) != SIZE_MAX;
+  const bool may_drop_reply = find_drop_reply_rule(id).has_value();
   for (const EnabledStep& enabled : enabled_steps(id)) {
     if (!system_->permits_step(environment_, id, enabled) || !has_capacity(id, enabled)) continue;
     out.push_back(make_step_action(id, enabled.code));
@@ -91,24 +100,18 @@ void World::append_steps(ActorId id, std::vector<Action>& out) const {
 // With `drop_reply`, also requires that an active rule can drop the reply to the step's call.
 bool World::is_step_enabled(ActorId id, StepCode code, bool drop_reply) const {
   if (!system_->is_up(environment_, id)) return false;
-  const std::vector<EnabledStep>& all = enabled_steps(id);
-  const auto enabled = std::ranges::find(all, code, &EnabledStep::code);
-  if (enabled == all.end() || !system_->permits_step(environment_, id, *enabled) ||
-      !has_capacity(id, *enabled)) {
-    return false;
-  }
+  const EnabledStep* enabled = find_by(enabled_steps(id), &EnabledStep::code, code);
+  if (!enabled || !system_->permits_step(environment_, id, *enabled)) return false;
+  if (!has_capacity(id, *enabled)) return false;
   if (!drop_reply) return true;
-  const auto phase = [this](ActorId a) { return process(a).phase(); };
-  return enabled->guard == Guard::reachable &&
-         system_->find_drop_reply_rule(environment_, id, phase) != SIZE_MAX;
+  return enabled->guard == Guard::reachable && find_drop_reply_rule(id).has_value();
 }
 
 bool World::has_capacity(ActorId id, const EnabledStep& enabled) const {
   if (!needs_capacity(enabled.guard)) return true;
   const LinkId link = system_->link(id, enabled.peer, enabled.stream);
   if (link == kNoLink || links_[link].size() >= system_->spec().links[link].capacity) return false;
-  const auto in_flight = std::count_if(links_[link].begin(), links_[link].end(),
-                                       [](const MessagePtr& m) { return m->uses_capacity(); });
+  const auto in_flight = std::ranges::count_if(links_[link], &Message::uses_capacity);
   return in_flight < system_->spec().links[link].max_in_flight;
 }
 
@@ -127,10 +130,8 @@ std::vector<Action> World::enabled_actions() const {
       out.push_back(Action::make(ActionKind::deliver, id));
     }
   }
-  for (std::size_t a = 0; a < actors_.size(); ++a) {
-    append_steps(ActorId{static_cast<std::uint8_t>(a)}, out);
-  }
-  for (const Action fault : enabled_faults()) out.push_back(fault);
+  for (std::uint8_t a = 0; a < actors_.size(); ++a) append_steps(ActorId{a}, out);
+  append_range(out, enabled_faults());
   return out;
 }
 
@@ -151,7 +152,7 @@ bool World::is_enabled(Action action) const {
       if (action.a() >= actors_.size()) return false;
       return is_step_enabled(action.actor(), action.b(), action.kind() == ActionKind::drop_reply);
     default:
-      return std::ranges::count(enabled_faults(), action) > 0;
+      return contains(enabled_faults(), action);
   }
 }
 
@@ -318,13 +319,9 @@ World::Event World::call(ActorId from, ActorId to, MessagePtr message) {
 
 // Charges the step's budget, if any, and with `drop_reply` the budget of the fault rule.
 void World::charge_budgets(ActorId id, StepCode code, bool drop_reply) {
-  const std::vector<EnabledStep>& enabled = enabled_steps(id);
-  const auto step = std::ranges::find(enabled, code, &EnabledStep::code);
-  if (step != enabled.end() && step->budget != kNoBudget) ++environment_.steps_used[step->budget];
-  if (drop_reply) {
-    ++environment_.faults_used[system_->find_drop_reply_rule(
-        environment_, id, [this](ActorId a) { return process(a).phase(); })];
-  }
+  const EnabledStep* step = find_by(enabled_steps(id), &EnabledStep::code, code);
+  if (step && step->budget != kNoBudget) ++environment_.steps_used[step->budget];
+  if (drop_reply) ++environment_.faults_used[*find_drop_reply_rule(id)];
 }
 
 }  // namespace slotlab::sim

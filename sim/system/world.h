@@ -95,6 +95,7 @@ class World : public SystemView {
   void add_copy(const Actor& original);
   bool is_step_enabled(ActorId id, StepCode code, bool drop_reply) const;
   void append_steps(ActorId id, std::vector<Action>& out) const;
+  std::optional<std::size_t> find_drop_reply_rule(ActorId caller) const;
   bool can_deliver(LinkId id) const;
   bool has_capacity(ActorId id, const EnabledStep& enabled) const;
   class Host;  // executes one event

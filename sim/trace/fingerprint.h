@@ -6,9 +6,6 @@
 #include <string>
 #include <string_view>
 
-#include "sim/system/event.h"
-#include "sim/time/instant.h"
-
 namespace slotlab::sim {
 
 std::uint64_t xxhash64(std::string_view text, std::uint64_t seed = 0);

@@ -61,10 +61,7 @@ class Parser {
   // Advances to the next line. Returns false at the end of the file.
   bool next_line() {
     ++line_;
-    if (rest_.empty()) {
-      current_ = rest_;
-      return false;
-    }
+    if (rest_.empty()) return false;
     const std::size_t end = rest_.find('\n');
     current_ = rest_.substr(0, end);
     rest_ = end == std::string_view::npos ? std::string_view() : rest_.substr(end + 1);

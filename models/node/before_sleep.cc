@@ -1,4 +1,3 @@
-// Processing of the deferred-work flags.
 #include "models/node/before_sleep.h"
 
 #include <utility>

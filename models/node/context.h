@@ -4,12 +4,12 @@
 // SOURCE: Redis 7.0.15, clusterState.todo_before_sleep and clusterBeforeSleep in src/cluster.c.
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include "models/node/config.h"
 #include "models/node/state.h"
 #include "models/protocol/dialect.h"
+#include "sim/base/ranges.h"
 #include "sim/system/actor.h"
 
 namespace slotlab::node {
@@ -46,10 +46,8 @@ struct Context {
   Connection& connection() { return state.memory.connections[caller]; }
   NodeId me() const { return state.config.me; }
   NodeRecord& my_record() { return state.config.nodes.at(state.config.me); }
-  NodeRecord* find(NodeId id) {
-    auto at = state.config.nodes.find(id);
-    return at == state.config.nodes.end() ? nullptr : &at->second;
-  }
+  const NodeRecord& my_record() const { return state.config.nodes.at(state.config.me); }
+  NodeRecord* find(NodeId id) { return find_or_null(state.config.nodes, id); }
   // Call after a change that may invalidate migration jobs.
   void schedule_job_reconciliation() { todo.reconcile_jobs |= !state.jobs.list.empty(); }
   bool rule(protocol::Rule r) const { return settings.dialect.has(r); }

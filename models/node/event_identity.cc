@@ -21,7 +21,7 @@ std::string identify_node(const NodeSettings& settings, NodeId node) {
   return index(node) < settings.directory.count() ? settings.directory[node].name : "?";
 }
 
-std::string identify_slots(const NodeSettings& settings, const protocol::SlotSet& slots) {
+std::string identify_slots(const NodeSettings& settings, const SlotSet& slots) {
   std::string text = "{";
   protocol::append_slots(text, settings.slots, slots);
   text += '}';
@@ -134,7 +134,7 @@ EventArgs StepIdentifier::identify_step() const {
     case StepKind::job_start:
       return with_job("job-start");
   }
-  SIM_ASSERT(false, std::string("invalid step kind"));
+  SIM_ASSERT(false, "invalid step kind");
 }
 
 }  // namespace
@@ -156,7 +156,7 @@ EventArgs identify(const protocol::Packet& packet, const NodeSettings& settings)
   args.push_back(std::to_string(header.config_epoch));
   args.push_back(identify_slots(settings, header.slots));
   if (packet.subject != kNoNode) add_node("about=", packet.subject);
-  if (header.type == protocol::PacketType::update) {
+  if (header.type == PacketType::update) {
     args.push_back(std::to_string(packet.subject_epoch));
     args.push_back(identify_slots(settings, packet.subject_slots));
   }
@@ -205,7 +205,7 @@ EventArgs identify(const protocol::ReplicatedCommand& command, const NodeSetting
     return {"replicate", offset, "SET", command.key, command.value};
   if (command.kind == CommandKind::remove) return {"replicate", offset, "DEL", command.key};
   EventArgs args = {"replicate", offset};
-  args.insert(args.end(), command.args.begin(), command.args.end());
+  append_range(args, command.args);
   return args;
 }
 

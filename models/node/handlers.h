@@ -2,7 +2,6 @@
 // message type and a CommandSpec per command. All dispatch uses the tables in modules.cc.
 #pragma once
 
-#include <span>
 #include <string>
 #include <string_view>
 #include <typeinfo>
@@ -15,6 +14,12 @@
 namespace slotlab::node {
 
 using EnabledSteps = std::vector<sim::EnabledStep>;
+
+// Returns a step without a guard that is due after exactly `delay_ms`.
+inline sim::EnabledStep make_timer(sim::StepCode code, std::uint64_t delay_ms) {
+  const sim::Duration delay = sim::milliseconds(delay_ms);
+  return {.code = code, .delay_min = delay, .delay_max = delay};
+}
 
 struct TimerHandler {
   StepKind kind;
@@ -103,19 +108,16 @@ struct CommandSpec {
 };
 using ArgKind = CommandSpec::ArgKind;
 
-constexpr CommandSpec with_args(CommandSpec spec, CommandSpec::ArgKind kind, int first, int last,
-                                int step = 1) {
+constexpr CommandSpec with_args(CommandSpec spec, ArgKind kind, int first, int last, int step = 1) {
   spec.arg_kind = kind;
   spec.first = first;
   spec.last = last;
   spec.step = step;
   return spec;
 }
-constexpr CommandSpec one_key(CommandSpec spec) {
-  return with_args(spec, CommandSpec::ArgKind::keys, 1, 1);
-}
+constexpr CommandSpec one_key(CommandSpec spec) { return with_args(spec, ArgKind::keys, 1, 1); }
 constexpr CommandSpec many_keys(CommandSpec spec, int last = -1, int step = 1) {
-  return with_args(spec, CommandSpec::ArgKind::keys, 1, last, step);
+  return with_args(spec, ArgKind::keys, 1, last, step);
 }
 constexpr CommandSpec since(protocol::Release release, CommandSpec spec) {
   spec.since = release;

@@ -1,7 +1,5 @@
-// Construction of packet headers and gossip sections.
 #include "models/node/heartbeat.h"
 
-#include <algorithm>
 #include <memory>
 
 #include "models/node/handover_hooks.h"
@@ -40,7 +38,7 @@ Header build_header(const Context& context, PacketType type) {
   header.paused = !mine.replica && state.memory.manual.running;
   // Redis 3.0 takes the offset 0 for an unknown one. SOURCE: redis#8651.
   header.has_no_stream = header.paused && has_zero_offset(state) &&
-                         context.settings.dialect.descends_from(protocol::Release::redis_7_0);
+                         context.settings.dialect.descends_from(Release::redis_7_0);
   header.force_ack =
       state.memory.manual.running && mine.replica &&
       (type == PacketType::auth_request || context.settings.replica_signals_failover_end());

@@ -1,9 +1,7 @@
-// Per-peer heartbeat timers.
 #include "models/node/heartbeat_timers.h"
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "models/node/failover/peer_state.h"

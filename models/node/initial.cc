@@ -1,7 +1,4 @@
-// Builds one node's view of a converged cluster.
 #include "models/node/initial.h"
-
-#include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/handover_hooks.h"
@@ -17,8 +14,8 @@ namespace {
 Epoch recorded_epoch(const NodeSettings& settings, NodeId me, NodeId id,
                      const InitialCluster& cluster) {
   const InitialNode& node = cluster.nodes.at(id);
-  const bool raised = node.master != kNoNode && id != me &&
-                      settings.dialect.has(protocol::Rule::replica_header_raises_epoch);
+  const bool raised =
+      node.master != kNoNode && id != me && settings.dialect.has(Rule::replica_header_raises_epoch);
   return raised ? cluster.nodes.at(node.master).config_epoch : node.config_epoch;
 }
 
@@ -27,7 +24,7 @@ NodeRecord make_record(const NodeSettings& settings, NodeId id, const InitialNod
   record.replica = node.master != kNoNode;
   record.master = node.master;
   record.no_failover = std::ranges::count(settings.no_failover, settings.directory[id].actor) > 0;
-  if (settings.dialect.has(protocol::Rule::shard_ids)) {
+  if (settings.dialect.has(Rule::shard_ids)) {
     record.shard = record.replica ? node.master : id;
   }
   return record;
@@ -96,7 +93,7 @@ NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCl
   const SlotMap owners = state.config.owner;
   const auto view = cluster.views.find(me);
   if (view != cluster.views.end()) apply_view(state, view->second);
-  if (settings.dialect.has(protocol::Rule::slot_records)) {
+  if (settings.dialect.has(Rule::slot_records)) {
     state.config.handover = handover::make_state(state.config, owners);
   }
   const ClusterHealth status = evaluate_cluster(state, settings);

@@ -95,17 +95,15 @@ void write_peers(FactWriter& out) {
   const NodeState& state = out.state;
   for (const auto& [id, record] : state.config.nodes) {
     if (id != state.config.me) write_peer(out, id, record);
-    const auto memory = state.memory.peers.find(id);
-    if (memory == state.memory.peers.end()) continue;
+    const PeerState* peer = find_or_null(state.memory.peers, id);
+    if (peer == nullptr) continue;
     std::vector<std::string> reporters;
-    for (const NodeId reporter : memory->second.fail_reports) {
-      reporters.push_back(out.name(reporter));
-    }
+    for (const NodeId reporter : peer->fail_reports) reporters.push_back(out.name(reporter));
     if (!reporters.empty()) {
       out.phrase(out.name(id) + " reported failed by", join_with_spaces(reporters));
     }
-    if (memory->second.fail_undo_elapsed) out.plain(out.name(id) + " is past the FAIL undo time");
-    if (memory->second.voted_recently) out.plain("recently voted for a replica of " + out.name(id));
+    if (peer->fail_undo_elapsed) out.plain(out.name(id) + " is past the FAIL undo time");
+    if (peer->voted_recently) out.plain("recently voted for a replica of " + out.name(id));
   }
   for (const NodeId id : state.memory.blacklist) out.plain(out.name(id) + " forgotten");
 }
@@ -148,8 +146,7 @@ void write_data(FactWriter& out) {
   }
   for (std::size_t i = 0; i < state.keys.size(); ++i) {
     if (state.keys[i].empty()) continue;
-    std::vector<std::string> names;
-    for (const auto& [key, value] : state.keys[i]) names.push_back(key);
+    const auto names = map_to_vector(state.keys[i], &Keys::value_type::first);
     out.label("keys of " + out.slot(i), join_with_spaces(names)).essential = true;
   }
   if (state.memory.migration) {

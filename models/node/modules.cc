@@ -1,7 +1,5 @@
-// The module list and the handler tables built from it.
 #include "models/node/modules.h"
 
-#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -94,8 +92,7 @@ const TimerHandlers& timer_handlers() {
       if (entry.steps == nullptr) continue;
       for (const TimerHandler& handler : entry.steps()) {
         TimerHandler& registered = handlers.at(static_cast<std::size_t>(handler.kind));
-        SIM_ASSERT(registered.fire == nullptr,
-                   std::string("two modules handle the same step kind"));
+        SIM_ASSERT(registered.fire == nullptr, "two modules handle the same step kind");
         registered = handler;
       }
     }
@@ -113,7 +110,7 @@ std::vector<Handler> collect_handlers(std::vector<Handler> (*Module::*member)())
   std::vector<Handler> all;
   for (const Module& entry : kModules) {
     if (entry.*member == nullptr) continue;
-    for (const Handler& handler : (entry.*member)()) all.push_back(handler);
+    append_range(all, (entry.*member)());
   }
   return all;
 }
@@ -174,7 +171,7 @@ const TimerHandler& find_handler(sim::StepCode code) {
 const MessageHandler& find_handler(const sim::Message& message) {
   static const std::vector<MessageHandler> handlers = collect_handlers(&Module::messages);
   const auto at = std::ranges::find(handlers, &typeid(message), &MessageHandler::type);
-  SIM_ASSERT(at != handlers.end(), std::string("no handler for this message type"));
+  SIM_ASSERT(at != handlers.end(), "no handler for this message type");
   return *at;
 }
 

@@ -24,7 +24,7 @@ namespace {
 // Whether the connections between nodes, other than the cluster bus, carry anything in this run.
 bool uses_node_connections(const NodeSettings& settings) {
   return settings.data_links || settings.uses_wait || settings.mixed_versions ||
-         settings.dialect.has(protocol::Rule::setslot_replicated_first);
+         settings.dialect.has(Rule::setslot_replicated_first);
 }
 
 // Reports a closed connection to clients whose commands a crash interrupted, to replicas, and to
@@ -85,7 +85,7 @@ void Node::encode(sim::Encoder& out) const {
 std::string Node::describe_omission() const {
   const ManualFailover& manual = state_.memory.manual;
   if (!manual.offset_known || manual.can_start || !settings_->has_writers ||
-      settings_->dialect.descends_from(protocol::Release::valkey_8_0)) {
+      settings_->dialect.descends_from(Release::valkey_8_0)) {
     return {};
   }
   const History& history = state_.memory.history;

@@ -42,7 +42,7 @@ bool produces_stream(Context& context) {
 void count_unreplicated_write(Context& context) {
   const NodeSettings& settings = context.settings;
   if (settings.manual_failover && settings.persist_keys && has_zero_offset(context.state) &&
-      settings.dialect.descends_from(protocol::Release::redis_7_2)) {
+      settings.dialect.descends_from(Release::redis_7_2)) {
     context.memory().offset = 1;
   }
 }

@@ -191,7 +191,7 @@ bool demote_sender(const IncomingPacket& in) {
   }
   in.record().replica = true;
   context.todo.save = context.todo.update_state = true;
-  context.todo.fsync |= context.settings.dialect.descends_from(protocol::Release::valkey_9);
+  context.todo.fsync |= context.settings.dialect.descends_from(Release::valkey_9);
   return true;
 }
 

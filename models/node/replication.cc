@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -47,7 +46,7 @@ void enable_sync(const NodeState& state, const NodeSettings& settings, EnabledSt
   // A replica connects at once, and a partial resync needs no snapshot. Real programs can act
   // within the second that the other drivers allow. SOURCE: Redis 6.2.6, replicationSetMaster.
   const bool is_prompt = settings.served && can_resume(state, settings) &&
-                         settings.dialect.descends_from(protocol::Release::redis_7_0);
+                         settings.dialect.descends_from(Release::redis_7_0);
   out.push_back({.code = make_step(StepKind::full_sync, master),
                  .guard = sim::Guard::reachable,
                  .peer = settings.directory[master].actor,

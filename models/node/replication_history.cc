@@ -1,6 +1,5 @@
 #include "models/node/replication_history.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "models/protocol/rules.h"
@@ -23,7 +22,7 @@ void create_history(NodeState& state) {
 
 void discard_history(Context& context) {
   VolatileState& memory = context.memory();
-  if (context.rule(protocol::Rule::same_shard_keeps_open_slots)) {
+  if (context.rule(Rule::same_shard_keeps_open_slots)) {
     memory.offset = 0;
   } else if (memory.history.id.is_set()) {
     memory.offset = std::max<std::uint64_t>(memory.offset, 1);
@@ -39,7 +38,7 @@ bool has_zero_offset(const NodeState& state) {
 void fork_history(Context& context) {
   History& history = context.memory().history;
   // All other nodes are ahead of a snapshot from disk, if only by the master's periodic PINGs.
-  if (history.from_disk || !context.rule(protocol::Rule::resync_across_failover)) history = {};
+  if (history.from_disk || !context.rule(Rule::resync_across_failover)) history = {};
   if (history.id.is_set()) adopt_history(context.state, allocate_replication_id(context.state));
 }
 
@@ -88,7 +87,7 @@ void load_dump(NodeState& state, const NodeSettings& settings) {
   for (const auto& [slot, keys] : state.dump.keys) state.keys[slot] = keys;
   state.expires = state.dump.expires;
   if (!state.config.nodes.at(state.config.me).replica || !state.dump.id.is_set() ||
-      !settings.dialect.has(protocol::Rule::resync_across_failover)) {
+      !settings.dialect.has(Rule::resync_across_failover)) {
     return;
   }
   state.memory.history = {.id = state.dump.id, .from_disk = true};

@@ -1,10 +1,8 @@
-// Reply delivery and common error replies.
 #include "models/node/replies.h"
 
 #include <fmt/args.h>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -49,11 +47,10 @@ bool is_keyword(std::string_view arg, std::string_view keyword) {
 }
 
 bool has_any_keys(const NodeState& state) {
-  return std::any_of(state.keys.begin(), state.keys.end(),
-                     [](const Keys& keys) { return !keys.empty(); });
+  return std::ranges::any_of(state.keys, [](const Keys& keys) { return !keys.empty(); });
 }
 
-std::string format_dialect_text(const Context& context, protocol::ServerString text,
+std::string format_dialect_text(const Context& context, ServerString text,
                                 std::initializer_list<std::string_view> arguments) {
   fmt::dynamic_format_arg_store<fmt::format_context> store;
   for (const std::string_view argument : arguments) store.push_back(argument);

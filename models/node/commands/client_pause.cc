@@ -14,8 +14,7 @@ namespace {
 void enable_unpause(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!state.memory.client_pause) return;
   if (!settings.timed_guards && state.memory.manual.replica != kNoNode) return;
-  const sim::Duration length = sim::milliseconds(state.memory.client_pause->length_ms);
-  out.push_back({.code = make_step(StepKind::unpause), .delay_min = length, .delay_max = length});
+  out.push_back(make_timer(make_step(StepKind::unpause), state.memory.client_pause->length_ms));
 }
 
 void unpause(Context& context, sim::StepCode) {
@@ -52,7 +51,7 @@ std::vector<TimerHandler> client_pause_steps() {
 
 std::vector<CommandSpec> client_pause_commands() {
   return {{.name = "client|pause", .arity = -3, .run = client_pause, .max_args = 4},
-          since(protocol::Release::redis_7_0, {"client|unpause", 2, "", client_unpause})};
+          since(Release::redis_7_0, {"client|unpause", 2, "", client_unpause})};
 }
 
 }  // namespace slotlab::node

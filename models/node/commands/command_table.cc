@@ -1,7 +1,4 @@
-// Command lookup and argument validation.
 #include "models/node/commands/command_table.h"
-
-#include <algorithm>
 
 #include "models/node/handover_hooks.h"
 #include "models/node/modules.h"

@@ -1,9 +1,7 @@
-// Pre-execution checks and MULTI/EXEC.
 #include "models/node/commands/dispatch.h"
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "models/node/before_sleep.h"
@@ -85,7 +83,7 @@ bool is_replicated_setslot(const Context& context, const CommandSpec& spec, cons
 // Rejects writes on a replica.
 std::optional<Reply> check_replica(const Context& context, const CommandSpec& spec,
                                    const Connection& connection) {
-  if (!context.state.config.nodes.at(context.me()).replica) return std::nullopt;
+  if (!context.my_record().replica) return std::nullopt;
   if (!may_write(context, spec, connection)) return std::nullopt;
   return Reply::error(fmt::format("READONLY You can't write against a read only {}.",
                                   context.settings.dialect.text(ServerString::replica)));
@@ -370,7 +368,7 @@ void run_postponed_commands(Context& context) {
     const WaitingCommand next = waiting.front();
     waiting.clear();
     run_postponed(context, next);
-    waiting.insert(waiting.end(), later.begin(), later.end());
+    append_range(waiting, later);
   }
   redirect_blocked_clients(context);
 }
@@ -380,7 +378,7 @@ std::vector<CommandSpec> connection_commands() {
           {"client", -2, "o", run_subcommand},
           {"config", -2, "o", run_subcommand},
           {"script", -2, "o", run_subcommand},
-          with_args({"object", -2, "ro", run_subcommand}, CommandSpec::ArgKind::keys, 2, 2),
+          with_args({"object", -2, "ro", run_subcommand}, ArgKind::keys, 2, 2),
           {"asking", 1, "", asking},
           {"readonly", 1, "", set_readonly},
           {"readwrite", 1, "", set_readonly},
@@ -389,7 +387,7 @@ std::vector<CommandSpec> connection_commands() {
           {"discard", 1, "m", discard},
           many_keys({"watch", -2, "m", watch}),
           {"unwatch", 1, "", unwatch},
-          since(protocol::Release::redis_7_0, {"reset", 1, "msn", reset_connection})};
+          since(Release::redis_7_0, {"reset", 1, "msn", reset_connection})};
 }
 
 std::vector<MessageHandler> client_messages() {

@@ -5,7 +5,6 @@
 // The model does not count packets, so INFO reports 0.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <map>
 
 #include "models/node/commands/cluster_commands.h"
@@ -119,7 +118,7 @@ std::vector<std::vector<NodeId>> shards(const Context& context) {
     for (const auto& [node, record] : nodes) {
       if (record.replica || record.handshake) continue;
       out.push_back({node});
-      for (const NodeId replica : find_replicas(context.state, node)) out.back().push_back(replica);
+      append_range(out.back(), find_replicas(context.state, node));
     }
     return out;
   }
@@ -184,7 +183,7 @@ Reply cluster_info(Context& context, const Args&) {
       context.memory().state_ok ? "ok" : "fail", slots.assigned, slots.ok, slots.pfail, slots.fail,
       context.config().nodes.size(), context.memory().size, context.config().current_epoch,
       find_shard_epoch(context.config(), context.my_record()));
-  text += context.settings.dialect.text(protocol::ServerString::end_of_info);
+  text += context.settings.dialect.text(ServerString::end_of_info);
   return Reply::bulk(std::move(text)).as(Reply::WireType::verbatim);
 }
 
@@ -192,11 +191,9 @@ Reply cluster_replicas(Context& context, const Args& args) {
   const NodeId node = find_known_node(context.state, context.settings, args[2]);
   if (node == kNoNode) return unknown_node(args[2]);
   if (context.find(node)->replica) return err("The specified node is not a master");
-  std::vector<Reply> lines;
-  for (const NodeId replica : find_replicas(context.state, node)) {
-    lines.push_back(Reply::bulk(format_node_line(context.config(), context.settings, replica)));
-  }
-  return Reply::array(std::move(lines));
+  return Reply::array(map_to_vector(find_replicas(context.state, node), [&](NodeId replica) {
+    return Reply::bulk(format_node_line(context.config(), context.settings, replica));
+  }));
 }
 
 Reply my_id(Context& context, const Args&) {
@@ -212,11 +209,11 @@ Reply my_shard_id(Context& context, const Args&) {
 }  // namespace
 
 std::vector<CommandSpec> info_commands() {
-  constexpr auto k70 = protocol::Release::redis_7_0;
+  constexpr auto k70 = Release::redis_7_0;
   return {
       {"cluster|info", 2, "", cluster_info},
       {"cluster|myid", 2, "", my_id},
-      since(protocol::Release::redis_7_2, {"cluster|myshardid", 2, "", my_shard_id}),
+      since(Release::redis_7_2, {"cluster|myshardid", 2, "", my_shard_id}),
       {"cluster|nodes", 2, "", cluster_nodes},
       since(k70, with_args({"cluster|replicas", 3, "", cluster_replicas}, ArgKind::nodes, 2, 2)),
       since(k70, {"cluster|shards", 2, "", cluster_shards}),

@@ -2,8 +2,6 @@
 // SOURCE: Redis 7.0.15, clusterCommand and clusterReset in src/cluster.c.
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/node/commands/cluster_commands.h"
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/election.h"
@@ -226,8 +224,7 @@ Reply failover(Context& context, const Args& args) {
       context.todo.handle_manual_failover = context.rule(Rule::forced_failover_immediate);
       break;
     case FailoverMode::coordinated:
-      send_packet(context, context.my_record().master,
-                  build_packet(context, protocol::PacketType::mfstart));
+      send_packet(context, context.my_record().master, build_packet(context, PacketType::mfstart));
       break;
   }
   return Reply::ok();

@@ -5,9 +5,7 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <bitset>
-#include <iterator>
 #include <utility>
 
 #include "models/node/before_sleep.h"
@@ -27,7 +25,7 @@ namespace {
 void on_replicated(Context& context, Sender, const protocol::ReplicatedCommand& command) {
   if (apply_replicated(context, command) != ApplyResult::run_setslot) return;
   if (context.uses_handover()) return handover::apply_update(context, *command.handover);
-  const Reply reply = context.rule(protocol::Rule::setslot_replicated_first)
+  const Reply reply = context.rule(Rule::setslot_replicated_first)
                           ? run_setslot_now(context, command.args)
                           : setslot(context, command.args);
   if (reply.is_error()) context.effects.note("replicated SETSLOT rejected: {}", reply.text);
@@ -62,8 +60,7 @@ void on_acknowledged(Context& context, Sender, const protocol::ReplicationAck& a
   const auto is_ready = [](const PendingSetslot& each) {
     return each.acknowledged.size() >= each.needed;
   };
-  std::vector<PendingSetslot> ready;
-  std::ranges::copy_if(pending, std::back_inserter(ready), is_ready);
+  std::vector<PendingSetslot> ready = filter_to_vector(pending, is_ready);
   std::erase_if(pending, is_ready);
   // The newest comes first. SOURCE: Valkey 9.1.0, blockClientForReplicaAck in src/blocked.c.
   std::ranges::reverse(ready);
@@ -78,10 +75,8 @@ void enable_setslot_timeouts(const NodeState& state, const NodeSettings& setting
     if (seen[pending.timer]) continue;
     seen.set(pending.timer);
     if (pending.timeout_ms == 0) continue;
-    const sim::Duration timeout = sim::milliseconds(pending.timeout_ms);
-    out.push_back({.code = make_step(StepKind::setslot_timeout, 0u, pending.timer),
-                   .delay_min = timeout,
-                   .delay_max = timeout});
+    out.push_back(
+        make_timer(make_step(StepKind::setslot_timeout, 0u, pending.timer), pending.timeout_ms));
   }
 }
 

@@ -68,7 +68,7 @@ template <Change change>
 Reply change_slot_list(Context& context, const Args& args) {
   std::vector<Slot> slots;
   RequestedSlots requested;
-  const bool interleaved = !context.rule(protocol::Rule::slots_parsed_first);
+  const bool interleaved = !context.rule(Rule::slots_parsed_first);
   for (std::size_t i = 2; i < args.size(); ++i) {
     const auto slot = protocol::parse_slot(args[i]);
     if (!slot) return invalid_slot();
@@ -158,7 +158,7 @@ Reply cluster_keyslot(Context&, const Args& args) {
 }  // namespace
 
 std::vector<CommandSpec> slot_commands() {
-  constexpr auto k70 = protocol::Release::redis_7_0;
+  constexpr auto k70 = Release::redis_7_0;
   return {
       with_args({"cluster|addslots", -3, "", change_slot_list<Change::bind>}, ArgKind::slots, 2,
                 -1),

@@ -70,7 +70,7 @@ Reply entry(const Context& context, const CommandSpec& spec) {
   std::vector<Reply> items = {
       Reply::bulk(std::string(spec.name)), Reply::integer(spec.arity), make_flags_reply(spec),
       Reply::integer(range.first),         Reply::integer(range.last), Reply::integer(range.step)};
-  if (!context.rule(protocol::Rule::subcommands_in_table)) return Reply::array(std::move(items));
+  if (!context.rule(Rule::subcommands_in_table)) return Reply::array(std::move(items));
   std::vector<Reply> subcommands;
   const std::string prefix = std::string(spec.name) + "|";
   for (const CommandSpec& each : command_specs()) {
@@ -121,9 +121,7 @@ Reply get_keys(Context& context, const Args& args) {
   if (spec == nullptr) return err("Invalid command specified");
   if (!may_have_keys(*spec) || spec->has('p')) return err("The command has no key arguments");
   if (!has_arity(*spec, queried)) return err("Invalid number of arguments specified for command");
-  std::vector<Reply> keys;
-  for (std::string& key : extract_keys(*spec, queried)) keys.push_back(Reply::bulk(std::move(key)));
-  return Reply::array(std::move(keys));
+  return Reply::array(map_to_vector(extract_keys(*spec, queried), Reply::bulk));
 }
 
 Reply command_docs(Context&, const Args&) { return make_map_reply({}); }
@@ -131,7 +129,7 @@ Reply command_docs(Context&, const Args&) { return make_map_reply({}); }
 }  // namespace
 
 std::vector<CommandSpec> table_commands() {
-  constexpr auto k70 = protocol::Release::redis_7_0;
+  constexpr auto k70 = Release::redis_7_0;
   return {{"command", -1, "o", command},
           {"command|count", 2, "", command_count},
           since(k70, {"command|docs", -2, "", command_docs}),

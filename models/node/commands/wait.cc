@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cmath>
 #include <cstdlib>
 
@@ -86,10 +85,7 @@ Reply pop_or_block(Context& context, const Args& args) {
 void enable_wait_timeouts(const NodeState& state, const NodeSettings&, EnabledSteps& out) {
   for (const auto& [number, wait] : state.memory.waits) {
     if (wait.timeout_ms == 0) continue;
-    const sim::Duration timeout = sim::milliseconds(wait.timeout_ms);
-    out.push_back({.code = make_step(StepKind::wait_timeout, 0u, number),
-                   .delay_min = timeout,
-                   .delay_max = timeout});
+    out.push_back(make_timer(make_step(StepKind::wait_timeout, 0u, number), wait.timeout_ms));
   }
 }
 

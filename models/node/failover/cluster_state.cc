@@ -1,4 +1,3 @@
-// Cluster state evaluation.
 #include "models/node/failover/cluster_state.h"
 
 #include <array>

@@ -1,7 +1,4 @@
-// Failure reports and the PFAIL and FAIL transitions.
 #include "models/node/failover/detection.h"
-
-#include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/membership.h"
@@ -86,7 +83,7 @@ void process_known_node_gossip(Context& context, NodeId sender,
 // A merged heartbeat lists every failing node, so an omitted node is healthy in the sender's view,
 // unless the sender has forgotten it.
 void drop_omitted_reports(Context& context, NodeId sender, const protocol::Packet& packet) {
-  if (packet.header.type != protocol::PacketType::heartbeat) return;
+  if (packet.header.type != PacketType::heartbeat) return;
   NodeSet mentioned;
   for (const protocol::GossipEntry& entry : packet.gossip) mentioned.insert(entry.node);
   for (const NodeId node : packet.forgotten) mentioned.insert(node);
@@ -100,7 +97,7 @@ void drop_omitted_reports(Context& context, NodeId sender, const protocol::Packe
 }  // namespace
 
 void broadcast_fail(Context& context, NodeId failed) {
-  protocol::Packet packet = build_packet(context, protocol::PacketType::fail);
+  protocol::Packet packet = build_packet(context, PacketType::fail);
   packet.subject = failed;
   broadcast_packet(context, packet);
 }

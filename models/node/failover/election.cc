@@ -1,7 +1,4 @@
-// The candidate and voter sides of an election.
 #include "models/node/failover/election.h"
-
-#include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/manual.h"

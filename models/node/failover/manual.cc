@@ -1,4 +1,3 @@
-// The master and replica sides of a manual failover.
 #include "models/node/failover/manual.h"
 
 #include "models/node/heartbeat.h"
@@ -21,7 +20,7 @@ void reset_manual_failover(Context& context) { context.memory().manual = ManualF
 
 void allow_manual_election(Context& context) {
   context.memory().manual.can_start = true;
-  if (context.rule(protocol::Rule::stale_election_restarts)) {
+  if (context.rule(Rule::stale_election_restarts)) {
     context.memory().election = {.epoch = context.memory().election.epoch};
   }
 }
@@ -34,7 +33,7 @@ void on_mfstart(Context& context, NodeId sender) {
   }
   reset_manual_failover(context);
   // SOURCE: Redis 6.2.6, resetManualFailover, which does not end the pause.
-  if (context.rule(protocol::Rule::failover_pause_persists) && context.settings.data_links) {
+  if (context.rule(Rule::failover_pause_persists) && context.settings.data_links) {
     pause_clients(context, {.length_ms = 10000});
   }
   ManualFailover& manual = context.memory().manual;
@@ -62,7 +61,7 @@ void on_paused_header(Context& context, const protocol::Header& header) {
   manual.master_offset = header.offset;
   manual.master_has_no_stream = header.has_no_stream;
   context.effects.note("the master has paused writes");
-  if (context.rule(protocol::Rule::immediate_manual_failover)) {
+  if (context.rule(Rule::immediate_manual_failover)) {
     context.todo.handle_manual_failover = true;
   }
 }

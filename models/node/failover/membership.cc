@@ -1,4 +1,3 @@
-// Handshakes, FORGET and node discovery by gossip.
 #include "models/node/failover/membership.h"
 
 #include "models/node/failover/peer_state.h"

@@ -10,8 +10,8 @@ inline const PeerState kDefaultPeerState;
 
 // Returns the state for `node`, or the default if it has no entry.
 inline const PeerState& peer_state(const NodeState& state, NodeId node) {
-  const auto at = state.memory.peers.find(node);
-  return at == state.memory.peers.end() ? kDefaultPeerState : at->second;
+  const PeerState* peer = find_or_null(state.memory.peers, node);
+  return peer ? *peer : kDefaultPeerState;
 }
 
 // Calls `change` on the state for `node`, then erases the entry if it equals the default.

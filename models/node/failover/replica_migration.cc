@@ -1,7 +1,5 @@
-// Candidate and target selection for replica migration.
 #include "models/node/failover/replica_migration.h"
 
-#include <algorithm>
 #include <array>
 #include <functional>
 
@@ -33,7 +31,7 @@ NodeId find_migration_candidate(const NodeState& state, const NodeSettings& sett
   std::vector<NodeId> candidates;
   for (const auto& [master, record] : state.config.nodes) {
     if (record.replica || working[protocol::index(master)] != max_replicas) continue;
-    for (const NodeId node : find_replicas(state, master)) candidates.push_back(node);
+    append_range(candidates, find_replicas(state, master));
   }
   // Every node compares the same pairs, because each further pair adds orders to a search.
   candidates.push_back(state.config.me);
@@ -82,7 +80,7 @@ void migrate_replica(Context& context, NodeId orphan) {
   context.effects.note("migrates to orphaned master {}", context.settings.directory[orphan].name);
   set_my_master(context, {.master = orphan, .close_slots = true});
   // SOURCE: Valkey 9.0.3, clusterHandleReplicaMigration; Redis 8.6.2 behaves the same.
-  if (context.rule(protocol::Rule::epoch_change_broadcast)) {
+  if (context.rule(Rule::epoch_change_broadcast)) {
     context.todo.save = context.todo.fsync = context.todo.broadcast = true;
   }
 }

@@ -1,9 +1,6 @@
-// Enabling conditions, delays and handlers of the failover timers.
 #include "models/node/failover/steps.h"
 
 #include <fmt/format.h>
-
-#include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/detection.h"
@@ -136,11 +133,11 @@ void enable_election(const NodeState& state, const NodeSettings& settings, Enabl
 void enable_election_due(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   const Election& election = state.memory.election;
   if (!election.scheduled || election.due) return;
-  const bool by_timeout = settings.dialect.has(protocol::Rule::short_election_delay);
+  const bool by_timeout = settings.dialect.has(Rule::short_election_delay);
   const Duration unit =
       by_timeout ? std::min(Duration{settings.node_timeout.us / 30}, kMaxElectionDelayUnit)
                  : kMaxElectionDelayUnit;
-  const bool half_steps = settings.dialect.has(protocol::Rule::failed_masters_ranked);
+  const bool half_steps = settings.dialect.has(Rule::failed_masters_ranked);
   const Duration wait = unit + times(unit, (half_steps ? 1u : 2u) * election.rank);
   const bool immediate = is_best_replica(state, settings);
   const Duration max_wait = Duration{wait.us + unit.us - milliseconds(1).us};
@@ -152,8 +149,7 @@ void enable_election_timeout(const NodeState& state, const NodeSettings& setting
                              EnabledSteps& out) {
   if (!state.memory.election.due) return;
   const std::uint32_t b = state.memory.election.scheduled ? kElectionTimeout : kElectionRetry;
-  out.push_back(
-      timer(make_step(StepKind::election_timeout, std::uint32_t{0}, b), auth_timeout(settings)));
+  out.push_back(timer(make_step(StepKind::election_timeout, 0u, b), auth_timeout(settings)));
 }
 
 void enable_manual_failover_timeout(const NodeState& state, const NodeSettings& settings,
@@ -187,13 +183,12 @@ void enable_state_update(const NodeState& state, const NodeSettings& settings, E
   if (must_wait && status.majority) {
     const bool started = state.memory.rejoin_delay == RejoinDelay::after_start;
     const Duration delay = started ? sim::seconds(2) : rejoin_delay(settings);
-    out.push_back(timer(
-        make_step(StepKind::update_cluster_state, std::uint32_t{0}, kRejoinDelayElapsed), delay));
+    out.push_back(timer(make_step(StepKind::update_cluster_state, 0u, kRejoinDelayElapsed), delay));
   }
   // In FAIL the server re-evaluates on every tick. Enable the step only if the result would change.
   if ((status.ok() && !must_wait) || status.size != state.memory.size) {
-    out.push_back(timer(make_step(StepKind::update_cluster_state, std::uint32_t{0}, kReevaluate),
-                        Duration{}, kCron));
+    out.push_back(
+        timer(make_step(StepKind::update_cluster_state, 0u, kReevaluate), Duration{}, kCron));
   }
 }
 

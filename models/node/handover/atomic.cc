@@ -24,10 +24,8 @@ bool verify_records(Context& context, Job& job, const HandoverGossip& peer) {
 }  // namespace
 
 Job* find_active_job(Context& context, const SlotSet& slots) {
-  for (Job& job : context.state.jobs.list) {
-    if (job.active() && job.slots.overlaps(slots)) return &job;
-  }
-  return nullptr;
+  return find_first_if(context.state.jobs.list,
+                       [&](const Job& job) { return job.active() && job.slots.overlaps(slots); });
 }
 
 void prepare_import(Context& context, Job& job, const HandoverGossip& source) {

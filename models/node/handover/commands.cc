@@ -1,5 +1,4 @@
 // The commands whose meaning differs from Valkey 9.
-#include <algorithm>
 
 #include "models/node/failover/cluster_state.h"
 #include "models/node/handover/shard.h"
@@ -45,7 +44,7 @@ Reply block_caller(Context& context, Purpose purpose, const SlotSet& slots,
 Reply reassign_slots(Context& context, const SlotSet& slots) {
   if (context.in_exec) return err("ADDSLOTS cannot wait for the other nodes in a transaction");
   for (const auto& [shard, term] : own(context).terms) {
-    const bool is_known = context.find(term.master) && !context.find(term.master)->handshake;
+    const bool is_known = is_known_node(context.state, term.master);
     if (is_known || term.is_dissolved || is_forgotten(context.state, shard)) continue;
     return err("Meet or forget the master " + context.settings.directory[term.master].id +
                " first");

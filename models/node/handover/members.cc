@@ -1,8 +1,6 @@
 // The terms and members of shards, and the roles that follow from them.
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/manual.h"
 #include "models/node/handover/shard.h"
@@ -84,10 +82,8 @@ void leave_shard(Context& context) {
 
 NodeId find_master(const NodeState& state, ShardId shard) {
   if (shard == kNoShard) return kNoNode;
-  const protocol::Terms& terms = state.config.handover->terms;
-  const auto term = terms.find(shard);
-  const bool is_known = term != terms.end() && state.config.nodes.contains(term->second.master);
-  return is_known ? term->second.master : kNoNode;
+  const protocol::Term* term = find_or_null(state.config.handover->terms, shard);
+  return term && state.config.nodes.contains(term->master) ? term->master : kNoNode;
 }
 
 bool is_master(const NodeState& state) {
@@ -156,7 +152,7 @@ bool can_forget(const NodeState& state, NodeId node) {
 
 bool enroll(Context& context, NodeId replica, const HandoverGossip& gossip) {
   HandoverState& mine = own(context);
-  if (context.find(replica) == nullptr || context.find(replica)->handshake) return false;
+  if (!is_known_node(context.state, replica)) return false;
   receive_gossip(context, replica, gossip);
   if (!is_master(context.state) || gossip.shard != mine.shard) return false;
   if (mine.roster.contains(replica) && mine.roster.at(replica).incarnation == gossip.incarnation) {

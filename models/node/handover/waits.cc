@@ -1,6 +1,5 @@
 // The synchronous operations of the design: a master waits until every member of its shard has
 // acknowledged its replication stream or, to take the slots of a lost shard, for every node.
-#include <algorithm>
 
 #include "models/node/handover/shard.h"
 #include "models/node/heartbeat.h"
@@ -35,9 +34,7 @@ bool has_same_view(Context& context, const protocol::Packet& packet, const SlotS
   for (const SlotClass slot : to_list(slots)) {
     if (packet.handover->records[slot] != own(context).slots[slot].record) return false;
   }
-  const auto is_known = [&](const auto& entry) {
-    return context.find(entry.node) != nullptr && !context.find(entry.node)->handshake;
-  };
+  const auto is_known = [&](const auto& entry) { return is_known_node(context.state, entry.node); };
   return packet.handover->terms == own(context).terms &&
          std::ranges::all_of(packet.gossip, is_known);
 }
@@ -55,7 +52,7 @@ bool has_reached(const NodeState& state, NodeId member, std::uint64_t offset) {
   const VolatileState& memory = state.memory;
   if (member == state.config.me) return true;
   if (!memory.attached.contains(member) || memory.syncing.contains(member)) return false;
-  return offset <= (memory.acknowledged.contains(member) ? memory.acknowledged.at(member) : 0);
+  return offset <= find_or_default(memory.acknowledged, member);
 }
 
 // OK must mean that a new record survives this node.

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/protocol/rules.h"
 
 namespace slotlab::node {
@@ -67,7 +65,7 @@ std::string check_export(const Context& context, const JobMessage& message) {
     return fmt::format("Destination node {} is not a master",
                        context.settings.directory[target].id);
   }
-  if (context.rule(protocol::Rule::export_waits_for_trim) &&
+  if (context.rule(Rule::export_waits_for_trim) &&
       state.jobs.pending_trims.overlaps(message.slots)) {
     return "Trim job in progress for the slots";
   }

@@ -3,7 +3,6 @@
 // SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -151,7 +150,7 @@ Reply flush_slot(Context& context, const Args& args) {
     return Reply::error("READONLY You can't write against a read only replica.");
   }
   const auto slot = protocol::parse_slot(args[2]);
-  if (!slot) return err("Invalid or out of range slot");
+  if (!slot) return invalid_slot();
   if (args.size() == 4 && !equals_ignore_case(args[3], "SYNC") &&
       !equals_ignore_case(args[3], "ASYNC")) {
     return err("syntax error");
@@ -230,7 +229,7 @@ Reply valkey_syncslots(Context& context, const Args& args) {
 }  // namespace
 
 std::vector<CommandSpec> by_source_commands() {
-  constexpr auto k9 = protocol::Release::valkey_9;
+  constexpr auto k9 = Release::valkey_9;
   return {since(k9, with_args({"cluster|migrateslots", -4, "", migrate_slots}, ArgKind::migration,
                               2, -1)),
           since(k9, {"cluster|cancelslotmigrations", 2, "", cancel_migrations}),

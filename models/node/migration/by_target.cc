@@ -3,7 +3,6 @@
 // SOURCE: Redis 8.6.2, src/cluster_asm.c.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -24,7 +23,7 @@ std::optional<Reply> read_ranges(const Args& args, std::size_t at, std::vector<S
   for (; at + 1 < args.size(); at += 2) {
     const auto first = protocol::parse_slot(args[at]);
     const auto last = protocol::parse_slot(args[at + 1]);
-    if (!first || !last) return err("Invalid or out of range slot");
+    if (!first || !last) return invalid_slot();
     ranges.push_back({*first, *last});
   }
   std::ranges::sort(ranges);
@@ -174,7 +173,7 @@ Reply redis_syncslots(Context&, const Args&) {
 }  // namespace
 
 std::vector<CommandSpec> by_target_commands() {
-  constexpr auto k8 = protocol::Release::redis_8;
+  constexpr auto k8 = Release::redis_8;
   return {since(k8, with_args({"cluster|migration", -4, "", migration}, ArgKind::migration, 2, -1)),
           since(k8, {"cluster|syncslots", -3, "", redis_syncslots}),
           since(k8, with_args({"trimslots", -5, "w", trim_slots}, ArgKind::migration, 3, -1))};

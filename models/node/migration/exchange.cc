@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -358,7 +357,7 @@ bool configure_import_start(const NodeState& state, const NodeSettings& settings
 void on_pause_timeout(Context& context, sim::StepCode code) {
   Job& job = job_for_step(context, code);
   const bool granted = job.phase == JobPhase::granted;
-  if (context.rule(protocol::Rule::pause_timeout_names_limit)) {
+  if (context.rule(Rule::pause_timeout_names_limit)) {
     return fail_job(context, job,
                     fmt::format("Write pause timeout during slot handoff: destination did not take "
                                 "ownership within {} ms.",

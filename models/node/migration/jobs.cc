@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <memory>
 #include <optional>
 #include <utility>
 
@@ -61,7 +59,7 @@ bool any_slot_open(const NodeState& state) {
   return !state.config.migrating_to.is_all(kNoNode) || !state.config.importing_from.is_all(kNoNode);
 }
 
-SlotSet to_slot_classes(const Context& context, const std::vector<protocol::SlotRange>& ranges) {
+SlotSet to_slot_classes(const Context& context, const std::vector<SlotRange>& ranges) {
   SlotSet slots(context.slot_classes());
   for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
     const SlotRange class_range = context.settings.slots.range(slot);

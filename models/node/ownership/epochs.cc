@@ -1,7 +1,4 @@
-// Config epoch changes outside elections.
 #include "models/node/ownership/epochs.h"
-
-#include <algorithm>
 
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -60,7 +59,7 @@ std::optional<Reply> parse_timeout(const Args& args, Request& request) {
 
 std::optional<std::string> check_ownership(Context& context, const Request& request) {
   const NodeId owner = context.config().owner[request.slot];
-  const protocol::Slot number = context.settings.slots.range(request.slot).first;
+  const Slot number = context.settings.slots.range(request.slot).first;
   const bool executed_by_replicas = context.rule(Rule::setslot_replicated_first);
   if (request.action == Action::migrating && owner != context.me() &&
       !(executed_by_replicas && context.my_record().replica)) {
@@ -92,7 +91,7 @@ std::optional<std::string> check_target(Context& context, const Request& request
 
 // Returns the slot's class if the slot is modelled individually. SETSLOT cannot change part of a
 // class.
-std::optional<SlotClass> find_single_slot_class(const Context& context, protocol::Slot number) {
+std::optional<SlotClass> find_single_slot_class(const Context& context, Slot number) {
   const auto slot = context.settings.slots.find_class(number);
   if (!slot || context.settings.slots.size(*slot) != 1) return std::nullopt;
   return slot;
@@ -110,7 +109,7 @@ std::optional<std::string> check_no_valkey_jobs(const Context& context) {
   return error;
 }
 
-std::optional<std::string> check_no_redis_tasks(const Context& context, protocol::Slot number,
+std::optional<std::string> check_no_redis_tasks(const Context& context, Slot number,
                                                 SlotClass slot) {
   const Jobs& jobs = context.state.jobs;
   if (context.settings.migrations != AtomicMigration::by_target) return std::nullopt;
@@ -120,25 +119,23 @@ std::optional<std::string> check_no_redis_tasks(const Context& context, protocol
   if (migrating) {
     return fmt::format(
         "Slot {} is currently in an active atomic slot migration. CLUSTER SETSLOT cannot be used "
-        "at "
-        "this time. To perform a legacy slot migration instead, first cancel the ongoing task with "
-        "CLUSTER MIGRATION CANCEL",
+        "at this time. To perform a legacy slot migration instead, first cancel the ongoing task "
+        "with CLUSTER MIGRATION CANCEL",
         number);
   }
   if (!jobs.pending_trims.has(slot)) return std::nullopt;
   return fmt::format(
       "There is a pending trim job for slot {}. Most probably, this is due to a failed atomic slot "
       "migration. CLUSTER SETSLOT cannot be used at this time. Please retry later once the trim "
-      "job "
-      "is completed.",
+      "job is completed.",
       number);
 }
 
 // Fills `request`, or returns an error reply.
 std::optional<Reply> parse_setslot(Context& context, const Args& args, Request& request) {
   if (const auto text = check_no_valkey_jobs(context)) return err(*text);
-  const std::optional<protocol::Slot> number = protocol::parse_slot(args[2]);
-  if (!number) return err("Invalid or out of range slot");
+  const std::optional<Slot> number = protocol::parse_slot(args[2]);
+  if (!number) return invalid_slot();
   const std::optional<SlotClass> slot = find_single_slot_class(context, *number);
   if (!slot)
     return unmodelled_err(

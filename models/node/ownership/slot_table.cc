@@ -1,7 +1,5 @@
-// Slot assignment and role changes.
 #include "models/node/ownership/slot_table.h"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -18,7 +16,7 @@ namespace {
 // A replica of a replica does not count. SOURCE: Redis 7.0.15, clusterMastersHaveSlaves.
 bool any_master_has_replicas(const NodeState& state) {
   const auto& nodes = state.config.nodes;
-  return std::any_of(nodes.begin(), nodes.end(), [&](const auto& entry) {
+  return std::ranges::any_of(nodes, [&](const auto& entry) {
     const auto master = nodes.find(entry.second.master);
     return master != nodes.end() && !master->second.replica;
   });

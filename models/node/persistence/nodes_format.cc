@@ -22,9 +22,8 @@ std::string format_node_address(const NodeSettings& settings, NodeId node, const
   const std::string ip = record.no_addr ? "" : identity.ip;
   const unsigned port = record.no_addr ? 0 : identity.port;
   const unsigned bus_port = record.no_addr ? 0 : port + 10000;
-  std::string text =
-      fmt::format(fmt::runtime(settings.dialect.text(protocol::ServerString::node_address)), ip,
-                  port, bus_port);
+  std::string text = fmt::format(fmt::runtime(settings.dialect.text(ServerString::node_address)),
+                                 ip, port, bus_port);
   const bool has_aux_fields = form == Form::file && settings.dialect.has(Rule::shard_ids);
   if (has_aux_fields || !identity.hostname.empty()) text += "," + identity.hostname;
   if (has_aux_fields) {

@@ -2,8 +2,6 @@
 // modelled and config_file_atomic does not affect the state.
 #include "models/node/persistence/persistence.h"
 
-#include <algorithm>
-
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replica_validity.h"

@@ -40,7 +40,7 @@ std::optional<Reply> check_number(const Args& args, std::size_t at, bool idle) {
 }
 
 std::optional<Reply> read_options(const Context& context, const Args& args, bool& replace) {
-  const bool only_replace = !context.rule(protocol::Rule::extended_command_options);
+  const bool only_replace = !context.rule(Rule::extended_command_options);
   bool idle = false, frequency = false;
   for (std::size_t i = 4; i < args.size(); ++i) {
     const std::string arg = to_lower(args[i]);

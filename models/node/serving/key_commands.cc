@@ -156,7 +156,7 @@ Reply sort(Context& context, const Args& args) {
 }  // namespace
 
 std::vector<CommandSpec> key_commands() {
-  constexpr auto k70 = protocol::Release::redis_7_0;
+  constexpr auto k70 = Release::redis_7_0;
   return {many_keys({"del", -2, "w", del}),
           since(k70, many_keys({"unlink", -2, "w", del})),
           many_keys({"exists", -2, "r", exists}),
@@ -172,7 +172,7 @@ std::vector<CommandSpec> key_commands() {
           since(k70, many_keys({"copy", -3, "w", copy}, 2)),
           one_key({"sort", -2, "w", sort}),  // no key holds a list
           since(k70, one_key({"sort_ro", -2, "r", sort})),
-          with_args({"object|encoding", 3, "r", encoding}, CommandSpec::ArgKind::keys, 2, 2)};
+          with_args({"object|encoding", 3, "r", encoding}, ArgKind::keys, 2, 2)};
 }
 
 }  // namespace slotlab::node

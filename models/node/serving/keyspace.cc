@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -18,9 +17,7 @@
 namespace slotlab::node {
 namespace {
 
-bool is_master(const Context& context) {
-  return !context.state.config.nodes.at(context.state.config.me).replica;
-}
+bool is_master(const Context& context) { return !context.my_record().replica; }
 
 // True if unpropagated deletions must be tracked. Such a key stays in the AOF until its next write.
 bool keeps_unlogged(const Context& context) {
@@ -50,10 +47,8 @@ void enable_key_expiry(const NodeState& state, const NodeSettings& settings, Ena
     if (number == kMaxVolatileKeys) return;
     const std::uint32_t a = number++;
     if (!expiry.expired) {
-      const sim::Duration ttl = sim::milliseconds(remaining_ms(settings, expiry));
-      out.push_back({.code = make_step(StepKind::key_expiry, a, kKeyExpires),
-                     .delay_min = ttl,
-                     .delay_max = ttl});
+      const std::uint64_t ttl_ms = remaining_ms(settings, expiry);
+      out.push_back(make_timer(make_step(StepKind::key_expiry, a, kKeyExpires), ttl_ms));
     } else if (master) {
       out.push_back(
           {.code = make_step(StepKind::key_expiry, a, kKeyDeleted), .delay_max = kExpireCycle});
@@ -200,8 +195,7 @@ void touch_all_watched(Context& context) {
 }
 
 void delete_keys_in_slot(Context& context, SlotClass slot) {
-  std::vector<std::string> names;
-  for (const auto& [key, value] : context.state.keys[slot]) names.push_back(key);
+  const auto names = map_to_vector(context.state.keys[slot], &Keys::value_type::first);
   for (const std::string& name : names) {
     const std::optional<StoredValue> stored = remove_key_unpropagated(context, slot, name);
     SIM_ASSERT(stored.has_value());

@@ -1,4 +1,3 @@
-// The MIGRATE state machine.
 #include "models/node/serving/migrate.h"
 
 #include <fmt/format.h>
@@ -333,11 +332,8 @@ Reply migrate(Context& context, const Args& args) {
 }  // namespace
 
 std::vector<CommandSpec> migrate_commands() {
-  return {{.name = "migrate",
-           .arity = -6,
-           .flags = "w",
-           .run = migrate,
-           .arg_kind = CommandSpec::ArgKind::migrate}};
+  return {
+      {.name = "migrate", .arity = -6, .flags = "w", .run = migrate, .arg_kind = ArgKind::migrate}};
 }
 
 std::vector<TimerHandler> migrate_steps() {

@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/served_settings.h"
@@ -17,7 +15,7 @@ namespace {
 
 // The slot state and key presence for one request.
 struct KeyLookup {
-  protocol::Slot slot = 0;
+  Slot slot = 0;
   NodeId owner = kNoNode;
   NodeId migrating_to = kNoNode;
   bool importing = false;
@@ -30,7 +28,7 @@ Reply cluster_down(std::string_view text) {
   return Reply::error(fmt::format("CLUSTERDOWN {}", text));
 }
 
-Reply redirect(const Context& context, std::string_view code, protocol::Slot slot, NodeId to) {
+Reply redirect(const Context& context, std::string_view code, Slot slot, NodeId to) {
   const protocol::Identity& target = context.settings.directory[to];
   return Reply::error(fmt::format("{} {} {}:{}", code, slot,
                                   preferred_endpoint(context.settings, to), target.port));
@@ -43,7 +41,7 @@ Reply try_again() {
 // A Valkey replica knows its master's open slots but uses them only for READONLY connections.
 bool uses_open_slots(const Context& context, const Connection& connection) {
   if (!context.rule(Rule::replicas_know_open_slots)) return true;
-  const NodeRecord& mine = context.state.config.nodes.at(context.me());
+  const NodeRecord& mine = context.my_record();
   return !mine.replica || connection.readonly;
 }
 
@@ -100,7 +98,7 @@ std::optional<Reply> check_cluster_down(const Context& context, const RoutedRequ
 // True if this node replicates `owner` and may serve the request as a read.
 bool can_replica_serve(const Context& context, const RoutedRequest& request,
                        const Connection& connection, NodeId owner) {
-  const NodeRecord& mine = context.state.config.nodes.at(context.me());
+  const NodeRecord& mine = context.my_record();
   if (!mine.replica || mine.master != owner) return false;
   if (request.write || request.has_queued_writes) return false;
   if (context.rule(Rule::replica_reads_by_flag) && !request.readonly_flag) return false;
@@ -108,8 +106,7 @@ bool can_replica_serve(const Context& context, const RoutedRequest& request,
 }
 
 bool may_migrate_here(const Context& context) {
-  return !context.rule(Rule::replicas_know_open_slots) ||
-         !context.state.config.nodes.at(context.me()).replica;
+  return !context.rule(Rule::replicas_know_open_slots) || !context.my_record().replica;
 }
 
 }  // namespace

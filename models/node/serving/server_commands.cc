@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <fnmatch.h>
 
-#include <algorithm>
-
 #include "models/node/handover_hooks.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"
@@ -92,7 +90,7 @@ Reply scan(Context& context, const Args& args) {
 }
 
 const protocol::Identity* find_my_master(const Context& context) {
-  const NodeRecord& mine = context.state.config.nodes.at(context.me());
+  const NodeRecord& mine = context.my_record();
   if (!mine.replica || mine.master == kNoNode) return nullptr;
   return &context.settings.directory[mine.master];
 }
@@ -135,10 +133,9 @@ std::string format_persistence_info(const Context& context) {
 }
 
 std::string format_server_info(const Context& context) {
-  const bool is_valkey = context.settings.dialect.descends_from(protocol::Release::valkey_8_0);
-  return format_dialect_text(
-             context, protocol::ServerString::versions,
-             {format_dialect_text(context, protocol::ServerString::server_version)}) +
+  const bool is_valkey = context.settings.dialect.descends_from(Release::valkey_8_0);
+  return format_dialect_text(context, ServerString::versions,
+                             {format_dialect_text(context, ServerString::server_version)}) +
          fmt::format("{}_mode:cluster\r\nos:Linux\r\narch_bits:64\r\ntcp_port:{}\r\n",
                      is_valkey ? "server" : "redis", context.settings.directory[context.me()].port);
 }

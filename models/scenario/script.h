@@ -115,7 +115,7 @@ void add_default_script_checks(Scenario& scenario);
 // Gives each replica without a config epoch the next unused one, as `--cluster create` does.
 void assign_replica_epochs(std::vector<NodeSpec>& nodes);
 
-// Returns a step as a YAML flow map.
+// Returns a step as a YAML flow map. Defined in write.cc.
 std::string format_script_step(const ScriptStep& step);
 
 }  // namespace slotlab::scenario

@@ -12,7 +12,9 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/script.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "sim/time/time_text.h"
 
 namespace slotlab::scenario {
 
@@ -33,257 +35,291 @@ std::string format_scalar(const std::string& text) {
 
 namespace {
 
+// The entries of a YAML map, in order. Keys and values are written as they are given.
+class MapWriter {
+ public:
+  void add(const auto& key, const auto& value) {
+    entries_.push_back(fmt::format("{}: {}", key, value));
+  }
+  // Quotes the text if necessary.
+  void add_text(std::string_view key, const std::string& text) { add(key, format_scalar(text)); }
+  // The next three omit a value that is false or empty.
+  void add_flag(std::string_view key, bool value) {
+    if (value) add(key, "true");
+  }
+  void add_list(std::string_view key, const std::vector<std::string>& items) {
+    if (!items.empty()) add(key, fmt::format("[{}]", fmt::join(items, ", ")));
+  }
+  void add_map(std::string_view key, const MapWriter& map) {
+    if (!map.empty()) add(key, map.format_flow());
+  }
+
+  bool empty() const { return entries_.empty(); }
+  std::string format_flow() const { return fmt::format("{{{}}}", fmt::join(entries_, ", ")); }
+  std::string format_block(const std::string& indent) const {
+    std::string out;
+    for (const std::string& entry : entries_) out += indent + entry + "\n";
+    return out;
+  }
+
+ private:
+  std::vector<std::string> entries_;
+};
+
 std::string format_name_list(std::span<const Sourced<std::string>> list) {
-  std::vector<std::string> out;
-  for (const auto& name : list) out.push_back(format_scalar(name.value));
-  return fmt::format("[{}]", fmt::join(out, ", "));
+  const auto names =
+      map_to_vector(list, [](const auto& name) { return format_scalar(name.value); });
+  return fmt::format("[{}]", fmt::join(names, ", "));
 }
 
-std::string format_flow_map(const std::vector<std::string>& pairs) {
-  return fmt::format("{{{}}}", fmt::join(pairs, ", "));
+std::string format_attempt_limit(unsigned limit) {
+  return limit == 0 ? "unlimited" : std::to_string(limit);
 }
 
-std::string format_server_options(const std::vector<ServerOption>& options) {
-  std::vector<std::string> pairs;
-  for (const auto& [name, value] : options)
-    pairs.push_back(format_scalar(name.value) + ": " + format_scalar(value));
-  return "options: " + format_flow_map(pairs);
+MapWriter write_server_options(const std::vector<ServerOption>& options) {
+  MapWriter map;
+  for (const auto& [name, value] : options) map.add_text(format_scalar(name.value), value);
+  return map;
 }
 
 std::string format_node(const NodeSpec& node) {
-  std::vector<std::string> pairs;
-  if (node.id) pairs.push_back(fmt::format("id: \"{}\"", node.id->value));
-  if (node.replica_of) pairs.push_back("replica-of: " + format_scalar(node.replica_of->value));
-  if (node.no_failover) pairs.emplace_back("no-failover: true");
-  if (!node.joined) pairs.emplace_back("joined: false");
-  if (!node.ip.empty()) pairs.push_back("ip: " + node.ip);
-  if (!node.hostname.empty()) pairs.push_back("hostname: " + format_scalar(node.hostname));
-  if (node.epoch) pairs.push_back(fmt::format("epoch: {}", node.epoch->value));
+  MapWriter map, keys;
+  if (node.id) map.add("id", fmt::format("\"{}\"", node.id->value));
+  if (node.replica_of) map.add_text("replica-of", node.replica_of->value);
+  map.add_flag("no-failover", node.no_failover);
+  if (!node.joined) map.add("joined", false);
+  if (!node.ip.empty()) map.add("ip", node.ip);
+  if (!node.hostname.empty()) map.add_text("hostname", node.hostname);
+  if (node.epoch) map.add("epoch", node.epoch->value);
   std::vector<std::string> slots;
   for (const auto& range : node.slots) slots.push_back(protocol::format_slot_range(range.value));
   if (node.anchor) slots.emplace_back("anchor");
-  if (!slots.empty()) pairs.push_back(fmt::format("slots: [{}]", fmt::join(slots, ", ")));
-  std::vector<std::string> keys;
-  for (const KeysInSlot& each : node.keys) {
-    keys.push_back(fmt::format("{}: {}", each.slot.value, format_name_list(each.names)));
-  }
-  if (!keys.empty()) pairs.push_back("keys: " + format_flow_map(keys));
-  if (!node.dialect.value.empty()) pairs.push_back("dialect: " + node.dialect.value);
-  if (node.upgrade) pairs.emplace_back("upgrade: true");
-  if (!node.binary.value.empty()) pairs.push_back("binary: " + format_scalar(node.binary.value));
-  if (!node.options.empty()) pairs.push_back(format_server_options(node.options));
-  return format_flow_map(pairs);
+  map.add_list("slots", slots);
+  for (const KeysInSlot& each : node.keys) keys.add(each.slot.value, format_name_list(each.names));
+  map.add_map("keys", keys);
+  if (!node.dialect.value.empty()) map.add("dialect", node.dialect.value);
+  map.add_flag("upgrade", node.upgrade);
+  if (!node.binary.value.empty()) map.add_text("binary", node.binary.value);
+  map.add_map("options", write_server_options(node.options));
+  return map.format_flow();
 }
 
-std::string format_slot_entries(const std::vector<ViewSpec::SlotEntry>& entries) {
-  std::vector<std::string> pairs;
-  for (const ViewSpec::SlotEntry& entry : entries) {
-    pairs.push_back(fmt::format("{}: {}", protocol::format_slot_range(entry.slots.value),
-                                entry.node.empty() ? "none" : format_scalar(entry.node)));
+MapWriter write_slot_entries(const std::vector<ViewSpec::SlotEntry>& entries) {
+  MapWriter map;
+  for (const auto& [slots, node] : entries) {
+    map.add_text(protocol::format_slot_range(slots.value), node.empty() ? "none" : node);
   }
-  return format_flow_map(pairs);
+  return map;
 }
 
 std::string format_view(const ViewSpec& view) {
-  std::string out;
-  const auto line = [&](const char* key, const std::string& value) {
-    out += fmt::format("    {}: {}\n", key, value);
-  };
-  const auto list = [&](const char* key, const std::vector<std::string>& nodes) {
-    if (!nodes.empty()) line(key, fmt::format("[{}]", fmt::join(nodes, ", ")));
-  };
-  if (view.current_epoch) line("current-epoch", std::to_string(*view.current_epoch));
-  if (view.last_vote_epoch) line("last-vote-epoch", std::to_string(*view.last_vote_epoch));
-  std::vector<std::string> epochs, replicas;
-  for (const auto& [name, epoch] : view.epochs)
-    epochs.push_back(fmt::format("{}: {}", name, epoch));
-  for (const auto& [name, master] : view.replicas) {
-    replicas.push_back(fmt::format("{}: {}", name, master.empty() ? "none" : master));
-  }
-  if (!epochs.empty()) line("epochs", format_flow_map(epochs));
-  if (!view.owners.empty()) line("owners", format_slot_entries(view.owners));
-  if (!view.migrating.empty()) line("migrating", format_slot_entries(view.migrating));
-  if (!view.importing.empty()) line("importing", format_slot_entries(view.importing));
-  if (!replicas.empty()) line("replicas", format_flow_map(replicas));
-  list("masters", view.masters);
-  list("suspects", view.suspects);
-  list("failed", view.failed);
-  list("unknown", view.unknown);
-  return out.empty() ? fmt::format("  {}: {{}}\n", format_scalar(view.node.value))
-                     : fmt::format("  {}:\n{}", format_scalar(view.node.value), out);
+  MapWriter map, epochs, replicas;
+  if (view.current_epoch) map.add("current-epoch", *view.current_epoch);
+  if (view.last_vote_epoch) map.add("last-vote-epoch", *view.last_vote_epoch);
+  for (const auto& [name, epoch] : view.epochs) epochs.add(name, epoch);
+  map.add_map("epochs", epochs);
+  map.add_map("owners", write_slot_entries(view.owners));
+  map.add_map("migrating", write_slot_entries(view.migrating));
+  map.add_map("importing", write_slot_entries(view.importing));
+  for (const auto& [name, master] : view.replicas)
+    replicas.add(name, master.empty() ? "none" : master);
+  map.add_map("replicas", replicas);
+  map.add_list("masters", view.masters);
+  map.add_list("suspects", view.suspects);
+  map.add_list("failed", view.failed);
+  map.add_list("unknown", view.unknown);
+  if (map.empty()) return fmt::format("  {}: {{}}\n", format_scalar(view.node.value));
+  return fmt::format("  {}:\n{}", format_scalar(view.node.value), map.format_block("    "));
 }
 
-void add_error_policy(const oper::ErrorPolicy& error_policy, std::vector<std::string>& pairs) {
+void add_error_policy(const oper::ErrorPolicy& policy, MapWriter& map) {
   static constexpr const char* kOnError[] = {"stop", "continue", "retry"};
   static constexpr const char* kOnNoReply[] = {"wait", "stop", "skip", "retry"};
   const oper::ErrorPolicy defaults;
-  if (error_policy.on_error != defaults.on_error) {
-    pairs.push_back(
-        fmt::format("on-error: {}", kOnError[static_cast<std::size_t>(error_policy.on_error)]));
+  if (policy.on_error != defaults.on_error) {
+    map.add("on-error", kOnError[static_cast<std::size_t>(policy.on_error)]);
   }
-  if (error_policy.on_no_reply != defaults.on_no_reply) {
-    pairs.push_back(fmt::format("on-no-reply: {}",
-                                kOnNoReply[static_cast<std::size_t>(error_policy.on_no_reply)]));
+  if (policy.on_no_reply != defaults.on_no_reply) {
+    map.add("on-no-reply", kOnNoReply[static_cast<std::size_t>(policy.on_no_reply)]);
   }
-  if (error_policy.max_retries != defaults.max_retries) {
-    pairs.push_back(error_policy.max_retries == 0
-                        ? "retries: unlimited"
-                        : fmt::format("retries: {}", error_policy.max_retries));
+  if (policy.max_retries != defaults.max_retries) {
+    map.add("retries", format_attempt_limit(policy.max_retries));
   }
-}
-
-void add_migrate_options(const oper::MigrateKeys& move, std::vector<std::string>& pairs) {
-  if (move.replace) pairs.emplace_back("replace: true");
-  if (move.batch != oper::MigrateKeys().batch)
-    pairs.push_back(fmt::format("batch: {}", move.batch));
-  if (move.duplicates == oper::OnDuplicate::keep_source)
-    pairs.emplace_back("duplicates: keep-source");
-  if (move.duplicates == oper::OnDuplicate::keep_target)
-    pairs.emplace_back("duplicates: keep-target");
-}
-
-void add_reply_checks(const oper::Step& step, std::vector<std::string>& pairs) {
-  std::vector<std::string> expect, ignored;
-  for (const auto& each : step.expect)
-    expect.push_back(format_scalar(oper::format_condition(each)));
-  for (const auto& each : step.ignored_errors) ignored.push_back(format_scalar(each));
-  if (!expect.empty()) pairs.push_back(fmt::format("expect: [{}]", fmt::join(expect, ", ")));
-  if (!ignored.empty())
-    pairs.push_back(fmt::format("ignore-errors: [{}]", fmt::join(ignored, ", ")));
 }
 
 std::string format_step(const oper::Step& step) {
-  std::vector<std::string> pairs = {"step: " + format_scalar(step.label.value)};
-  if (step.move) {
-    pairs.push_back(fmt::format("migrate-keys: {}", step.move->slot.value));
-    pairs.push_back("from: " + format_scalar(step.move->from.value));
-    pairs.push_back("to: " + format_scalar(step.move->to.value));
-    add_migrate_options(*step.move, pairs);
+  MapWriter map;
+  map.add_text("step", step.label.value);
+  if (const auto& move = step.move) {
+    map.add("migrate-keys", move->slot.value);
+    map.add_text("from", move->from.value);
+    map.add_text("to", move->to.value);
+    map.add_flag("replace", move->replace);
+    if (move->batch != oper::MigrateKeys().batch) map.add("batch", move->batch);
+    if (move->duplicates == oper::OnDuplicate::keep_source) map.add("duplicates", "keep-source");
+    if (move->duplicates == oper::OnDuplicate::keep_target) map.add("duplicates", "keep-target");
   } else {
-    pairs.push_back("to: " + format_scalar(step.to.value));
-    pairs.push_back("send: " + format_scalar(step.send->command_text.value));
+    map.add_text("to", step.to.value);
+    map.add_text("send", step.send->command_text.value);
   }
-  if (step.each_database) pairs.emplace_back("each-database: true");
-  add_reply_checks(step, pairs);
-  add_error_policy(step.error_policy, pairs);
-  if (step.only_if) {
-    pairs.push_back("if: " + format_scalar(step.only_if->step.value + " " +
-                                           oper::format_condition(step.only_if->condition)));
+  map.add_flag("each-database", step.each_database);
+  const std::vector<std::string> expected = map_to_vector(step.expect, oper::format_condition);
+  map.add_list("expect", map_to_vector(expected, format_scalar));
+  map.add_list("ignore-errors", map_to_vector(step.ignored_errors, format_scalar));
+  add_error_policy(step.error_policy, map);
+  if (const auto& only_if = step.only_if) {
+    map.add_text("if", only_if->step.value + " " + oper::format_condition(only_if->condition));
   }
-  if (step.until) pairs.push_back("until: " + format_scalar(oper::format_condition(*step.until)));
-  if (step.wait_for) pairs.push_back("wait-for: " + format_scalar(step.wait_for->value));
-  return format_flow_map(pairs);
+  if (step.until) map.add_text("until", oper::format_condition(*step.until));
+  if (step.wait_for) map.add_text("wait-for", step.wait_for->value);
+  return map.format_flow();
 }
 
-std::string format_rebalance(const ToolSpec& tool, const std::string& indent) {
-  std::string out;
-  std::vector<std::string> weights;
-  for (const auto& [node, weight] : tool.weights) {
-    weights.push_back(fmt::format("{}: {}", format_scalar(node), weight));
+void add_tool(const ToolSpec& tool, MapWriter& map) {
+  map.add("tool", fmt::format("{} {}", oper::kToolKindNames[static_cast<std::size_t>(tool.kind)],
+                              oper::kToolVersionNames[static_cast<std::size_t>(tool.version)]));
+  if (tool.kind == oper::ToolKind::rebalance) {
+    MapWriter weights;
+    for (const auto& [node, weight] : tool.weights) weights.add(format_scalar(node), weight);
+    map.add_map("weights", weights);
+    if (tool.threshold != ToolSpec().threshold) map.add("threshold", tool.threshold);
+    map.add_flag("use-empty-masters", tool.use_empty_masters);
+  } else if (tool.kind == oper::ToolKind::fix) {
+    map.add("slot", tool.slot.value);
+  } else if (tool.count > 0) {
+    map.add("slots", tool.count);
+    map.add("from", format_name_list(tool.sources));
+    map.add_text("to", tool.to.value);
+  } else {
+    map.add("slot", tool.slot.value);
+    map.add_text("from", tool.from.value);
+    map.add_text("to", tool.to.value);
   }
-  if (!weights.empty()) out += fmt::format("{}  weights: {}\n", indent, format_flow_map(weights));
-  if (tool.threshold != ToolSpec().threshold) {
-    out += fmt::format("{}  threshold: {}\n", indent, tool.threshold);
-  }
-  if (tool.use_empty_masters) out += indent + "  use-empty-masters: true\n";
-  if (tool.replace) out += indent + "  replace: true\n";
-  return out;
-}
-
-std::string format_tool(const ToolSpec& tool, const std::string& indent) {
-  std::string out = fmt::format("{}  tool: {} {}\n", indent,
-                                oper::kToolKindNames[static_cast<std::size_t>(tool.kind)],
-                                oper::kToolVersionNames[static_cast<std::size_t>(tool.version)]);
-  if (tool.kind == oper::ToolKind::rebalance) return out + format_rebalance(tool, indent);
-  out += tool.count > 0 ? fmt::format("{}  slots: {}\n", indent, tool.count)
-                        : fmt::format("{}  slot: {}\n", indent, tool.slot.value);
-  if (tool.kind != oper::ToolKind::fix) {
-    const std::string from =
-        tool.count > 0 ? format_name_list(tool.sources) : format_scalar(tool.from.value);
-    out +=
-        fmt::format("{0}  from: {1}\n{0}  to: {2}\n", indent, from, format_scalar(tool.to.value));
-  }
-  if (tool.replace) out += indent + "  replace: true\n";
-  if (tool.unreachable_masters) out += indent + "  with-unreachable-masters: true\n";
-  if (tool.search_multiple_owners) out += indent + "  search-multiple-owners: true\n";
-  return out;
+  map.add_flag("replace", tool.replace);
+  map.add_flag("with-unreachable-masters", tool.unreachable_masters);
+  map.add_flag("search-multiple-owners", tool.search_multiple_owners);
 }
 
 std::string format_operators(const Scenario& scenario, const YamlComments& comments) {
   if (scenario.operators.empty()) return "";
   const bool is_single =
       scenario.operators.size() == 1 && scenario.operators[0].name.value == "operator";
+  const std::string indent = is_single ? "" : "  ";
   std::string out = is_single ? comments.single_operator : "operators:\n";
   for (const OperatorSpec& op : scenario.operators) {
-    const std::string indent = is_single ? "" : "  ";
-    out += fmt::format("{}{}:\n", indent, op.name.value);
-    if (op.may_abort) out += indent + "  may-abort: true\n";
-    if (op.fair != has_default_checks(scenario)) {
-      out += fmt::format("{}  fair: {}\n", indent, op.fair);
-    }
-    if (op.wait_for)
-      out += fmt::format("{}  wait-for: {}\n", indent, format_scalar(op.wait_for->value));
-    if (op.tool) out += format_tool(*op.tool, indent);
+    MapWriter map;
+    map.add_flag("may-abort", op.may_abort);
+    if (op.fair != has_default_checks(scenario)) map.add("fair", op.fair);
+    if (op.wait_for) map.add_text("wait-for", op.wait_for->value);
+    if (op.tool) add_tool(*op.tool, map);
+    out += indent + op.name.value + ":\n" + map.format_block(indent + "  ");
     if (!op.steps.empty()) out += indent + "  steps:\n";
-    for (const oper::Step& step : op.steps) {
-      out += fmt::format("{}    - {}\n", indent, format_step(step));
-    }
+    for (const oper::Step& step : op.steps) out += indent + "    - " + format_step(step) + "\n";
   }
   return out;
 }
 
 std::string format_policy(const client::Policy& policy) {
-  const client::Policy base = client::find_policy(policy.name).value_or(client::Policy());
-  std::vector<std::string> pairs = {"extends: " + policy.name};
+  const auto base = client::find_policy(policy.name).value_or(client::Policy{policy.name});
+  if (policy == base) return policy.name;
+  MapWriter map;
+  map.add("extends", policy.name);
   for (const auto& [key, flag] : client::kPolicyFlags) {
-    if (policy.*flag != base.*flag) pairs.push_back(fmt::format("{}: {}", key, policy.*flag));
+    if (policy.*flag != base.*flag) map.add(key, policy.*flag);
   }
   if (policy.max_attempts != base.max_attempts) {
-    pairs.push_back(policy.max_attempts == 0 ? "attempts: unlimited"
-                                             : fmt::format("attempts: {}", policy.max_attempts));
+    map.add("attempts", format_attempt_limit(policy.max_attempts));
   }
-  return pairs.size() == 1 ? policy.name : format_flow_map(pairs);
+  return map.format_flow();
 }
 
 std::string format_item(const client::ProgramItem& item) {
   std::vector<std::string> commands;
-  for (const client::Args& args : item.commands) {
-    commands.push_back(format_scalar(fmt::format("{}", fmt::join(args, " "))));
-  }
+  for (const auto& args : item.commands) commands.push_back(format_scalar(join_with_spaces(args)));
   const std::string list = fmt::format("[{}]", fmt::join(commands, ", "));
-  if (item.kind == client::ProgramItem::Kind::transaction)
-    return format_flow_map({"transaction: " + list});
-  if (item.kind == client::ProgramItem::Kind::batch) return format_flow_map({"batch: " + list});
+  if (item.kind == client::ProgramItem::Kind::transaction) return "{transaction: " + list + "}";
+  if (item.kind == client::ProgramItem::Kind::batch) return "{batch: " + list + "}";
   return commands.size() == 1 ? commands.front() : list;
 }
 
 std::string format_clients(const ClientsSpec& clients) {
   if (clients.sessions.empty()) return "";
-  std::string out = "\nclients:\n";
-  if (clients.shared_connection) out += "  shared-connection: true\n";
-  if (clients.max_redirects != 2) {
-    out += fmt::format("  max-redirects: {}\n", clients.max_redirects);
-  }
-  if (clients.max_moved != 255) out += fmt::format("  max-moved: {}\n", clients.max_moved);
-  out += "  sessions:\n";
+  MapWriter options;
+  options.add_flag("shared-connection", clients.shared_connection);
+  if (clients.max_redirects != 2) options.add("max-redirects", clients.max_redirects);
+  if (clients.max_moved != 255) options.add("max-moved", clients.max_moved);
+  std::string out = "\nclients:\n" + options.format_block("  ") + "  sessions:\n";
   for (const SessionSpec& session : clients.sessions) {
-    out += fmt::format("    {}:\n      policy: {}\n", format_scalar(session.name.value),
-                       format_policy(session.policy));
-    std::vector<std::string> map;
-    for (const auto& [slot, node] : session.map) map.push_back(fmt::format("{}: {}", slot, node));
-    if (!map.empty()) out += "      map: " + format_flow_map(map) + "\n";
-    if (!session.seed_nodes.empty()) {
-      out += fmt::format("      seed-nodes: [{}]\n", fmt::join(session.seed_nodes, ", "));
-    }
-    if (!session.reads_from.empty()) {
-      out += fmt::format("      reads-from: {}\n", format_scalar(session.reads_from));
-    }
+    MapWriter map, slots;
+    map.add("policy", format_policy(session.policy));
+    for (const auto& [slot, node] : session.map) slots.add(slot, node);
+    map.add_map("map", slots);
+    map.add_list("seed-nodes", session.seed_nodes);
+    if (!session.reads_from.empty()) map.add_text("reads-from", session.reads_from);
+    out += "    " + format_scalar(session.name.value) + ":\n" + map.format_block("      ");
     out += "      program:\n";
-    for (const client::ProgramItem& item : session.program)
-      out += "        - " + format_item(item) + "\n";
+    for (const auto& item : session.program) out += "        - " + format_item(item) + "\n";
   }
   return out;
 }
+
+// Adds the entries of a script step's action.
+struct ActionWriter : MapWriter {
+  void add_list_or_one(std::string_view key, const std::vector<std::string>& values) {
+    if (values.size() == 1) return add_text(key, values.front());
+    add_list(key, map_to_vector(values, format_scalar));
+  }
+
+  void operator()(const SleepAction&) {}
+  void operator()(const SendAction& send) {
+    add_list_or_one("to", send.nodes);
+    add_text("send", send.command.command_text.value);
+    if (send.assertion) add_text("assert", oper::format_condition(*send.assertion));
+    if (send.within.us > 0) add_text("within", sim::to_text(send.within));
+  }
+  void operator()(const FaultAction& action) {
+    const sim::Fault& fault = action.fault;
+    std::vector<std::string> nodes = {fault.actor};
+    if (!fault.peer.empty()) nodes.push_back(fault.peer);
+    add_list_or_one(action.key(), nodes);
+    if (fault_syntax(fault.kind).has_delay()) add_text("by", sim::to_text(fault.delay));
+    if (fault.one_way) add("symmetric", false);
+    add_flag("power-loss", fault.power_loss);
+    if (!fault.binary.empty()) add_text("binary", fault.binary);
+    if (action.duration) add_text("for", sim::to_text(*action.duration));
+    if (!action.address.empty()) add_text("address", action.address);
+    if (action.deleted_files != DeletedFiles::none) {
+      add_text("delete", kDeletedFilesNames[static_cast<std::size_t>(action.deleted_files)]);
+    }
+  }
+  void operator()(const LogAction& log) {
+    add_list_or_one("log", log.nodes);
+    add_text("assert", oper::format_condition(log.assertion));
+    if (log.within.us > 0) add_text("within", sim::to_text(log.within));
+    if (log.since > 0) add("since", log.since);
+  }
+  void operator()(const EditAction& edit) {
+    add_text("edit", edit.node);
+    add_text("replace", edit.old_text);
+    if (!edit.new_text.empty()) add_text("with", edit.new_text);
+  }
+  void operator()(const MigrateAction& migrate) {
+    add_text("migrate", protocol::format_slot_range(migrate.slots));
+    add_text("to", migrate.to);
+    add_flag("atomic", migrate.atomic);
+    if (migrate.last_step != MigrateAction().last_step) add("last-step", migrate.last_step);
+  }
+  void operator()(const CliAction& cli) { add_text("cli", join_with_spaces(cli.args)); }
+  void operator()(const WorkloadAction& workload) {
+    std::vector<std::string> types;
+    for (const DataType type : workload.types) {
+      types.emplace_back(kDataTypeNames[static_cast<std::size_t>(type)]);
+    }
+    add_list_or_one("workload", types);
+    add_list_or_one("tags", workload.tags);
+    add_text("for", sim::to_text(workload.duration));
+  }
+};
 
 std::string format_targets(const FaultSpec& fault) {
   if (fault.any) return "any";
@@ -296,22 +332,20 @@ std::string format_targets(const FaultSpec& fault) {
 
 std::string format_fault_entry(const FaultSpec& fault) {
   const FaultSyntax& syntax = fault_syntax(fault.kind);
-  std::vector<std::string> pairs = {fmt::format("{}: {}", syntax.key, format_targets(fault))};
-  if (!fault.symmetric) pairs.emplace_back("symmetric: false");
-  if (!fault.recovers) pairs.push_back(fmt::format("{}: never", syntax.recovery_key));
-  if (fault.power_loss) pairs.emplace_back("power-loss: true");
-  if (syntax.has_delay())
-    pairs.push_back(fmt::format("max-delay-ms: {}", (fault.max_delay.us + 999) / 1000));
+  MapWriter map;
+  map.add(syntax.key, format_targets(fault));
+  if (!fault.symmetric) map.add("symmetric", false);
+  if (!fault.recovers) map.add(syntax.recovery_key, "never");
+  map.add_flag("power-loss", fault.power_loss);
+  if (syntax.has_delay()) map.add("max-delay-ms", (fault.max_delay.us + 999) / 1000);
   if (!fault.restart_binary.value.empty())
-    pairs.push_back("restart-binary: " + format_scalar(fault.restart_binary.value));
-  if (fault.max_count != 1) pairs.push_back(fmt::format("max: {}", fault.max_count));
-  if (fault.window && fault.window->after) {
-    pairs.push_back("after-step: " + format_scalar(fault.window->after->value));
+    map.add_text("restart-binary", fault.restart_binary.value);
+  if (fault.max_count != 1) map.add("max", fault.max_count);
+  if (const auto& window = fault.window) {
+    if (window->after) map.add_text("after-step", window->after->value);
+    if (window->before) map.add_text("before-step", window->before->value);
   }
-  if (fault.window && fault.window->before) {
-    pairs.push_back("before-step: " + format_scalar(fault.window->before->value));
-  }
-  return format_flow_map(pairs);
+  return map.format_flow();
 }
 
 std::string format_network(const NetworkSpec& network) {
@@ -320,42 +354,38 @@ std::string format_network(const NetworkSpec& network) {
     suppressed.push_back(each.to ? fmt::format("[{}, {}]", each.from.value, each.to->value)
                                  : each.from.value);
   }
-  const std::string suppression =
-      suppressed.empty() ? ""
-                         : fmt::format(", suppress-heartbeats: [{}]", fmt::join(suppressed, ", "));
-  return fmt::format(
-      "network: {{heartbeats: {}, streams: {}, max-heartbeats-in-flight: {}, "
-      "max-messages-in-flight: "
-      "{}{}}}\n",
-      network.merged_heartbeats ? "merged" : "ping-pong", network.streams,
-      network.max_heartbeats_in_flight, network.max_messages_in_flight, suppression);
+  MapWriter map;
+  map.add("heartbeats", network.merged_heartbeats ? "merged" : "ping-pong");
+  map.add("streams", network.streams);
+  map.add("max-heartbeats-in-flight", network.max_heartbeats_in_flight);
+  map.add("max-messages-in-flight", network.max_messages_in_flight);
+  map.add_list("suppress-heartbeats", suppressed);
+  return "network: " + map.format_flow() + "\n";
 }
 
 std::string format_servers(const ServerSpec& servers) {
-  std::string out = "servers:\n";
-  out += fmt::format("  require-full-coverage: {}\n", servers.require_full_coverage);
-  out += fmt::format("  allow-replica-migration: {}\n", servers.allow_replica_migration);
-  out += fmt::format("  persist-keys: {}\n", servers.persist_keys);
-  out += fmt::format("  allow-reads-when-down: {}\n", servers.reads_when_down);
-  if (!servers.partial_resync) out += "  partial-resync: false\n";
+  MapWriter map;
+  map.add("require-full-coverage", servers.require_full_coverage);
+  map.add("allow-replica-migration", servers.allow_replica_migration);
+  map.add("persist-keys", servers.persist_keys);
+  map.add("allow-reads-when-down", servers.reads_when_down);
+  if (!servers.partial_resync) map.add("partial-resync", false);
   if (servers.replica_validity_factor != ServerSpec().replica_validity_factor) {
-    out += fmt::format("  replica-validity-factor: {}\n", servers.replica_validity_factor);
+    map.add("replica-validity-factor", servers.replica_validity_factor);
   }
-  if (!servers.password.empty()) out += "  password: " + format_scalar(servers.password) + "\n";
-  if (servers.prefer_hostnames) out += "  prefer-hostnames: true\n";
-  out += fmt::format("  node-timeout-ms: {}\n", servers.node_timeout_ms);
-  if (servers.blacklist_ttl_ms != ServerSpec().blacklist_ttl_ms) {
-    out += "  blacklist-ttl-ms: ";
-    out +=
-        servers.blacklist_ttl_ms ? fmt::format("{}\n", *servers.blacklist_ttl_ms) : "unlimited\n";
+  if (!servers.password.empty()) map.add_text("password", servers.password);
+  map.add_flag("prefer-hostnames", servers.prefer_hostnames);
+  map.add("node-timeout-ms", servers.node_timeout_ms);
+  if (const auto& ttl = servers.blacklist_ttl_ms; ttl != ServerSpec().blacklist_ttl_ms) {
+    map.add("blacklist-ttl-ms", ttl ? std::to_string(*ttl) : "unlimited");
   }
-  if (servers.failure_detection.has_value()) {
-    out += fmt::format("  failure-detection: {}\n", *servers.failure_detection);
-  }
-  if (!servers.options.empty()) out += "  " + format_server_options(servers.options) + "\n";
-  out += fmt::format("  max-false-suspicions: {}\n", servers.max_false_suspicions);
-  if (servers.max_elections) out += fmt::format("  max-elections: {}\n", *servers.max_elections);
-  return out + fmt::format("  max-migrate-timeouts: {}\n", servers.max_migrate_timeouts);
+  if (servers.failure_detection.has_value())
+    map.add("failure-detection", *servers.failure_detection);
+  map.add_map("options", write_server_options(servers.options));
+  map.add("max-false-suspicions", servers.max_false_suspicions);
+  if (servers.max_elections) map.add("max-elections", *servers.max_elections);
+  map.add("max-migrate-timeouts", servers.max_migrate_timeouts);
+  return "servers:\n" + map.format_block("  ");
 }
 
 std::string format_checks(const Scenario& scenario) {
@@ -365,15 +395,13 @@ std::string format_checks(const Scenario& scenario) {
     by_modality[check.modality].push_back(
         leads ? fmt::format("{{{}: {}}}", check.property.value, check.then) : check.property.value);
   }
-  std::string out = "check:\n";
+  MapWriter map;
   // Preserve file order. Checks with the same modality are always adjacent in a file.
   for (const CheckSpec& check : scenario.checks) {
-    const auto group = by_modality.extract(check.modality);
-    if (!group) continue;  // already written
-    out += fmt::format("  {}: [{}]\n", sim::modality_name(check.modality),
-                       fmt::join(group.mapped(), ", "));
+    const auto unwritten = by_modality.extract(check.modality);
+    if (unwritten) map.add_list(sim::modality_name(check.modality), unwritten.mapped());
   }
-  return out;
+  return "check:\n" + map.format_block("  ");
 }
 
 std::string format_expects(const Scenario& scenario) {
@@ -391,20 +419,31 @@ std::string format_expects(const Scenario& scenario) {
 
 }  // namespace
 
+std::string format_script_step(const ScriptStep& step) {
+  ActionWriter writer;
+  if (std::holds_alternative<SleepAction>(step.action)) {
+    writer.add_text("sleep", sim::to_text(step.after));
+  } else if (step.after.us > 0) {
+    writer.add_text("after", sim::to_text(step.after));
+  }
+  std::visit(writer, step.action);
+  writer.add_flag("background", step.background);
+  if (step.ignores_errors) writer.add("on-error", "continue");
+  return writer.format_flow();
+}
+
 std::string to_yaml(const Scenario& scenario, const YamlComments& comments) {
-  std::string out = fmt::format("title: {}\n", format_scalar(scenario.title));
-  if (!scenario.description.empty())
-    out += fmt::format("description: {}\n", format_scalar(scenario.description));
-  out += fmt::format("{}dialect: {}\n", comments.dialect, format_name_list(scenario.dialects));
-  std::vector<std::string> rules;
-  for (const RuleSetting& rule : scenario.rules) {
-    rules.push_back(fmt::format("{}: {}", protocol::rule_name(rule.rule.value), rule.enabled));
-  }
-  if (!rules.empty()) out += "rules: " + format_flow_map(rules) + "\n";
-  out += "\n" + comments.cluster + "cluster:\n";
-  for (const NodeSpec& node : scenario.nodes) {
-    out += fmt::format("  {}: {}\n", format_scalar(node.name.value), format_node(node));
-  }
+  MapWriter head, version, rules, nodes;
+  head.add_text("title", scenario.title);
+  if (!scenario.description.empty()) head.add_text("description", scenario.description);
+  version.add("dialect", format_name_list(scenario.dialects));
+  for (const auto& [rule, is_on] : scenario.rules)
+    rules.add(protocol::rule_name(rule.value), is_on);
+  version.add_map("rules", rules);
+  for (const auto& node : scenario.nodes)
+    nodes.add(format_scalar(node.name.value), format_node(node));
+  std::string out = head.format_block("") + comments.dialect + version.format_block("");
+  out += "\n" + comments.cluster + "cluster:\n" + nodes.format_block("  ");
   if (scenario.current_epoch) {
     out += fmt::format("current-epoch: {}\n", scenario.current_epoch->value);
   }

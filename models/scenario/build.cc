@@ -15,6 +15,7 @@
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -86,14 +87,9 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
 // A window is a range of completed-step counts: "after step i" starts at i + 1, and "before step j"
 // ends at j.
 sim::Window make_window(const SystemLayout& layout, const WindowSpec& spec) {
-  const auto& operators = layout.scenario->operators;
-  const auto op =
-      std::ranges::find(operators, Sourced<std::string>{spec.operator_name}, &OperatorSpec::name);
-  SIM_ASSERT(op != operators.end());
+  const oper::Plan& steps = layout.scenario->get_operator(spec.operator_name).steps;
   const auto number = [&](const Sourced<std::string>& label) {
-    const auto it = std::ranges::find(op->steps, label, &oper::Step::label);
-    SIM_ASSERT(it != op->steps.end());
-    return static_cast<std::uint32_t>(it - op->steps.begin());
+    return static_cast<std::uint32_t>(find_index(steps, label, &oper::Step::label).value());
   };
   sim::Window window{.actor = layout.actors.at(spec.operator_name)};
   if (spec.after) window.first = number(*spec.after) + 1;
@@ -155,9 +151,8 @@ std::optional<oper::Dependency> make_dependency(const SystemLayout& layout,
   for (const OperatorSpec& op : layout.scenario->operators) {
     const sim::ActorId actor = layout.actors.at(op.name.value);
     if (op.name == wait_for) return oper::Dependency{actor, 0, op.name.value + " has ended"};
-    for (std::size_t i = 0; i < op.steps.size(); ++i) {
-      if (op.steps[i].label != wait_for) continue;
-      return oper::Dependency{actor, static_cast<std::uint16_t>(i + 1),
+    if (const auto step = find_index(op.steps, wait_for, &oper::Step::label)) {
+      return oper::Dependency{actor, static_cast<std::uint16_t>(*step + 1),
                               fmt::format("step {} is done", wait_for.value)};
     }
   }
@@ -185,8 +180,8 @@ std::set<std::string> list_final_shards(const Scenario& scenario, const Operator
     const bool names_owner = sends_word(step, "NODE");
     if (!names_owner && !sends_word(step, "IMPORT")) continue;
     if (!contains_slot(step.send->slots, slot)) continue;
-    const auto named = std::ranges::find_if(step.send->args, &oper::CommandArg::is_node);
-    if (names_owner && named == step.send->args.end()) continue;
+    const auto* named = find_first_if(step.send->args, &oper::CommandArg::is_node);
+    if (names_owner && named == nullptr) continue;
     const std::string shard = names_owner ? find_initial_shard(scenario, named->text) : receiver;
     const bool informs_bystander = receiver != shard && !passed.contains(receiver);
     if (informs_bystander && !last.empty()) continue;  // That cannot move the slot again.
@@ -224,13 +219,14 @@ std::set<std::string> list_left_shards(const Scenario& scenario, protocol::Slot 
 void add_requested_moves(const Scenario& scenario, properties::ActorRoles& roles) {
   for (protocol::SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
     if (roles.initial_owner[slot] == protocol::kNoNode) continue;
-    properties::RequestedMove move{roles.slots.range(slot), {}};
-    const std::set<std::string> left = list_left_shards(
-        scenario, move.slots.first, roles.directory[roles.initial_owner[slot]].name);
-    for (const std::string& name : scenario.node_names()) {
-      if (left.contains(find_initial_shard(scenario, name))) move.sources.push_back(name);
-    }
-    if (!left.empty()) roles.moves.push_back(std::move(move));
+    const protocol::SlotRange range = roles.slots.range(slot);
+    const std::string& owner = roles.directory[roles.initial_owner[slot]].name;
+    const std::set<std::string> left = list_left_shards(scenario, range.first, owner);
+    if (left.empty()) continue;
+    const auto is_source = [&](const auto& name) {
+      return left.contains(find_initial_shard(scenario, name));
+    };
+    roles.moves.push_back({range, filter_to_vector(scenario.node_names(), is_source)});
   }
 }
 
@@ -251,10 +247,8 @@ properties::ActorRolesPtr make_roles(const SystemLayout& layout,
   roles.initial_owner = states.front().config.owner;
   std::set<std::pair<protocol::SlotClass, std::string>> keys;
   for (const node::NodeState& state : states) {
-    for (std::size_t slot = 0; slot < state.keys.size(); ++slot) {
-      for (const auto& [key, value] : state.keys[slot]) {
-        keys.emplace(static_cast<protocol::SlotClass>(slot), key);
-      }
+    for (protocol::SlotClass slot = 0; slot < state.keys.size(); ++slot) {
+      for (const auto& [key, value] : state.keys[slot]) keys.emplace(slot, key);
     }
   }
   roles.initial_keys.assign(keys.begin(), keys.end());
@@ -298,10 +292,8 @@ client::ClientsSpecPtr make_clients(const SystemLayout& layout,
     out.program = session.program;
     for (const auto& [slot, node] : session.map) out.slot_map[slot] = number(node);
     if (!session.reads_from.empty()) out.reads_from = number(session.reads_from);
-    for (const std::string& node : session.seed_nodes) out.seed_nodes.push_back(number(node));
-    for (std::size_t i = 0; session.seed_nodes.empty() && i < spec.nodes.size(); ++i) {
-      out.seed_nodes.push_back(static_cast<std::uint8_t>(i));
-    }
+    const auto seeds = session.seed_nodes.empty() ? scenario.node_names() : session.seed_nodes;
+    out.seed_nodes = map_to_vector(seeds, number);
   }
   for (const auto& [slot, key] : roles.initial_keys) spec.initial_keys.push_back(key);
   spec.shared_connection = scenario.clients.shared_connection;
@@ -317,16 +309,13 @@ oper::Tool make_tool(const SystemLayout& layout, const ToolSpec& spec) {
   tool.version = falls_back ? oper::ToolVersion::redis_cli_7_0 : spec.version;
   tool.slot = spec.slot.value;
   tool.nodes = list_initial_identities(layout);
+  const std::map<std::string, std::uint16_t> weights(spec.weights.begin(), spec.weights.end());
   for (std::uint8_t number = 0; number < tool.nodes.size(); ++number) {
-    const protocol::Identity& identity = tool.nodes[number];
-    if (identity.name == spec.from.value) tool.from = number;
-    if (identity.name == spec.to.value) tool.to = number;
-    if (std::ranges::count(spec.sources, identity.name, &Sourced<std::string>::value) > 0) {
-      tool.sources.push_back(number);
-    }
-    const auto weight = std::find_if(spec.weights.begin(), spec.weights.end(),
-                                     [&](const auto& each) { return each.first == identity.name; });
-    tool.weights.push_back(weight == spec.weights.end() ? std::uint16_t{1} : weight->second);
+    const Sourced<std::string> name{tool.nodes[number].name};
+    if (name == spec.from) tool.from = number;
+    if (name == spec.to) tool.to = number;
+    if (contains(spec.sources, name)) tool.sources.push_back(number);
+    tool.weights.push_back(find_or_default(weights, name.value, 1));
   }
   return tool;
 }

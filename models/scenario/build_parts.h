@@ -10,7 +10,6 @@
 #include "models/node/state.h"
 #include "models/scenario/build.h"
 #include "models/scenario/scenario.h"
-#include "sim/system/system.h"
 
 namespace slotlab::scenario {
 

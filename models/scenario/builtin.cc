@@ -1,13 +1,11 @@
 #include "models/scenario/builtin.h"
 
-#include <algorithm>
+#include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
 
 const BuiltinScenario* find_builtin(std::string_view name) {
-  const auto all = builtin_scenarios();
-  const auto it = std::ranges::lower_bound(all, name, {}, &BuiltinScenario::name);
-  return it != all.end() && it->name == name ? &*it : nullptr;
+  return find_by(builtin_scenarios(), &BuiltinScenario::name, name);
 }
 
 std::vector<std::string> list_builtins(std::string_view path) {

@@ -12,6 +12,7 @@
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/involvement.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -47,7 +48,9 @@ class BystanderReducer {
   }
 
   std::optional<BystanderReduction> run() {
-    if (has_slot_selecting_tool() || depends_on_majorities()) return std::nullopt;
+    // A tool that selects slots takes all masters into account.
+    if (std::ranges::any_of(full_.operators, &OperatorSpec::selects_slots)) return std::nullopt;
+    if (depends_on_majorities()) return std::nullopt;
     if (!layout_.node_dialects.empty()) return std::nullopt;  // bystanders are not equivalent
     involve_by_cluster();
     for (const ViewSpec& view : full_.views) involve_by_view(view);
@@ -62,18 +65,12 @@ class BystanderReducer {
     classify_bystanders();
     const std::string summary = prune_classes();
     if (pruned_.empty()) return std::nullopt;
-    Names pruned = full_.node_names();
-    std::erase_if(pruned, [&](const std::string& name) { return !is_pruned(name); });
-    return BystanderReduction{make_reduced_scenario(), std::move(pruned), summary};
+    const auto is_listed = [&](const std::string& name) { return is_pruned(name); };
+    const Names pruned = filter_to_vector(full_.node_names(), is_listed);
+    return BystanderReduction{make_reduced_scenario(), pruned, summary};
   }
 
  private:
-  // A tool that selects slots takes all masters into account.
-  bool has_slot_selecting_tool() const {
-    return std::ranges::any_of(full_.operators,
-                               [](const auto& op) { return op.tool && op.tool->selects_slots(); });
-  }
-
   // Whether majorities can affect the result. Every master is then a voter that cannot be pruned;
   // see tests/data/failover/pruning-changes-the-quorum.yaml.
   bool depends_on_majorities() const {
@@ -125,9 +122,8 @@ class BystanderReducer {
   void involve_by_dependency(const std::optional<Sourced<std::string>>& wait_for) {
     if (!wait_for) return;
     for (const OperatorSpec& op : full_.operators) {
-      for (const oper::Step& step : op.steps) {
-        if (step.label == *wait_for) involve(step.to.value);
-      }
+      if (const auto* step = find_by(op.steps, &oper::Step::label, *wait_for))
+        involve(step->to.value);
     }
   }
 
@@ -145,9 +141,8 @@ class BystanderReducer {
         for (const std::string& node : condition.nodes) involve(node);
       }
       if (!step.only_if) continue;
-      for (const oper::Step& other : op.steps) {
-        if (other.label == step.only_if->step) involve(other.to.value);
-      }
+      const oper::Step* const tested = find_by(op.steps, &oper::Step::label, step.only_if->step);
+      if (tested != nullptr) involve(tested->to.value);
     }
     if (!op.tool) return;
     involve(op.tool->from.value);
@@ -172,8 +167,8 @@ class BystanderReducer {
 
   BystanderSignature compute_signature(const std::string& name) const {
     BystanderSignature signature;
-    const auto view = std::ranges::find(full_.views, Sourced<std::string>{name}, &ViewSpec::node);
-    if (view != full_.views.end()) signature.view = *view;
+    const ViewSpec* const view = find_by(full_.views, &ViewSpec::node, Sourced<std::string>{name});
+    if (view != nullptr) signature.view = *view;
     signature.view.node = {};  // the only field that is specific to the node
     for (std::size_t i = 0; i < full_.operators.size(); ++i) {
       std::size_t before = 0;
@@ -200,7 +195,7 @@ class BystanderReducer {
       }
     }
     for (const SessionSpec& session : full_.clients.sessions) {
-      signature.is_seed.push_back(std::ranges::count(session.seed_nodes, name) > 0);
+      signature.is_seed.push_back(contains(session.seed_nodes, name));
     }
     return signature;
   }
@@ -214,10 +209,9 @@ class BystanderReducer {
     std::sort(rest.rbegin(), rest.rend());
     for (const auto& [epoch, name] : rest) {
       BystanderSignature signature = compute_signature(name);
-      const auto pos =
-          std::ranges::find(classes_, signature, &std::pair<BystanderSignature, Names>::first);
-      if (pos != classes_.end()) {
-        pos->second.push_back(name);
+      if (auto* known =
+              find_by(classes_, &std::pair<BystanderSignature, Names>::first, signature)) {
+        known->second.push_back(name);
       } else {
         classes_.push_back({std::move(signature), {name}});
       }
@@ -260,15 +254,14 @@ class BystanderReducer {
     for (NodeSpec& node : reduced.nodes) {
       const protocol::Identity& identity =
           layout_.directory[layout_.directory.by_name(node.name.value)];
-      node.id = {.value = identity.id, .at = {}};
+      node.id = {.value = identity.id};
       node.port = identity.port;
-      const auto anchor = layout_.anchors.find(node.name.value);
-      if (anchor != layout_.anchors.end()) node.anchor_slot = anchor->second;
+      if (const auto* slot = find_or_null(layout_.anchors, identity.name)) node.anchor_slot = *slot;
       if (node.replica_of) continue;
-      node.epoch = {.value = epochs_[node.name.value], .at = {}};
+      node.epoch = {.value = epochs_[node.name.value]};
       seen = std::max(seen, node.epoch->value);
     }
-    if (max_epoch_ > seen) reduced.current_epoch = {.value = max_epoch_, .at = {}};
+    if (max_epoch_ > seen) reduced.current_epoch = {.value = max_epoch_};
     std::erase_if(reduced.views, [&](const ViewSpec& view) { return is_pruned(view.node.value); });
     std::erase_if(reduced.network.suppressed_heartbeats, [&](const SuppressionSpec& each) {
       return is_pruned(each.from.value) || (each.to && is_pruned(each.to->value));
@@ -286,9 +279,7 @@ class BystanderReducer {
   // Widens a fault window that is bounded by a pruned step to the nearest remaining step.
   void widen_window(FaultSpec& fault) const {
     if (!fault.window) return;
-    const auto op = std::ranges::find_if(full_.operators, [&](const OperatorSpec& each) {
-      return each.name.value == fault.window->operator_name;
-    });
+    const oper::Plan& steps = full_.get_operator(fault.window->operator_name).steps;
     const auto is_kept = [&](const oper::Step& step) { return !is_pruned(step.to.value); };
     const auto widen = [&](std::optional<Sourced<std::string>>& label, auto first, auto last) {
       if (!label) return;
@@ -296,17 +287,14 @@ class BystanderReducer {
       const auto nearest = std::find_if(bound, last, is_kept);
       label = nearest == last ? std::nullopt : std::optional(nearest->label);
     };
-    widen(fault.window->after, op->steps.rbegin(), op->steps.rend());
-    widen(fault.window->before, op->steps.begin(), op->steps.end());
+    widen(fault.window->after, steps.rbegin(), steps.rend());
+    widen(fault.window->before, steps.begin(), steps.end());
     if (!fault.window->after && !fault.window->before) fault.window.reset();
   }
 
   // "D to T", "D, F".
   std::string format_names(const std::set<std::string>& names) const {
-    std::vector<std::string> masters;
-    for (const NodeSpec& node : full_.nodes) {
-      if (!node.replica_of) masters.push_back(node.name.value);
-    }
+    const std::vector<std::string> masters = full_.master_names();
     std::vector<std::string> out;
     const auto is_listed = [&](const std::string& name) { return names.contains(name); };
     for (auto first = masters.begin(); first != masters.end();) {

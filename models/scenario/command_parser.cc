@@ -7,6 +7,7 @@
 
 #include "models/node/modules.h"
 #include "models/protocol/key_slot.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -119,7 +120,7 @@ class CommandParser {
     }
     add_slot(2);
     const std::string action = to_upper(tokens_[3].text);
-    if (!tokens_[3].verbatim && std::ranges::find(kActions, action) == kActions.end()) {
+    if (!tokens_[3].verbatim && !contains(kActions, action)) {
       fail_unknown(3, "action of SETSLOT", kActions);
     }
     if (action == "STABLE") return;
@@ -190,16 +191,14 @@ class CommandParser {
   void resolve_node(std::size_t i, CommandArg::Kind kind) {
     const std::string& name = tokens_[i].text;
     if (tokens_[i].verbatim || is_id(name)) return;
-    if (std::find(nodes_.begin(), nodes_.end(), name) == nodes_.end()) {
-      // MIGRATE and MEET also accept a literal host and port.
-      if (kind == CommandArg::Kind::node_address && i + 1 < tokens_.size() &&
-          name.find('.') != std::string::npos) {
-        return;
-      }
-      value_.fail(fmt::format("unknown node {}; expected {}{}", quote_input(name),
-                              format_alternatives(nodes_), did_you_mean(name, nodes_)));
+    // MIGRATE and MEET also accept a literal host and port.
+    const bool is_host =
+        kind == CommandArg::Kind::node_address && i + 1 < tokens_.size() && contains(name, '.');
+    if (contains(nodes_, name)) {
+      out_.args[i].kind = kind;
+    } else if (!is_host) {
+      value_.fail(format_unknown("node", name, nodes_));
     }
-    out_.args[i].kind = kind;
   }
 
   void add_key_slot(std::size_t i) {

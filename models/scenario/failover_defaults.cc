@@ -6,7 +6,6 @@
 
 #include "models/scenario/build_parts.h"
 #include "models/scenario/fault_syntax.h"
-#include "models/scenario/scenario.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -32,8 +31,7 @@ std::size_t count_failures(const Scenario& scenario) {
   }
   std::size_t count = initially_failing.size() + scenario.servers.max_false_suspicions;
   // Only a minority of the masters can be marked FAIL because of one partition.
-  const auto masters = static_cast<std::size_t>(
-      std::ranges::count_if(scenario.nodes, [](const NodeSpec& node) { return !node.replica_of; }));
+  const std::size_t masters = scenario.master_names().size();
   const std::size_t minority = masters < 3 ? 1 : (masters - 1) / 2;
   for (const FaultSpec& fault : scenario.faults) {
     if (!can_affect_model_nodes(fault)) continue;

@@ -3,16 +3,15 @@
 #include "models/scenario/import.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "models/properties/names.h"
-#include "models/protocol/nodes_text.h"
+#include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/write.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
 namespace {
@@ -46,10 +45,7 @@ struct Dump : NodesTable {
   const NodeLine* me = nullptr;
   OwnerTable owner = OwnerTable(kSlots);
 
-  const NodeLine* line(const std::string& id) const {
-    const auto it = lines.find(id);
-    return it == lines.end() ? nullptr : it->second;
-  }
+  const NodeLine* line(const std::string& id) const { return find_or_default(lines, id); }
 };
 
 [[noreturn]] void fail(const std::string& file, std::size_t line, const std::string& message) {
@@ -85,7 +81,7 @@ class DumpImporter {
       for (std::size_t slot = range.first; slot <= range.last; ++slot) requested_[slot] = true;
     }
     for (Dump& dump : dumps_) index(dump);
-    out_.scenario.dialects = {{.value = options.dialect, .at = {}}};
+    out_.scenario.dialects = {{.value = options.dialect}};
     list_nodes();
     link_replicas();
     assign_names();
@@ -233,14 +229,13 @@ class DumpImporter {
   }
 
   bool is_disputed(std::size_t slot) const {
-    return std::any_of(dumps_.begin(), dumps_.end(),
-                       [&](const Dump& dump) { return dump.owner[slot] != owner_[slot]; });
+    return std::ranges::any_of(dumps_,
+                               [&](const Dump& dump) { return dump.owner[slot] != owner_[slot]; });
   }
 
   bool matches_previous_slot(std::size_t slot) const {
-    return owner_[slot] == owner_[slot - 1] &&
-           std::all_of(dumps_.begin(), dumps_.end(),
-                       [&](const Dump& dump) { return dump.owner[slot] == dump.owner[slot - 1]; });
+    const auto is_same = [&](const OwnerTable& owner) { return owner[slot] == owner[slot - 1]; };
+    return is_same(owner_) && std::ranges::all_of(dumps_, is_same, &Dump::owner);
   }
 
   // Returns each open slot individually, and disputed or requested slots as ranges that are uniform
@@ -284,16 +279,16 @@ class DumpImporter {
 
   NodeSpec make_node_spec(const ListedNode& node, const std::vector<SlotRange>& ranges) {
     NodeSpec spec;
-    spec.name = {.value = node.name, .at = {}};
-    spec.id = {{.value = node.line->id, .at = {}}};
+    spec.name = {.value = node.name};
+    spec.id = {{.value = node.line->id}};
     spec.no_failover = node.line->no_failover;
     if (node.master) {
-      spec.replica_of = {{.value = node.master->name, .at = {}}};
+      spec.replica_of = {{.value = node.master->name}};
       return spec;
     }
-    spec.epoch = {{.value = node.line->epoch, .at = {}}};
+    spec.epoch = {{.value = node.line->epoch}};
     for (const SlotRange& range : ranges) {
-      if (owner_[range.first] == &node) spec.slots.push_back({.value = range, .at = {}});
+      if (owner_[range.first] == &node) spec.slots.push_back({.value = range});
     }
     spec.anchor = has_anchor_.contains(&node);
     return spec;
@@ -307,13 +302,11 @@ class DumpImporter {
   }
 
   void set_current_epoch() {
-    Epoch all = 0, masters = 0;
-    for (const Dump& dump : dumps_) all = std::max(all, compute_current_epoch(dump));
-    for (const NodeSpec& node : out_.scenario.nodes) {
-      if (node.epoch) masters = std::max(masters, node.epoch->value);
+    for (const Dump& dump : dumps_)
+      cluster_epoch_ = std::max(cluster_epoch_, compute_current_epoch(dump));
+    if (cluster_epoch_ > find_greatest_joined_epoch(out_.scenario.nodes)) {
+      out_.scenario.current_epoch = {{.value = cluster_epoch_}};
     }
-    if (all > masters) out_.scenario.current_epoch = {{.value = all, .at = {}}};
-    cluster_epoch_ = std::max(all, masters);
     for (const Dump& dump : dumps_) {
       if (dump.text.current_epoch) continue;
       add_note(fmt::format(
@@ -342,7 +335,7 @@ class DumpImporter {
       // Only a view can mention a slot that no node owns.
       const bool kept = !owner && options_.keep_unassigned && requested_[range.first];
       if (owner == owner_[range.first] && !kept) continue;
-      view.owners.push_back({{.value = range, .at = {}}, owner ? owner->name : ""});
+      view.owners.push_back({{.value = range}, owner ? owner->name : ""});
     }
     if (viewer.has_own_dump()) {  // open slots and votes are not taken from another node
       add_open_slots(dump, dump.me->migrating, view.migrating);
@@ -351,7 +344,7 @@ class DumpImporter {
       if (voted > 0) view.last_vote_epoch = voted;
     }
     if (view == ViewSpec()) return;
-    view.node = {.value = viewer.name, .at = {}};
+    view.node = {.value = viewer.name};
     out_.scenario.views.push_back(std::move(view));
   }
 
@@ -363,8 +356,7 @@ class DumpImporter {
              fmt::format("open slot {} refers to '{}', which is not listed in this dump", each.slot,
                          each.id));
       }
-      const SlotRange range{each.slot, each.slot};
-      out.push_back({{.value = range, .at = {}}, get_name(each.id)});
+      out.push_back({{SlotRange{each.slot, each.slot}}, get_name(each.id)});
     }
   }
 

@@ -13,9 +13,9 @@
 #include "models/protocol/rules.h"
 #include "models/protocol/server_text.h"
 #include "models/protocol/slot_ranges.h"
-#include "models/scenario/build.h"
 #include "models/scenario/build_parts.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -120,8 +120,8 @@ node::InitialCluster initial_cluster(const SystemLayout& layout) {
     for (protocol::SlotClass i = 0; i < layout.slots.count(); ++i) {
       const SlotRange range = layout.slots.range(i);
       const auto within = [&](const auto& own) { return own.value.contains(range); };
-      const auto anchor = layout.anchors.find(spec.name.value);
-      const bool is_anchor = anchor != layout.anchors.end() && anchor->second == range.first;
+      const Slot* const anchor = find_or_null(layout.anchors, spec.name.value);
+      const bool is_anchor = anchor != nullptr && *anchor == range.first;
       if (is_anchor || std::ranges::any_of(spec.slots, within)) node.owned.push_back(i);
     }
     cluster.nodes[layout.directory.by_name(spec.name.value)] = std::move(node);
@@ -148,7 +148,7 @@ std::string format_modelled_slots(const SystemLayout& layout) {
   const std::vector<protocol::SlotClass>& anchors = layout.slots.anchors;
   std::vector<std::string> out;
   for (protocol::SlotClass i = 0; i < layout.slots.count(); ++i) {
-    if (std::ranges::count(anchors, i) > 0) continue;
+    if (contains(anchors, i)) continue;
     out.push_back(protocol::format_slot_range(layout.slots.range(i)));
   }
   const std::string numbered = fmt::format("{}", fmt::join(out, ", "));
@@ -162,9 +162,7 @@ std::string format_modelled_slots(const SystemLayout& layout) {
 std::vector<Slot> list_owned_slots(const NodeSpec& node) {
   std::vector<Slot> slots;
   for (const auto& range : node.slots) {
-    for (int slot = range.value.first; slot <= range.value.last; ++slot) {
-      slots.push_back(static_cast<Slot>(slot));
-    }
+    for (Slot slot = range.value.first; slot <= range.value.last; ++slot) slots.push_back(slot);
   }
   std::ranges::sort(slots);
   return slots;
@@ -184,9 +182,9 @@ std::vector<SlotRange> named_slots(const Scenario& scenario) {
   for (const OperatorSpec& op : scenario.operators) {
     for (const oper::Step& step : op.steps) {
       if (step.move) named.push_back({step.move->slot.value, step.move->slot.value});
-      if (step.send) named.insert(named.end(), step.send->slots.begin(), step.send->slots.end());
+      if (step.send) append_range(named, step.send->slots);
     }
-    if (op.tool && op.tool->selects_slots()) {
+    if (op.selects_slots()) {
       // It may pick any slot, so each is modelled individually.
       for (const NodeSpec& node : scenario.nodes) {
         for (const Slot slot : list_owned_slots(node)) named.push_back({slot, slot});
@@ -289,7 +287,7 @@ SystemLayout make_layout(const Scenario& scenario, const std::string& dialect,
   if (live == nullptr) {
     layout.slots = protocol::SlotClasses::partition(modelled, modelled);
   } else {
-    modelled.insert(modelled.end(), live->slots.begin(), live->slots.end());
+    append_range(modelled, live->slots);
     layout.slots = protocol::SlotClasses::partition(modelled);
   }
   for (const auto& [name, slot] : layout.anchors)
@@ -307,11 +305,10 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   settings.heartbeats =
       scenario.network.merged_heartbeats ? node::Heartbeats::merged : node::Heartbeats::ping_pong;
   settings.has_writers = uses_keys(scenario);
+  const auto lacks_node = [](const ViewSpec& view) { return !view.unknown.empty(); };
   settings.partial_membership = sends_command(scenario, {"CLUSTER", "MEET"}) ||
                                 sends_command(scenario, {"CLUSTER", "FORGET"}) ||
-                                std::ranges::any_of(scenario.views, [](const ViewSpec& view) {
-                                  return !view.unknown.empty();
-                                });
+                                std::ranges::any_of(scenario.views, lacks_node);
   settings.streams = scenario.network.streams;
   settings.failure_detection = has_failure_detection(scenario);
   for (const NodeSpec& node : scenario.nodes) {
@@ -339,8 +336,7 @@ node::NodeSettings make_node_settings(const SystemLayout& layout) {
   settings.keep_finished_jobs = layout.is_live ||
                                 sends_command(scenario, {"CLUSTER", "GETSLOTMIGRATIONS"}) ||
                                 sends_command(scenario, {"CLUSTER", "MIGRATION", "STATUS"});
-  settings.can_crash =
-      std::ranges::count(scenario.faults, sim::FaultKind::crash, &FaultSpec::kind) > 0;
+  settings.can_crash = contains(scenario.faults, sim::FaultKind::crash, &FaultSpec::kind);
   settings.power_loss = std::ranges::any_of(scenario.faults, &FaultSpec::power_loss);
   return settings;
 }

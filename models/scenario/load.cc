@@ -13,6 +13,7 @@
 #include "models/scenario/short_forms.h"
 #include "models/scenario/tree.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/bounded/summary.h"
 
 namespace slotlab::scenario {
@@ -76,9 +77,7 @@ Scenario read_scenario(std::string_view text, const std::string& name, SchemaNod
   if (needs_checks) remove_represented_slots(top, scenario);
   scenario.faults = read_faults(top, scenario);
   if (has_slot_ranges(top)) repeat_fault_windows(scenario);
-  if (const auto delays = top.find("max-delays")) {
-    scenario.max_delays = static_cast<std::uint32_t>(delays->number(0, sim::kMaxDelays));
-  }
+  top.read_number("max-delays", 0, sim::kMaxDelays, scenario.max_delays);
   scenario.script = read_script(top, scenario);
   scenario.skipped_checks = read_skipped_checks(top);
   if ((scenario.script || !needs_checks) && !top.find("check") && !top.find("expect")) {
@@ -114,17 +113,17 @@ const char* expectation_name(Expectation expectation) {
 }
 
 const NodeSpec* Scenario::node(const std::string& name) const {
-  const auto it = std::ranges::find(nodes, Sourced<std::string>{name}, &NodeSpec::name);
-  return it == nodes.end() ? nullptr : &*it;
+  return find_by(nodes, &NodeSpec::name, Sourced<std::string>{name});
+}
+
+const OperatorSpec& Scenario::get_operator(const std::string& name) const {
+  return operators[find_index(operators, Sourced<std::string>{name}, &OperatorSpec::name).value()];
 }
 
 const NodeSpec* Scenario::find_owner(protocol::Slot slot) const {
-  for (const NodeSpec& node : nodes) {
-    for (const auto& range : node.slots) {
-      if (range.value.contains(slot)) return &node;
-    }
-  }
-  return nullptr;
+  const auto has_slot = [&](const auto& range) { return range.value.contains(slot); };
+  return find_first_if(
+      nodes, [&](const NodeSpec& node) { return std::ranges::any_of(node.slots, has_slot); });
 }
 
 bool Scenario::has_replicas() const {
@@ -138,15 +137,17 @@ bool Scenario::has_check(std::string_view property) const {
 }
 
 std::vector<std::string> Scenario::node_names() const {
-  std::vector<std::string> names;
-  for (const NodeSpec& node : nodes) names.push_back(node.name.value);
-  return names;
+  return map_to_vector(nodes, [](const NodeSpec& node) { return node.name.value; });
+}
+
+std::vector<std::string> Scenario::master_names() const {
+  return filter_to_vector(node_names(), [&](const auto& name) { return !node(name)->replica_of; });
 }
 
 const ExpectSpec& Scenario::find_expect(const std::string& check,
                                         const std::string& dialect) const {
   // A dialect that the scenario lists must match by name. Other names match any equivalent dialect.
-  const bool listed = std::ranges::count(dialects, dialect, &Sourced<std::string>::value) > 0;
+  const bool listed = contains(dialects, dialect, &Sourced<std::string>::value);
   const auto matches = [&](const std::string& name) {
     return listed ? name == dialect : protocol::is_same_dialect(name, dialect);
   };

@@ -6,6 +6,7 @@
 #include "models/properties/registry.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load_parts.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
 
@@ -23,11 +24,9 @@ Sourced<std::string> read_property(const Value& value, const std::vector<std::st
 }
 
 void add_check(const Value& value, CheckSpec check, std::vector<CheckSpec>& checks) {
-  for (const CheckSpec& other : checks) {
-    if (other.name() == check.name()) {
-      value.fail(quote_input(check.name()) + " is already checked on line " +
-                 std::to_string(other.property.at.line));
-    }
+  if (const CheckSpec* other = find_by(checks, &CheckSpec::name, check.name())) {
+    value.fail(quote_input(check.name()) + " is already checked on line " +
+               std::to_string(other->property.at.line));
   }
   if (checks.size() >= 32) value.fail("more than 32 properties");
   checks.push_back(std::move(check));
@@ -39,10 +38,7 @@ void read_leads_to(const Value& item, const std::vector<std::string>& known,
   const MapReader map = item.open_map();
   if (map.size() != 1) item.expected("one pair such as 'crashed: slot-has-owner'");
   const std::string from = map.key(0).text;
-  if (std::find(known.begin(), known.end(), from) == known.end()) {
-    map.fail_at_key(0, fmt::format("unknown property {}; expected {}{}", quote_input(from),
-                                   format_alternatives(known), did_you_mean(from, known)));
-  }
+  if (!contains(known, from)) map.fail_at_key(0, format_unknown("property", from, known));
   const std::string then = read_property(map.item(0), known).value;
   add_check(item, {{from, map.key(0).at}, then, sim::Modality::leads_to}, checks);
 }
@@ -55,7 +51,7 @@ void read_expectation(const Value& value, sim::Modality modality, ExpectSpec& ex
     return;
   }
   std::vector<std::string> choices = {"holds", "violated"};
-  choices.insert(choices.end(), sim::kSeverityNames.begin(), sim::kSeverityNames.end());
+  append_range(choices, sim::kSeverityNames);
   const std::size_t choice = value.choice(choices);
   expect.expectation = choice == 0 ? Expectation::holds : Expectation::violated;
   expect.severity = sim::parse_severity(choices[choice]);
@@ -67,18 +63,16 @@ void read_expect_map(const Value& value, const Scenario& scenario, const std::st
   const MapReader map = value.open_map();
   for (std::size_t i = 0; i < map.size(); ++i) {
     const std::string& key = map.key(i).text;
-    const auto check = std::ranges::find(scenario.checks, key, &CheckSpec::name);
-    if (check != scenario.checks.end()) {
+    if (const CheckSpec* check = find_by(scenario.checks, &CheckSpec::name, key)) {
       out.push_back({.check = {.value = key, .at = map.key(i).at}, .dialect = dialect});
       read_expectation(map.item(i), check->modality, out.back());
     } else if (dialect.empty() && protocol::find_dialect(key)) {
-      if (std::ranges::count(scenario.dialects, key, &Sourced<std::string>::value) == 0) {
+      if (!contains(scenario.dialects, key, &Sourced<std::string>::value)) {
         map.fail_at_key(i, quote_input(key) + " is not among the dialects of this scenario");
       }
       read_expect_map(map.item(i), scenario, key, out);
     } else {
-      std::vector<std::string> names;
-      for (const CheckSpec& each : scenario.checks) names.push_back(each.name());
+      const std::vector<std::string> names = map_to_vector(scenario.checks, &CheckSpec::name);
       map.fail_at_key(i, fmt::format("{} is not checked; expected {}{}", quote_input(key),
                                      format_alternatives(names), did_you_mean(key, names)));
     }
@@ -119,8 +113,7 @@ std::vector<CheckSpec> read_checks(const MapReader& top, const Scenario& scenari
   std::vector<CheckSpec> checks;
   for (std::size_t i = 0; i < map.size(); ++i) {
     const Value list = map.item(i);
-    const auto modality = static_cast<sim::Modality>(
-        std::ranges::find(kModalities, map.key(i).text) - kModalities.begin());
+    const auto modality = static_cast<sim::Modality>(*find_index(kModalities, map.key(i).text));
     for (const Value& item : list.list(quote_input(map.key(i).text))) {
       item.suggest(known, /*allow_others=*/true);  // a new property must not outdate the schema
       if (modality == sim::Modality::leads_to) {

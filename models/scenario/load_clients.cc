@@ -1,10 +1,9 @@
 // Reads 'clients': sessions with their programs, policies and initial slot maps.
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/protocol/key_slot.h"
 #include "models/scenario/load_parts.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -33,9 +32,10 @@ client::Args read_client_args(const Value& value) {
   return args;
 }
 
-std::vector<client::Args> read_commands(const Value& value) {
-  std::vector<client::Args> commands;
-  for (const Value& each : value.list("a command")) commands.push_back(read_client_args(each));
+// Reads a list of 1 to kMaxCommands elements, each with `read`.
+template <class Element>
+std::vector<Element> read_commands(const Value& value, Element (*read)(const Value&)) {
+  std::vector<Element> commands = map_to_vector(value.list("a command"), read);
   if (commands.empty()) value.expected("at least one command");
   if (commands.size() > kMaxCommands) {
     value.fail(fmt::format("more than {} commands", kMaxCommands));
@@ -44,19 +44,15 @@ std::vector<client::Args> read_commands(const Value& value) {
 }
 
 client::ProgramItem read_item(const Value& value) {
-  client::ProgramItem item;
-  if (value.is_list()) {
-    item.commands = read_commands(value);
-  } else if (value.is_map()) {
-    const MapReader map = value.map({"transaction", "batch"});
-    const auto batch = map.find("batch");
-    if (batch && map.size() > 1) batch->fail("expected either 'transaction' or 'batch'");
-    item.kind = batch ? client::ProgramItem::Kind::batch : client::ProgramItem::Kind::transaction;
-    item.commands = read_commands(batch ? *batch : map.require("transaction"));
-  } else {
-    item.commands = {read_client_args(value)};
+  using Kind = client::ProgramItem::Kind;
+  if (value.is_list()) return {Kind::commands, read_commands(value, read_client_args)};
+  if (!value.is_map()) return {Kind::commands, {read_client_args(value)}};
+  const MapReader map = value.map({"transaction", "batch"});
+  if (const auto batch = map.find("batch")) {
+    if (map.size() > 1) batch->fail("expected either 'transaction' or 'batch'");
+    return {Kind::batch, read_commands(*batch, read_client_args)};
   }
-  return item;
+  return {Kind::transaction, read_commands(map.require("transaction"), read_client_args)};
 }
 
 client::Policy read_policy_name(const Value& value) {
@@ -86,12 +82,7 @@ SessionSpec read_session(const Value& value, Sourced<std::string> name,
   out.name = std::move(name);
   const MapReader map = value.map({"policy", "program", "map", "seed-nodes", "reads-from"});
   if (const auto policy = map.find("policy")) out.policy = read_policy(*policy);
-  const Value program = map.require("program");
-  for (const Value& each : program.list("a command")) out.program.push_back(read_item(each));
-  if (out.program.empty()) program.expected("at least one command");
-  if (out.program.size() > kMaxCommands) {
-    program.fail(fmt::format("more than {} commands", kMaxCommands));
-  }
+  out.program = read_commands(map.require("program"), read_item);
   const MapReader slots = map.open_map_or_empty("map");
   for (std::size_t i = 0; i < slots.size(); ++i) {
     const protocol::SlotRange range = read_range(slots.item(i), slots.key(i).text);
@@ -112,7 +103,7 @@ SessionSpec read_session(const Value& value, Sourced<std::string> name,
 
 bool is_taken(const Scenario& scenario, const Sourced<std::string>& name) {
   return name.value == "clients" || scenario.node(name.value) != nullptr ||
-         std::ranges::count(scenario.operators, name, &OperatorSpec::name) > 0;
+         contains(scenario.operators, name, &OperatorSpec::name);
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "models/scenario/load_parts.h"
 #include "models/scenario/server_options.h"
 #include "models/scenario/short_forms.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -182,33 +183,23 @@ NodeSpec read_node(const Value& value, Sourced<std::string> name) {
 
 // Every replica must follow a master, which also guarantees that there is at least one master.
 void check_masters(const std::string& file, const std::vector<NodeSpec>& nodes) {
-  std::map<std::string, const NodeSpec*> by_name;
-  std::vector<std::string> names;
-  for (const NodeSpec& node : nodes) {
-    by_name[node.name.value] = &node;
-    names.push_back(node.name.value);
-  }
+  const auto find_master = [&](const NodeSpec& node) {
+    return node.replica_of ? find_by(nodes, &NodeSpec::name, *node.replica_of) : nullptr;
+  };
+  const auto names = map_to_vector(nodes, [](const NodeSpec& node) { return node.name.value; });
   for (const NodeSpec& node : nodes) {
     if (!node.replica_of) continue;
     const auto fail = [&](const std::string& message) {
       throw InputError(file, node.replica_of->at, message);
     };
     const std::string& master = node.replica_of->value;
-    if (!by_name.contains(master)) {
-      fail(fmt::format("unknown node {}; expected {}{}", quote_input(master),
-                       format_alternatives(names), did_you_mean(master, names)));
-    }
-    // Follow the chain of masters to detect a cycle.
-    std::set<std::string> seen = {node.name.value};
-    const NodeSpec* current = by_name[master];
-    while (current->replica_of && by_name.contains(current->replica_of->value) &&
-           seen.insert(current->name.value).second) {
-      current = by_name[current->replica_of->value];
-    }
-    if (seen.contains(current->name.value)) {
+    if (!contains(names, master)) fail(format_unknown("node", master, names));
+    std::set<std::string> seen;
+    for (const NodeSpec* current = &node; current != nullptr; current = find_master(*current)) {
+      if (seen.insert(current->name.value).second) continue;
       fail(fmt::format("'replica-of' forms a cycle through {}", quote_input(current->name.value)));
     }
-    if (by_name[master]->replica_of) {
+    if (find_master(node)->replica_of) {
       fail(fmt::format("{} is itself a replica; a replica must follow a master",
                        quote_input(master)));
     }
@@ -258,16 +249,10 @@ void check_nodes(const std::string& file, const std::vector<NodeSpec>& nodes) {
 
 SlotRange read_range(const Value& value, const std::string& token) {
   const std::size_t dash = token.find('-', 1);
-  if (dash == std::string::npos) {
-    const Slot slot = parse_slot(value, token);
-    return {slot, slot};
-  }
-  const SlotRange range{parse_slot(value, token.substr(0, dash)),
-                        parse_slot(value, token.substr(dash + 1))};
-  if (range.first > range.last) {
-    value.fail("the range " + quote_input(token) + " ends before it begins");
-  }
-  return range;
+  const Slot first = parse_slot(value, token.substr(0, dash));
+  const Slot last = dash == std::string::npos ? first : parse_slot(value, token.substr(dash + 1));
+  if (first > last) value.fail("the range " + quote_input(token) + " ends before it begins");
+  return {first, last};
 }
 
 Sourced<std::string> read_name(const MapReader& map, std::size_t i) {
@@ -291,11 +276,7 @@ Sourced<std::string> read_name(const MapReader& map, std::size_t i) {
 Sourced<std::string> read_reference(const Value& value, const std::vector<std::string>& names,
                                     const std::string& noun) {
   const std::string name = value.text("the name of a " + noun);
-  if (std::find(names.begin(), names.end(), name) == names.end()) {
-    value.fail(fmt::format("{}: unknown {} {}; expected {}{}", value.label(), noun,
-                           quote_input(name), format_alternatives(names),
-                           did_you_mean(name, names)));
-  }
+  if (!contains(names, name)) value.fail(value.label() + ": " + format_unknown(noun, name, names));
   return {.value = name, .at = value.at()};
 }
 
@@ -305,7 +286,7 @@ std::vector<Sourced<std::string>> read_dialects(const MapReader& top) {
   std::vector<Sourced<std::string>> dialects;
   for (const Value& item : value->list_or_one("'dialect'")) {
     Sourced<std::string> dialect = read_dialect(item);
-    if (std::find(dialects.begin(), dialects.end(), dialect) != dialects.end()) {
+    if (contains(dialects, dialect)) {
       item.fail("dialect " + quote_input(dialect.value) + " is given twice");
     }
     dialects.push_back(std::move(dialect));
@@ -400,9 +381,7 @@ ServerSpec read_servers(const MapReader& top, const Scenario& scenario) {
       n->fail("'max-false-suspicions' needs 'failure-detection: true'");
     }
   }
-  if (const auto n = map.find("max-elections")) {
-    servers.max_elections = static_cast<std::uint8_t>(n->number(0, 254));
-  }
+  map.read_number("max-elections", 0, 254, servers.max_elections);
   map.read_number("max-migrate-timeouts", 0, 254, servers.max_migrate_timeouts);
   if (const auto options = map.find("options")) servers.options = read_server_options(*options);
   return servers;

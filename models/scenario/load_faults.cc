@@ -1,20 +1,17 @@
 // Reads 'faults': the kind, targets, budget and step window of each fault.
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/server_options.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
 
 namespace {
 
 std::vector<std::string> operator_names(const Scenario& scenario) {
-  std::vector<std::string> names;
-  for (const OperatorSpec& op : scenario.operators) names.push_back(op.name.value);
-  return names;
+  return map_to_vector(scenario.operators, [](const OperatorSpec& op) { return op.name.value; });
 }
 
 // Exactly one key of the map must name a fault kind.
@@ -42,7 +39,7 @@ const FaultSyntax& read_kind(const Value& value) {
 
 std::vector<std::string> allowed_fault_keys(const FaultSyntax& syntax) {
   std::vector<std::string> keys = {std::string(syntax.key), std::string(syntax.recovery_key)};
-  keys.insert(keys.end(), syntax.option_keys.begin(), syntax.option_keys.end());
+  append_range(keys, syntax.option_keys);
   std::erase(keys, "");
   keys.insert(keys.end(), {"max", "between-steps", "after-step", "before-step"});
   return keys;
@@ -55,9 +52,7 @@ void read_targets(const Value& value, const std::vector<std::string>& names,
   const std::size_t before = fault.actors.size();
   for (const Value& item : value.list_or_one(value.label())) {
     Sourced<std::string> target = read_reference(item, names, noun);
-    if (std::find(fault.actors.begin(), fault.actors.end(), target) != fault.actors.end()) {
-      item.fail(quote_input(target.value) + " is given twice");
-    }
+    if (contains(fault.actors, target)) item.fail(quote_input(target.value) + " is given twice");
     fault.actors.push_back(std::move(target));
   }
   if (fault.actors.size() == before) value.expected("at least one " + noun);
@@ -65,7 +60,7 @@ void read_targets(const Value& value, const std::vector<std::string>& names,
 
 void read_partition(const Value& value, const Scenario& scenario, FaultSpec& fault) {
   std::vector<std::string> names = scenario.node_names();
-  for (const std::string& name : operator_names(scenario)) names.push_back(name);
+  append_range(names, operator_names(scenario));
   fault.any = is_any(value);
   if (fault.any && scenario.nodes.size() < 2) {
     value.fail(fmt::format("'{}: any' needs two nodes", fault_syntax(fault.kind).key));

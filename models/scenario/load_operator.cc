@@ -10,6 +10,7 @@
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/short_forms.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -19,14 +20,8 @@ namespace {
 constexpr std::size_t kMaxSteps = 1000;
 
 void read_error_policy(const MapReader& map, oper::ErrorPolicy& error_policy) {
-  if (const auto value = map.find("on-error")) {
-    error_policy.on_error =
-        static_cast<oper::OnError>(value->choice({"stop", "continue", "retry"}));
-  }
-  if (const auto value = map.find("on-no-reply")) {
-    error_policy.on_no_reply =
-        static_cast<oper::OnNoReply>(value->choice({"wait", "stop", "skip", "retry"}));
-  }
+  map.read_choice("on-error", {"stop", "continue", "retry"}, error_policy.on_error);
+  map.read_choice("on-no-reply", {"wait", "stop", "skip", "retry"}, error_policy.on_no_reply);
   if (const auto value = map.find("retries")) {
     error_policy.max_retries = read_attempt_limit(*value, 254);
   }
@@ -64,11 +59,10 @@ oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
   if (move.from == move.to) map.require("to").fail("keys cannot move from a node to itself");
   map.read_flag("replace", move.replace);
   map.read_number("batch", 1, 1000, move.batch);
-  if (const auto duplicates = map.find("duplicates")) {
-    if (move.replace) duplicates->fail("give either 'replace' or 'duplicates', not both");
-    move.duplicates =
-        static_cast<oper::OnDuplicate>(duplicates->choice({"fail", "keep-source", "keep-target"}));
-  }
+  const auto duplicates = map.find("duplicates");
+  if (duplicates && move.replace)
+    duplicates->fail("give either 'replace' or 'duplicates', not both");
+  map.read_choice("duplicates", {"fail", "keep-source", "keep-target"}, move.duplicates);
   step.to = move.from;
   return step;
 }
@@ -135,7 +129,7 @@ void check_condition_nodes(const Value& value, const oper::Step& step,
                            const std::vector<std::string>& nodes) {
   for (const oper::Condition& condition : oper::list_conditions(step)) {
     for (const std::string& node : condition.nodes) {
-      if (node.empty() || std::ranges::count(nodes, node) > 0) continue;
+      if (node.empty() || contains(nodes, node)) continue;
       value.fail(fmt::format("unknown node {} in a condition; expected {}", quote_input(node),
                              format_alternatives(nodes)));
     }
@@ -231,9 +225,7 @@ void read_multi_slot_reshard(const MapReader& map, const Value& slots, const Sce
   for (const Value& each : map.require("from").list_or_one("a node")) {
     const Sourced<std::string> source = read_reference(each, nodes, "node");
     if (source == tool.to) each.fail("slots cannot move from a node to itself");
-    if (std::find(tool.sources.begin(), tool.sources.end(), source) != tool.sources.end()) {
-      each.fail(fmt::format("{} is given twice", quote_input(source.value)));
-    }
+    if (contains(tool.sources, source)) each.fail(quote_input(source.value) + " is given twice");
     tool.sources.push_back(source);
   }
   if (tool.sources.empty()) map.require("from").expected("at least one node");
@@ -326,15 +318,11 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
 }
 
 // Faults refer to steps by label only, so labels must be unique across operators.
-void check_labels(const std::string& file, const std::vector<OperatorSpec>& operators) {
+void check_labels(const std::string& file, const oper::Plan& all_steps) {
   std::set<std::string> seen;
-  for (const OperatorSpec& op : operators) {
-    for (const oper::Step& step : op.steps) {
-      if (!seen.insert(step.label.value).second) {
-        throw InputError(file, step.label.at,
-                         "duplicate step label " + quote_input(step.label.value));
-      }
-    }
+  for (const oper::Step& step : all_steps) {
+    if (seen.insert(step.label.value).second) continue;
+    throw InputError(file, step.label.at, "duplicate step label " + quote_input(step.label.value));
   }
 }
 
@@ -349,7 +337,7 @@ void check_waits(const std::string& file, const std::vector<OperatorSpec>& opera
         others.push_back(other.name.value);
         for (const oper::Step& step : other.steps) others.push_back(step.label.value);
       }
-      if (std::ranges::find(others, wait_for->value) != others.end()) return;
+      if (contains(others, wait_for->value)) return;
       throw InputError(
           file, wait_for->at,
           others.empty() ? "'wait-for': there is no other operator"
@@ -368,34 +356,23 @@ bool is_cluster_command(const oper::Step& step, const char* subcommand) {
          to_upper(step.send->args[1].text).starts_with(subcommand);
 }
 
-// Returns the slots that appear under 'cluster' or 'views', or in an ADDSLOTS step.
-std::vector<protocol::SlotRange> collect_declared_slots(
-    const Scenario& scenario, const std::vector<OperatorSpec>& operators) {
-  std::vector<protocol::SlotRange> declared = named_slots(scenario);  // It has no operators yet.
-  for (const OperatorSpec& op : operators) {
-    for (const oper::Step& step : op.steps) {
-      if (!is_cluster_command(step, "ADDSLOTS")) continue;
-      declared.insert(declared.end(), step.send->slots.begin(), step.send->slots.end());
-    }
-  }
-  return declared;
-}
-
 // SETSLOT on an unassigned slot is usually a typo, and the resulting violation could match the
 // expectation by accident. Single quotes around the slot skip this check.
-void check_setslots(const Scenario& scenario, const std::vector<OperatorSpec>& operators) {
-  const std::vector<protocol::SlotRange> declared = collect_declared_slots(scenario, operators);
-  for (const OperatorSpec& op : operators) {
-    for (const oper::Step& step : op.steps) {
-      if (!is_cluster_command(step, "SETSLOT")) continue;
-      for (const protocol::SlotRange& slot : step.send->slots) {
-        if (contains_slot(declared, slot.first)) continue;
-        throw InputError(
-            scenario.file, step.send->command_text.at,
-            fmt::format("slot {0} is unassigned: no node has it in its 'slots', and no "
-                        "step adds it; if this is intended, write '{0}' in single quotes",
-                        slot.first));
-      }
+void check_setslots(const Scenario& scenario, const oper::Plan& all_steps) {
+  // The scenario has no operators yet, so these are the slots of 'cluster' and 'views'.
+  std::vector<protocol::SlotRange> declared = named_slots(scenario);
+  for (const oper::Step& step : all_steps) {
+    if (is_cluster_command(step, "ADDSLOTS")) append_range(declared, step.send->slots);
+  }
+  for (const oper::Step& step : all_steps) {
+    if (!is_cluster_command(step, "SETSLOT")) continue;
+    for (const protocol::SlotRange& slot : step.send->slots) {
+      if (contains_slot(declared, slot.first)) continue;
+      throw InputError(
+          scenario.file, step.send->command_text.at,
+          fmt::format("slot {0} is unassigned: no node has it in its 'slots', and no "
+                      "step adds it; if this is intended, write '{0}' in single quotes",
+                      slot.first));
     }
   }
 }
@@ -439,9 +416,11 @@ std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& s
                        quote_input(op.name.value) + " is both a node and an operator");
     }
   }
-  check_labels(scenario.file, operators);
+  oper::Plan all_steps;
+  for (const OperatorSpec& op : operators) append_range(all_steps, op.steps);
+  check_labels(scenario.file, all_steps);
   check_waits(scenario.file, operators);
-  check_setslots(scenario, operators);
+  check_setslots(scenario, all_steps);
   return operators;
 }
 

@@ -1,13 +1,12 @@
 // Reads 'script'.
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/properties/registry.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/fault_syntax.h"
 #include "models/scenario/load_parts.h"
 #include "models/scenario/script.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "sim/time/time_text.h"
 
@@ -51,26 +50,9 @@ class ScriptStepReader {
     const std::string& kind = keys_.front();
     const Value value = map_.require(kind);
     if (kind == "sleep") return {.after = read_script_duration(value)};
-    ScriptStep step;
-    if (kind == "send") {
-      step.action = read_send(value);
-    } else if (kind == "migrate") {
-      step.action = read_migrate(value);
-    } else if (kind == "log") {
-      step.action = read_log(value);
-    } else if (kind == "edit") {
-      step.action = read_edit(value);
-    } else if (kind == "cli") {
-      step.action = read_cli(value);
-    } else if (kind == "workload") {
-      step.action = read_workload(value);
-    } else {
-      step.action = read_fault(value);
-    }
+    ScriptStep step{.action = read_action(kind, value)};
     for (const char* key : {"send", "cli", "assert", "replace", "with"}) {
-      if (const auto text = map_.find(key); text && text->tree().kind == Tree::Kind::scalar) {
-        check_placeholders(*text);
-      }
+      if (const auto text = map_.find(key); text && text->is_scalar()) check_placeholders(*text);
     }
     if (const auto after = map_.find("after")) step.after = read_script_duration(*after);
     map_.read_flag("background", step.background);
@@ -84,10 +66,20 @@ class ScriptStepReader {
   static const std::vector<std::string>& find_keys(const Value& value) {
     std::vector<std::string> kinds;
     for (const std::vector<std::string>& keys : kScriptStepKeys) {
-      if (std::ranges::count(value.tree().keys, keys.front(), &Key::text) > 0) return keys;
+      if (contains(value.tree().keys, keys.front(), &Key::text)) return keys;
       kinds.push_back(keys.front());
     }
     value.expected("a map with one of the keys " + format_alternatives(kinds));
+  }
+
+  decltype(ScriptStep::action) read_action(const std::string& kind, const Value& value) const {
+    if (kind == "send") return read_send(value);
+    if (kind == "migrate") return read_migrate(value);
+    if (kind == "log") return read_log(value);
+    if (kind == "edit") return read_edit(value);
+    if (kind == "cli") return read_cli(value);
+    if (kind == "workload") return read_workload(value);
+    return read_fault(value);
   }
 
   // A misspelt placeholder would be sent as it is, and would satisfy any `lacks`.
@@ -101,7 +93,7 @@ class ScriptStepReader {
       const std::string_view field = part.substr(dot + 1);
       const bool is_field =
           field == "id" || field == "host" || field == "port" || field == "old.id";
-      if (is_field == (std::ranges::count(nodes_, name) > 0)) continue;
+      if (is_field == contains(nodes_, name)) continue;
       value.fail(
           fmt::format("unknown placeholder {}; expected a node, then .id, .host, .port or "
                       ".old.id",
@@ -113,7 +105,7 @@ class ScriptStepReader {
     std::vector<std::string> names;
     for (const Value& item : value.list_or_one("a node")) {
       const std::string name = read_reference(item, nodes_, "node").value;
-      if (std::ranges::count(names, name) > 0) item.fail(quote_input(name) + " is given twice");
+      if (contains(names, name)) item.fail(quote_input(name) + " is given twice");
       names.push_back(name);
     }
     if (names.empty()) value.expected("at least one node");
@@ -124,7 +116,7 @@ class ScriptStepReader {
     const auto condition = oper::parse_condition(value.text("a condition"));
     if (!condition) value.expected("a condition, such as 'is OK' or 'begins with TRYAGAIN'");
     for (const std::string& node : condition->nodes) {
-      if (node.empty() || std::ranges::count(nodes_, node) > 0) continue;
+      if (node.empty() || contains(nodes_, node)) continue;
       value.fail(fmt::format("unknown node {}; expected {}", quote_input(node),
                              format_alternatives(nodes_)));
     }
@@ -239,10 +231,8 @@ class ScriptStepReader {
       choices.emplace_back(kNewAddress);
       action.address = read_reference(*address, choices, "node").value;
     }
-    if (const auto files = map_.find("delete")) {
-      const std::vector<std::string> names(kDeletedFilesNames.begin(), kDeletedFilesNames.end());
-      action.deleted_files = static_cast<DeletedFiles>(files->choice(names));
-    }
+    const std::vector<std::string> names(kDeletedFilesNames.begin(), kDeletedFilesNames.end());
+    map_.read_choice("delete", names, action.deleted_files);
   }
 
   const std::vector<std::string>& keys_;

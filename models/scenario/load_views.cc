@@ -7,25 +7,24 @@
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
 #include "models/scenario/load_parts.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
 namespace {
 
 // Returns a key of the view, other than 'unknown', that lists the node; nullptr if there is none.
 const char* find_reference(const ViewSpec& view, const std::string& name) {
-  for (const auto& [node, epoch] : view.epochs) {
-    if (node == name) return "epochs";
-  }
+  if (contains(std::views::keys(view.epochs), name)) return "epochs";
   for (const auto& [replica, master] : view.replicas) {
     if (replica == name || master == name) return "replicas";
   }
-  if (std::ranges::count(view.masters, name) > 0) return "masters";
-  if (std::ranges::count(view.suspects, name) > 0) return "suspects";
-  if (std::ranges::count(view.failed, name) > 0) return "failed";
+  if (contains(view.masters, name)) return "masters";
+  if (contains(view.suspects, name)) return "suspects";
+  if (contains(view.failed, name)) return "failed";
   constexpr auto kNode = &ViewSpec::SlotEntry::node;
-  if (std::ranges::count(view.owners, name, kNode) > 0) return "owners";
-  if (std::ranges::count(view.migrating, name, kNode) > 0) return "migrating";
-  return std::ranges::count(view.importing, name, kNode) > 0 ? "importing" : nullptr;
+  if (contains(view.owners, name, kNode)) return "owners";
+  if (contains(view.migrating, name, kNode)) return "migrating";
+  return contains(view.importing, name, kNode) ? "importing" : nullptr;
 }
 
 class ViewReader {
@@ -38,8 +37,8 @@ class ViewReader {
   }
 
   ViewSpec read() {
-    view_.current_epoch = epoch("current-epoch");
-    view_.last_vote_epoch = epoch("last-vote-epoch");
+    map_.read_number("current-epoch", 0, UINT32_MAX, view_.current_epoch);
+    map_.read_number("last-vote-epoch", 0, UINT32_MAX, view_.last_vote_epoch);
     const MapReader epochs = map_.open_map_or_empty("epochs");
     for (std::size_t i = 0; i < epochs.size(); ++i) {
       view_.epochs.emplace_back(read_peer_key(epochs, i), epochs.item(i).number(0, UINT32_MAX));
@@ -60,12 +59,6 @@ class ViewReader {
   std::string read_node(const Value& value, bool allow_none) const {
     if (allow_none && value.text("the name of a node, or 'none'") == "none") return "";
     return read_reference(value, scenario_.node_names(), "node").value;
-  }
-
-  std::optional<protocol::Epoch> epoch(const char* key) const {
-    const auto value = map_.find(key);
-    if (!value) return std::nullopt;
-    return value->number(0, UINT32_MAX);
   }
 
   std::vector<ViewSpec::SlotEntry> read_slot_entries(const char* key, bool allow_none) const {
@@ -94,7 +87,7 @@ class ViewReader {
       const Value entry = map.item(i);
       const std::string master = read_node(entry, /*allow_none=*/true);
       if (master == name) entry.fail(quote_input(name) + " cannot be a replica of itself");
-      if (std::ranges::count(view_.masters, name) > 0) {
+      if (contains(view_.masters, name)) {
         map.fail_at_key(i, quote_input(name) + " is also listed under 'masters'");
       }
       view_.replicas.emplace_back(name, master);
@@ -108,7 +101,7 @@ class ViewReader {
     for (const Value& item : value->list("the name of a node")) {
       const std::string name = read_reference(item, scenario_.node_names(), "node").value;
       if (name == view_.node.value) item.fail(format_self_reference_error(name));
-      if (std::ranges::count(out, name) > 0) item.fail(quote_input(name) + " is given twice");
+      if (contains(out, name)) item.fail(quote_input(name) + " is given twice");
       out.push_back(name);
     }
     return out;
@@ -135,7 +128,7 @@ class ViewReader {
       }
     }
     const NodeSpec& me = *scenario_.node(view_.node.value);
-    if (me.replica_of && std::ranges::count(view_.unknown, me.replica_of->value) > 0) {
+    if (me.replica_of && contains(view_.unknown, me.replica_of->value)) {
       map_.require("unknown").fail(quote_input(me.replica_of->value) + " is this node's master");
     }
   }
@@ -146,8 +139,7 @@ class ViewReader {
 };
 
 ViewSpec& find_or_add_view(Scenario& scenario, const NodeSpec& node) {
-  const auto view = std::ranges::find(scenario.views, node.name, &ViewSpec::node);
-  if (view != scenario.views.end()) return *view;
+  if (ViewSpec* view = find_by(scenario.views, &ViewSpec::node, node.name)) return *view;
   scenario.views.emplace_back().node = node.name;
   return scenario.views.back();
 }
@@ -191,7 +183,7 @@ void separate_unjoined_nodes(Scenario& scenario) {
             fmt::format("this view cannot refer to {}: one of the two nodes has not joined",
                         quote_input(name)));
       }
-      if (std::ranges::count(view.unknown, name) == 0) view.unknown.push_back(name);
+      append_if_absent(view.unknown, name);
     }
   }
 }

@@ -1,13 +1,17 @@
-// Type checks and their error messages.
 #include "models/scenario/reader.h"
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
+
+std::string format_unknown(std::string_view noun, std::string_view name,
+                           const std::vector<std::string>& known) {
+  return fmt::format("unknown {} {}; expected {}{}", noun, quote_input(name),
+                     format_alternatives(known), did_you_mean(name, known));
+}
 
 void Value::fail(const std::string& message) const { throw InputError(*file_, at_, message); }
 
@@ -63,8 +67,7 @@ void Value::suggest(const std::vector<std::string>& choices, bool allow_others) 
 std::size_t Value::choice(const std::vector<std::string>& choices) const {
   suggest(choices, false);
   if (!is_scalar()) expected(format_alternatives(choices));
-  const auto it = std::ranges::find(choices, tree_->text);
-  if (it != choices.end()) return static_cast<std::size_t>(it - choices.begin());
+  if (const auto index = find_index(choices, tree_->text)) return *index;
   fail(fmt::format("{}: expected {}, found {}{}", label_, format_alternatives(choices), found(),
                    did_you_mean(tree_->text, choices)));
 }
@@ -73,9 +76,10 @@ std::vector<Value> Value::list(const std::string& item) const {
   if (!is_list()) expected("a list");
   if (schema_ != nullptr && !schema_->item) schema_->item = std::make_unique<SchemaNode>();
   SchemaNode* const schema = schema_ == nullptr ? nullptr : schema_->item.get();
-  std::vector<Value> out;
-  for (const Tree& each : tree_->items) out.emplace_back(each, each.at, *file_, item, schema);
-  return out;
+  const auto make_value = [&](const Tree& each) {
+    return Value(each, each.at, *file_, item, schema);
+  };
+  return map_to_vector(tree_->items, make_value);
 }
 
 std::vector<Value> Value::list_or_one(const std::string& item) const {
@@ -93,9 +97,8 @@ MapReader Value::map(const std::vector<std::string>& keys) const {
   MapReader reader = open_map();
   for (std::size_t i = 0; i < reader.size(); ++i) {
     const std::string& key = reader.key(i).text;
-    if (std::find(keys.begin(), keys.end(), key) != keys.end()) continue;
-    reader.fail_at_key(i, fmt::format("{}: unknown key {}; expected {}{}", label_, quote_input(key),
-                                      format_alternatives(keys), did_you_mean(key, keys)));
+    if (!contains(keys, key))
+      reader.fail_at_key(i, label_ + ": " + format_unknown("key", key, keys));
   }
   return reader;
 }
@@ -106,10 +109,8 @@ MapReader Value::open_map() const {
 }
 
 std::optional<Value> MapReader::find(std::string_view key) const {
-  for (std::size_t i = 0; i < size(); ++i) {
-    if (value_.tree().keys[i].text == key) return item(i);
-  }
-  return std::nullopt;
+  const auto index = find_index(value_.tree().keys, key, &Key::text);
+  return index ? std::optional(item(*index)) : std::nullopt;
 }
 
 Value MapReader::require(std::string_view key) const {

@@ -15,6 +15,10 @@ namespace slotlab::scenario {
 
 class MapReader;
 
+// Returns "unknown node 'X'; expected 'A' or 'B'", with a hint if one of `known` is close.
+std::string format_unknown(std::string_view noun, std::string_view name,
+                           const std::vector<std::string>& known);
+
 // A value in a file. `label` identifies it in errors, such as "'max'" or "a step".
 class Value {
  public:
@@ -67,7 +71,7 @@ class MapReader {
   // ERRORS: throws InputError if the key is missing.
   Value require(std::string_view key) const;
   MapReader open_map_or_empty(std::string_view key) const;  // empty if the key is missing
-  // These two leave `target` unchanged if the key is missing.
+  // The read functions leave `target` unchanged if the key is missing.
   void read_flag(std::string_view key, bool& target) const {
     if (const auto value = find(key)) target = value->flag();
   }
@@ -75,6 +79,16 @@ class MapReader {
   void read_number(std::string_view key, std::uint64_t min, std::uint64_t max,
                    Number& target) const {
     if (const auto value = find(key)) target = static_cast<Number>(value->number(min, max));
+  }
+  template <class Number>
+  void read_number(std::string_view key, std::uint64_t min, std::uint64_t max,
+                   std::optional<Number>& target) const {
+    if (find(key)) read_number(key, min, max, target.emplace());
+  }
+  template <class Enum>  // `names` is indexed by Enum
+  void read_choice(std::string_view key, const std::vector<std::string>& names,
+                   Enum& target) const {
+    if (const auto value = find(key)) target = static_cast<Enum>(value->choice(names));
   }
   std::size_t size() const { return value_.tree().items.size(); }
   const Key& key(std::size_t i) const { return value_.tree().keys[i]; }

@@ -101,6 +101,7 @@ struct OperatorSpec {
   std::optional<Sourced<std::string>> wait_for;  // applies to the first step
   oper::Plan steps;                              // empty exactly if there is a tool
   std::optional<ToolSpec> tool;
+  bool selects_slots() const { return tool && tool->selects_slots(); }
   bool operator==(const OperatorSpec&) const = default;
 };
 
@@ -235,6 +236,8 @@ struct Scenario {
   bool has_replicas() const;                              // in the initial state
   bool has_check(std::string_view property) const;        // on either side of a leads-to
   std::vector<std::string> node_names() const;
+  std::vector<std::string> master_names() const;                    // in the initial state
+  const OperatorSpec& get_operator(const std::string& name) const;  // REQUIRES: it exists
   // Returns the expected verdict of `check` in `dialect`.
   // REQUIRES: both belong to this scenario.
   const ExpectSpec& find_expect(const std::string& check, const std::string& dialect) const;

@@ -10,6 +10,7 @@
 #include "models/scenario/build.h"
 #include "models/scenario/command_parser.h"
 #include "models/scenario/load_parts.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -62,8 +63,7 @@ void visit_operator_entries(const MapReader& top,
 std::vector<SlotRange> list_slot_arguments(const MapReader& top) {
   std::vector<SlotRange> ranges;
   visit_operator_entries(top, [&](const std::string& key, const Tree& value) {
-    const auto range = find_slot_argument(key, value);
-    if (range && std::ranges::count(ranges, *range) == 0) ranges.push_back(*range);
+    if (const auto range = find_slot_argument(key, value)) append_if_absent(ranges, *range);
   });
   return ranges;
 }
@@ -146,9 +146,8 @@ void add_documented_steps(const Scenario& scenario, Slot slot, const std::string
   add(oper::make_setslot_step(to, slot, "NODE", to), "4");
   add(oper::make_setslot_step(from, slot, "NODE", to), "5");
   bool is_first = true;
-  for (const NodeSpec& node : scenario.nodes) {
-    const std::string& name = node.name.value;
-    if (node.replica_of || name == from || name == to) continue;
+  for (const std::string& name : scenario.master_names()) {
+    if (name == from || name == to) continue;
     add(oper::make_setslot_step(name, slot, "NODE", to), "6", is_first ? "" : name);
     is_first = false;
   }
@@ -158,12 +157,11 @@ void keep_slots(const SlotMask& kept, Scenario& scenario) {
   for (NodeSpec& node : scenario.nodes) {
     std::vector<Sourced<SlotRange>> ranges;
     for (const auto& range : node.slots) {
-      for (std::size_t slot = range.value.first; slot <= range.value.last; ++slot) {
+      for (Slot slot = range.value.first; slot <= range.value.last; ++slot) {
         if (!kept[slot]) continue;
-        if (slot == range.value.first || !kept[slot - 1]) {
-          ranges.push_back({{static_cast<Slot>(slot), static_cast<Slot>(slot)}, range.at});
-        }
-        ranges.back().value.last = static_cast<Slot>(slot);
+        const bool starts_run = slot == range.value.first || !kept[slot - 1u];
+        if (starts_run) ranges.push_back({{slot, slot}, range.at});
+        ranges.back().value.last = slot;
       }
     }
     node.slots = std::move(ranges);
@@ -205,13 +203,13 @@ void reduce_reshard(const Scenario& scenario, const SlotMask& used, ToolSpec& to
 std::string reduce_for_tools(Scenario& scenario) {
   std::size_t total = 0;
   for (const NodeSpec& node : scenario.nodes) total += list_owned_slots(node).size();
-  const auto selects = [](const OperatorSpec& op) { return op.tool && op.tool->selects_slots(); };
-  if (total <= kMaxSelectableSlots || std::ranges::none_of(scenario.operators, selects)) return {};
+  if (total <= kMaxSelectableSlots) return {};
+  if (std::ranges::none_of(scenario.operators, &OperatorSpec::selects_slots)) return {};
   const SlotMask used = find_used_slots(scenario);
   SlotMask kept = used;
   std::vector<std::string> notes;
   for (OperatorSpec& op : scenario.operators) {
-    if (!selects(op)) continue;
+    if (!op.selects_slots()) continue;
     const std::uint16_t count = op.tool->count;
     if (count == 0) {  // Its plan depends on the exact shares.
       throw InputError(scenario.file, op.name.at,
@@ -236,11 +234,8 @@ std::string reduce_for_tools(Scenario& scenario) {
 
 std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& cluster) {
   const Tree& tree = cluster.tree();
-  bool is_sized = false;
-  for (std::size_t i = 0; i < tree.keys.size(); ++i) {
-    if (tree.keys[i].text == "masters") is_sized = tree.items[i].kind != Tree::Kind::map;
-  }
-  if (!is_sized) return std::nullopt;
+  const auto entry = find_index(tree.keys, "masters", &Key::text);
+  if (!entry || tree.items[*entry].kind == Tree::Kind::map) return std::nullopt;
   const MapReader map = cluster.map({"masters", "replicas", "keys"});
   const auto masters = static_cast<std::size_t>(map.require("masters").number(1, kMaxSizedMasters));
   const auto replicas = map.find("replicas");
@@ -280,13 +275,13 @@ NamedSlots find_named_slots(const MapReader& top, const Scenario& scenario) {
   visit_operator_entries(top, [&](const std::string& key, const Tree& value) {
     if (key != "send" || find_slot_argument(key, value)) return;
     const Value send(value, value.at, scenario.file, "'send'");
-    std::ranges::copy(parse_command(send, scenario.node_names()).slots, std::back_inserter(ranges));
+    append_range(ranges, parse_command(send, scenario.node_names()).slots);
   });
   NamedSlots named = find_class_starts(ranges);
   Scenario with_clients = scenario;
   with_clients.operators.clear();
   with_clients.clients = read_clients(top, scenario);
-  std::ranges::copy(named_slots(with_clients), std::back_inserter(ranges));
+  append_range(ranges, named_slots(with_clients));
   for (const SlotRange& range : ranges) named.insert({range.first, range.last});
   return named;
 }
@@ -313,10 +308,7 @@ std::vector<Tree> expand_step(const Value& step, const NamedSlots& named) {
 oper::Plan read_migration(const MapReader& map, const Scenario& scenario, const NamedSlots& named) {
   const Value slots = map.require("migrate");
   const SlotRange range = read_range(slots, slots.text("a slot, or a range such as 0-99"));
-  std::vector<std::string> masters;
-  for (const NodeSpec& node : scenario.nodes) {
-    if (!node.replica_of) masters.push_back(node.name.value);
-  }
+  const std::vector<std::string> masters = scenario.master_names();
   const std::string to = read_reference(map.require("to"), masters, "master").value;
   const auto from = map.find("from");
   const std::string source = from ? read_reference(*from, masters, "master").value : "";
@@ -359,8 +351,7 @@ bool has_slot_ranges(const MapReader& top) {
 
 void remove_represented_slots(const MapReader& top, Scenario& scenario) {
   std::vector<std::string> notes;
-  std::vector<SlotRange> ranges = list_slot_arguments(top);
-  std::erase_if(ranges, std::not_fn(has_several_slots));
+  const auto ranges = filter_to_vector(list_slot_arguments(top), has_several_slots);
   const NamedSlots named = find_named_slots(top, scenario);
   for (const SlotRange& range : ranges) {
     const SlotMask used = find_used_slots(scenario);

@@ -14,6 +14,7 @@
 #include <sstream>
 
 #include "models/scenario/builtin.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
@@ -22,7 +23,7 @@ namespace {
 
 constexpr const char* kNoAliases = "aliases ('*name') are not allowed; write the value out";
 
-// Converts the parser's byte columns to character columns.
+// Converts the parser's zero-based lines and byte columns to positions, which count characters.
 class LineIndex {
  public:
   explicit LineIndex(std::string_view text) : text_(text), starts_{0} {
@@ -30,9 +31,10 @@ class LineIndex {
       if (text[i] == '\n') starts_.push_back(i + 1);
     }
   }
-  // REQUIRES: `line` and `column` are zero-based; `column` is in bytes.
-  Position position(std::size_t line, std::size_t column) const {
-    line = std::min(line, starts_.size() - 1);
+  Position position(const YAML::Mark& mark) const {
+    if (mark.is_null()) return {};
+    const std::size_t line = std::min(static_cast<std::size_t>(mark.line), starts_.size() - 1);
+    const auto column = static_cast<std::size_t>(mark.column);
     const std::size_t end = std::min(starts_[line] + column, text_.size());
     if (line != cursor_.line || end < cursor_.offset) cursor_ = {line, starts_[line], 1};
     for (; cursor_.offset < end; ++cursor_.offset) {
@@ -122,12 +124,7 @@ class TreeBuilder final : public YAML::EventHandler {
   }
 
   [[noreturn]] void fail(const YAML::Mark& mark, const std::string& message) const {
-    throw InputError(file_, to_position(mark), message);
-  }
-  Position to_position(const YAML::Mark& mark) const {
-    if (mark.is_null()) return {};
-    return lines_.position(static_cast<std::size_t>(mark.line),
-                           static_cast<std::size_t>(mark.column));
+    throw InputError(file_, lines_.position(mark), message);
   }
 
  private:
@@ -151,7 +148,7 @@ class TreeBuilder final : public YAML::EventHandler {
     if (++values_ > kMaxValues) {
       fail(mark, fmt::format("more than {} values", kMaxValues));
     }
-    value.at = to_position(mark);
+    value.at = lines_.position(mark);
     if (open_.empty()) {
       root = std::move(value);
       return &root;
@@ -170,11 +167,9 @@ class TreeBuilder final : public YAML::EventHandler {
     if (key.text == "<<") fail(mark, "merge keys ('<<') are not allowed");
     if (parent.keys.size() >= kMaxKeys)
       fail(mark, fmt::format("more than {} keys in a map", kMaxKeys));
-    for (const Key& other : parent.keys) {
-      if (other.text == key.text) {
-        fail(mark, fmt::format("duplicate key {}; first defined on line {}", quote_input(key.text),
-                               other.at.line));
-      }
+    if (const Key* other = find_by(parent.keys, &Key::text, key.text)) {
+      fail(mark, fmt::format("duplicate key {}; first defined on line {}", quote_input(key.text),
+                             other->at.line));
     }
     parent.keys.push_back({.text = key.text, .at = key.at});
   }

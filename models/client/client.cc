@@ -11,6 +11,7 @@
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::client {
 
@@ -96,13 +97,11 @@ std::uint8_t Clients::target(std::size_t session, const PendingCommand& pending)
   if (replica != kUnknownNode && !pending.use_master && is_read_only(session)) return replica;
   const Session& current = state_.sessions[session];
   if (current.connected_node != kUnknownNode) return current.connected_node;
-  const auto mapped = current.slot_map.find(command_slot(item(session), pending));
-  return mapped == current.slot_map.end() ? kUnknownNode : mapped->second;
+  return find_or_default(current.slot_map, command_slot(item(session), pending), kUnknownNode);
 }
 
 const Request* Clients::find_outstanding(std::size_t session) const {
-  const auto at = std::ranges::find(state_.outstanding, session, &Request::session);
-  return at == state_.outstanding.end() ? nullptr : &*at;
+  return find_by(state_.outstanding, &Request::session, session);
 }
 
 std::optional<Request> Clients::take_outstanding(
@@ -117,8 +116,7 @@ std::optional<Request> Clients::take_outstanding(
 // The low four bits identify the session. The high four change whenever the connection is dropped.
 std::uint8_t Clients::connection_id(std::size_t session, std::uint8_t node) const {
   const auto first = static_cast<std::uint8_t>(spec_->shared_connection ? 0 : session);
-  const auto at = state_.generations.find({first, node});
-  const unsigned generation = at == state_.generations.end() ? 0u : at->second;
+  const unsigned generation = find_or_default(state_.generations, std::pair(first, node));
   return static_cast<std::uint8_t>(first + 16u * generation);
 }
 
@@ -324,7 +322,7 @@ sim::EventLabel Clients::describe_step(sim::StepCode code) const {
   for (const PendingCommand& each : outgoing) {
     for (const Args& args : next_requests(session, each)) {
       if (!texts.empty()) id.args.emplace_back(";");
-      id.args.insert(id.args.end(), args.begin(), args.end());
+      append_range(id.args, args);
       texts.push_back(fmt::format("{}", fmt::join(args, " ")));
     }
   }
@@ -334,14 +332,10 @@ sim::EventLabel Clients::describe_step(sim::StepCode code) const {
           .id = std::move(id)};
 }
 
-std::string Clients::replace_addresses(std::string_view text) const {
-  return protocol::replace_addresses(std::string(text), spec_->nodes);
-}
-
 std::string Clients::describe_message(const sim::Message& message) const {
   const auto* reply_message = dynamic_cast<const protocol::ReplyMessage*>(&message);
-  return reply_message == nullptr ? Actor::describe_message(message)
-                                  : replace_addresses(protocol::to_text(reply_message->reply));
+  if (reply_message == nullptr) return Actor::describe_message(message);
+  return replace_addresses(protocol::to_text(reply_message->reply), spec_->nodes);
 }
 
 std::vector<sim::Fact> Clients::local_view() const {
@@ -356,8 +350,8 @@ std::vector<sim::Fact> Clients::local_view() const {
       add(fmt::format("slot {} at {}", slot, spec_->nodes[node].name));
     }
     if (current.errors > 0) add(fmt::format("errors {}", current.errors));
-    if (find_outstanding(i) != nullptr) {
-      add(fmt::format("waits for {}", spec_->nodes[find_outstanding(i)->node].name));
+    if (const Request* request = find_outstanding(i)) {
+      add(fmt::format("waits for {}", spec_->nodes[request->node].name));
     }
   }
   for (const auto& [key, reg] : state_.registers) {

@@ -152,7 +152,6 @@ class Clients final : public sim::Actor {
                     sim::Effects& effects);
   void check_reply(std::size_t session, PendingCommand& pending, const protocol::Reply& reply);
   PendingCommand* find_pending(std::size_t session, std::uint8_t command);
-  std::string replace_addresses(std::string_view text) const;
 
   ClientsSpecPtr spec_;
   ClientsState state_;

@@ -1,7 +1,6 @@
-// Built-in client policies, key extraction and command validation.
 #include "models/client/program.h"
 
-#include <algorithm>
+#include "sim/base/ranges.h"
 
 namespace slotlab::client {
 
@@ -25,16 +24,11 @@ const std::vector<Policy>& policies() {
 }  // namespace
 
 std::optional<Policy> find_policy(std::string_view name) {
-  const auto at = std::ranges::find(policies(), name, &Policy::name);
-  if (at == policies().end()) return std::nullopt;
-  return *at;
+  const Policy* const policy = find_by(policies(), &Policy::name, name);
+  return policy ? std::optional(*policy) : std::nullopt;
 }
 
-std::vector<std::string> policy_names() {
-  std::vector<std::string> names;
-  for (const Policy& policy : policies()) names.push_back(policy.name);
-  return names;
-}
+std::vector<std::string> policy_names() { return map_to_vector(policies(), &Policy::name); }
 
 std::vector<std::string> extract_keys(const Args& command) {
   const std::size_t step = command[0] == "MSET" ? 2 : 1;

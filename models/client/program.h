@@ -13,7 +13,6 @@
 
 #include "models/protocol/directory.h"
 #include "models/protocol/slots.h"
-#include "sim/time/instant.h"
 
 namespace slotlab::client {
 

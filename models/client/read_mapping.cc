@@ -15,7 +15,7 @@ void ReadMapping::begin(OpId id, const Op& op) {
   if (op.kind == OpKind::remove) removes_[id] = now_;
   if (op.kind != OpKind::write) return;
   const OpCluster created{.value = op.value, .writer = id, .writer_began = now_};
-  clusters_.insert(std::upper_bound(clusters_.begin(), clusters_.end(), created), created);
+  clusters_.insert(std::ranges::upper_bound(clusters_, created), created);
 }
 
 bool ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed,
@@ -28,7 +28,7 @@ bool ReadMapping::complete(OpId id, const Op& op, const RegisterValue& observed,
   }
   const std::vector<Join> candidates = find_joins(id, op, observed);
   const auto is_free = [&](const Join& each) { return is_unconstrained(each); };
-  if (std::any_of(candidates.begin(), candidates.end(), is_free)) {
+  if (std::ranges::any_of(candidates, is_free)) {
     out.insert(retire(*this, id));  // This mapping subsumes the other candidates.
     return true;
   }
@@ -84,7 +84,7 @@ std::vector<ReadMapping::Join> ReadMapping::find_joins(OpId id, const Op& op,
 bool ReadMapping::is_unconstrained(const Join& candidate) const {
   const OpCluster& cluster = clusters_[candidate.cluster];
   if (cluster.writer != kNoOpId || candidate.removes) return false;
-  return std::none_of(clusters_.begin(), clusters_.end(), [&](const OpCluster& other) {
+  return std::ranges::none_of(clusters_, [&](const OpCluster& other) {
     return &other != &cluster && other.first_reply < candidate.begin &&
            other.last_begin > cluster.first_reply;
   });
@@ -171,7 +171,7 @@ void ReadMapping::renumber() {
   };
   const auto count_below = [](const std::set<LogicalTime>& times, int limit) {
     return static_cast<LogicalTime>(
-        std::count_if(times.begin(), times.end(), [&](LogicalTime each) { return each < limit; }));
+        std::ranges::count_if(times, [&](LogicalTime each) { return each < limit; }));
   };
   std::set<LogicalTime> begins;
   std::set<LogicalTime> replies;
@@ -185,7 +185,7 @@ void ReadMapping::renumber() {
       [&](LogicalTime& begin) { begin = count_below(replies, count_below(begins, begin) + 1); });
   for_each_reply([&](LogicalTime& reply) { reply = count_below(replies, reply); });
   now_ = static_cast<LogicalTime>(replies.size());
-  std::sort(clusters_.begin(), clusters_.end());
+  std::ranges::sort(clusters_);
 }
 
 }  // namespace slotlab::client

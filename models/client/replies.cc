@@ -4,7 +4,8 @@
 
 #include "models/client/client.h"
 #include "models/protocol/key_slot.h"
-#include "models/protocol/server_text.h"
+#include "models/protocol/node_names.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::client {
@@ -69,14 +70,12 @@ void Clients::on_call_failed(sim::ActorId to, const sim::Message& message, sim::
     return spec_->nodes[request.node].actor == to &&
            connection_id(request.session, request.node) == command.connection;
   };
-  const auto at = std::find_if(state_.outstanding.begin(), state_.outstanding.end(), matches);
-  if (at != state_.outstanding.end()) drop_connection(at->session, at->node, effects);
+  const Request* const failed = find_first_if(state_.outstanding, matches);
+  if (failed != nullptr) drop_connection(failed->session, failed->node, effects);
 }
 
 PendingCommand* Clients::find_pending(std::size_t session, std::uint8_t command) {
-  std::vector<PendingCommand>& pending = state_.sessions[session].pending;
-  const auto at = std::ranges::find(pending, command, &PendingCommand::command);
-  return at == pending.end() ? nullptr : &*at;
+  return find_by(state_.sessions[session].pending, &PendingCommand::command, command);
 }
 
 void Clients::on_reply(const Request& request, const Reply& reply, sim::Effects& effects) {
@@ -120,9 +119,8 @@ bool Clients::follow_redirect(std::size_t session, PendingCommand& pending,
   if (node == kUnknownNode) return false;
   prepare_retry(session, pending);
   if (!policy.follows_unknown && !current.known_nodes.contains(node)) return true;
-  if ((moved && policy.map_on_moved) || (!moved && policy.map_on_ask)) {
-    current.slot_map.insert_or_assign(redirection.slot, node);
-  }
+  const bool updates_map = moved ? policy.map_on_moved : policy.map_on_ask;
+  if (updates_map) current.slot_map[redirection.slot] = node;
   if (moved && policy.refresh_on_moved) current.refresh_due = true;
   pending.node = node;
   pending.ask = !moved;
@@ -176,9 +174,10 @@ void Clients::fail_command(std::size_t session, PendingCommand& pending, const s
                            sim::Effects& effects) {
   if (const auto redirection = protocol::parse_redirection(reason)) {
     effects.note(redirection->is_ask ? "command failed: ASK {} {}" : "command failed: MOVED {} {}",
-                 std::to_string(redirection->slot), replace_addresses(redirection->address));
+                 std::to_string(redirection->slot),
+                 replace_addresses(redirection->address, spec_->nodes));
   } else {
-    effects.note("command failed: " + replace_addresses(reason));
+    effects.note("command failed: " + replace_addresses(reason, spec_->nodes));
   }
   increment_up_to(state_.sessions[session].errors, 254);
   for (const auto& [key, id] : pending.ops) state_.registers.at(key).reject(id);

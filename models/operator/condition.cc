@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "models/protocol/nodes_text.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::oper {
@@ -13,9 +14,10 @@ namespace {
 using protocol::Reply;
 using SlotKind = protocol::SlotColumn::Kind;
 using Test = Condition::Test;
+using Keyword = std::pair<std::string_view, Test>;
 
 // "is not" must precede "is", because the first match wins.
-constexpr std::pair<std::string_view, Test> kKeywords[] = {
+constexpr Keyword kKeywords[] = {
     {"is not", Test::is_not},
     {"is", Test::is},
     {"contains", Test::contains},
@@ -116,11 +118,11 @@ bool matches_slot(const std::vector<ViewLine>& view, const Condition& condition,
 
 bool matches_node(const std::vector<ViewLine>& view, const Condition& condition,
                   const std::string& node, const ReportedEpochs& epochs) {
-  const auto line = std::ranges::find(view, std::string_view(node), &ViewLine::id);
-  if (line == view.end()) return false;
+  const ViewLine* const line = find_by(view, &ViewLine::id, node);
+  if (line == nullptr) return false;
   switch (condition.test) {
     case Test::myself:
-      return line == view.begin();
+      return line == &view.front();
     case Test::master:
       return line->has_flag("master");
     case Test::replica:
@@ -209,8 +211,8 @@ bool matches(const StepResult& result, const Condition& condition, const Reporte
     case Test::at_least:
       return read_digits<std::uint64_t>(result.text) >= condition.number;
     case Test::migration:
-      return std::ranges::count(split_whitespace(condition.text),
-                                find_migration_state(result.text, condition.number)) > 0;
+      return contains(split_whitespace(condition.text),
+                      find_migration_state(result.text, condition.number));
     default:
       return matches_view(result.text, condition, epochs);
   }
@@ -230,10 +232,8 @@ std::optional<Condition> parse_condition(std::string_view text) {
 }
 
 std::string format_condition(const Condition& condition) {
-  std::vector<std::string> tokens;
-  for (const auto& [keyword, test] : kKeywords) {
-    if (test == condition.test) tokens.emplace_back(keyword);
-  }
+  const auto* keyword = find_by(kKeywords, &Keyword::second, condition.test);
+  std::vector<std::string> tokens = {std::string(keyword->first)};
   if (has_number(condition)) tokens.push_back(std::to_string(condition.number));
   if (has_text(condition.test) || condition.test == Test::migration) {
     tokens.push_back(condition.text);

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "models/operator/planner.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::oper {
 
@@ -70,10 +71,6 @@ void choose_owner(Planner& planner, SlotRoles& roles) {
   }
 }
 
-bool has_any_keys(Planner& planner, const std::vector<std::size_t>& nodes) {
-  return std::ranges::any_of(nodes, [&](std::size_t node) { return planner.key_count(node) > 0; });
-}
-
 // Case 2: migrates the keys of all importing nodes to the owner and closes the slot everywhere.
 void fix_importing(const Tool& tool, Planner& planner, const SlotRoles& roles) {
   for (const std::size_t node : roles.importing) {
@@ -92,8 +89,7 @@ void fix_multiple_importers(Planner& planner, const std::vector<NodeSnapshot>& s
                             const SlotRoles& roles) {
   const std::size_t from = roles.migrating.front();
   const std::size_t target = snapshots[from].migrating_to;
-  const bool target_is_importing = std::ranges::count(roles.importing, target) > 0;
-  if (target_is_importing) {
+  if (contains(roles.importing, target)) {
     planner.move_slot(from, target, true);
   } else {
     planner.set_stable(from);
@@ -124,10 +120,11 @@ void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSna
   const bool covered = !roles.owner || std::ranges::any_of(snapshots, &NodeSnapshot::owns);
   if (!roles.owner) choose_owner(planner, roles);
   const std::size_t migrating = roles.migrating.size(), importing = roles.importing.size();
+  const auto has_keys = [&](std::size_t node) { return planner.key_count(node) > 0; };
   const bool only_migrating = migrating == 1 && importing == 0;
   const bool may_close =
       only_migrating && ((!planner.is_redis_trib() && roles.migrating[0] == *roles.owner) ||
-                         planner.key_count(roles.migrating[0]) == 0);
+                         !has_keys(roles.migrating[0]));
   if (migrating == 1 && importing == 1) {
     planner.move_slot(roles.migrating[0], roles.importing[0], true);
     return;
@@ -138,7 +135,7 @@ void fix_open_slot(const Tool& tool, Planner& planner, const std::vector<NodeSna
     return;
   }
   if (migrating == 1 && importing > 1 && !planner.is_redis_trib() &&
-      !has_any_keys(planner, roles.importing)) {
+      std::ranges::none_of(roles.importing, has_keys)) {
     fix_multiple_importers(planner, snapshots, roles);
   } else if (may_close) {
     planner.set_stable(roles.migrating[0]);

@@ -1,14 +1,12 @@
-// The operator state machine.
 #include "models/operator/operator.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 #include <stdexcept>
 #include <utility>
 
-#include "models/protocol/command.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::oper {
@@ -63,16 +61,14 @@ void Operator::set_plan(Plan plan) {
   for (std::size_t i = 0; i < plan.size(); ++i) {
     const Step& step = plan[i];
     bound.targets.push_back(config_->binding.find_node(step.to.value).actor);
-    for (const Condition& condition : list_conditions(step)) {
-      if (condition.test == Condition::Test::knows_epoch) bound.records_epochs = true;
-    }
+    bound.records_epochs |=
+        contains(list_conditions(step), Condition::Test::knows_epoch, &Condition::test);
     if (!step.only_if) continue;
-    const auto earlier = std::ranges::find(plan, step.only_if->step, &Step::label);
-    if (earlier == plan.end()) {
+    const auto earlier = find_index(plan, step.only_if->step, &Step::label);
+    if (!earlier) {
       throw std::invalid_argument("step " + step.label.value + " depends on an unknown step");
     }
-    bound.dependents.emplace(static_cast<std::uint16_t>(earlier - plan.begin()),
-                             static_cast<std::uint16_t>(i));
+    bound.dependents.emplace(static_cast<std::uint16_t>(*earlier), static_cast<std::uint16_t>(i));
   }
   bound.steps = std::move(plan);
   plan_ = std::make_shared<const BoundPlan>(std::move(bound));
@@ -236,14 +232,12 @@ void Operator::advance_cursor(const Reply& reply, const StepResult& result, sim:
 
 void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
   state_.cursor = {};
-  for (const std::string& prefix : current_step().ignored_errors) {
-    if (!error.starts_with(prefix)) continue;
+  const auto is_prefix = [&](const std::string& prefix) { return error.starts_with(prefix); };
+  const OnError policy = current_step().error_policy.on_error;
+  if (std::ranges::any_of(current_step().ignored_errors, is_prefix)) {
     effects.note("the tool ignores this error");
     finish_step(kSuccess);
-    return;
-  }
-  const OnError policy = current_step().error_policy.on_error;
-  if (policy == OnError::proceed) {
+  } else if (policy == OnError::proceed) {
     effects.note("continues after an error");
     finish_step({.status = StepResult::Status::error,
                  .text = config_->binding.replace_ids_with_names(error)});

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "models/operator/planner.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::oper {
 
@@ -69,9 +70,8 @@ std::vector<NodeSlots> collect_allocations(const Tool& tool,
 
 std::vector<SlotMove> compute_reshard_moves(std::vector<NodeSlots> sources, std::uint8_t to,
                                             std::uint32_t count) {
-  std::stable_sort(sources.begin(), sources.end(), [](const NodeSlots& a, const NodeSlots& b) {
-    return a.slots.size() > b.slots.size();
-  });
+  const auto size = [](const NodeSlots& source) { return source.slots.size(); };
+  std::ranges::stable_sort(sources, std::greater(), size);
   const std::int64_t total = count_slots(sources);
   std::vector<SlotMove> moves;
   for (std::size_t i = 0; i < sources.size() && total > 0; ++i) {
@@ -128,7 +128,7 @@ void plan_multi_slot(const Tool& tool, Planner& planner,
     planner.fail("The specified node is not known or not a master");
   } else {
     std::erase_if(allocations, [&](const NodeSlots& entry) {
-      return entry.node == tool.to || std::ranges::count(tool.sources, entry.node) == 0;
+      return entry.node == tool.to || !contains(tool.sources, entry.node);
     });
     planner.move_slots(compute_reshard_moves(std::move(allocations), tool.to, tool.count));
   }

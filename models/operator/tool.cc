@@ -6,6 +6,7 @@
 #include "models/operator/planner.h"
 #include "models/protocol/nodes_text.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::oper {
@@ -13,10 +14,8 @@ namespace slotlab::oper {
 namespace {
 
 std::uint8_t find_node_index(const Tool& tool, std::string_view id) {
-  for (std::size_t i = 0; i < tool.nodes.size(); ++i) {
-    if (tool.nodes[i].id == id) return static_cast<std::uint8_t>(i);
-  }
-  return kNoNodeIndex;
+  const auto index = find_index(tool.nodes, id, &protocol::Identity::id);
+  return index ? static_cast<std::uint8_t>(*index) : kNoNodeIndex;
 }
 
 // Records a column of a node's own line.

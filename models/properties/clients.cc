@@ -2,8 +2,6 @@
 #include "models/properties/clients.h"
 
 #include <algorithm>
-#include <optional>
-#include <set>
 
 #include "models/client/client.h"
 #include "models/properties/predicates.h"
@@ -28,13 +26,6 @@ const client::Clients* find_clients(const ActorRoles& roles, const sim::SystemVi
   return clients;
 }
 
-RegisterValue find_stored_value(const sim::SystemView& view, sim::ActorId id, SlotClass slot,
-                                const std::string& key) {
-  const auto& keys = node_state(view, id).keys[slot];
-  const auto it = keys.find(key);
-  return it == keys.end() ? std::nullopt : RegisterValue(it->second);
-}
-
 // A key and the values that are consistent with the client history.
 struct KeyExpectation {
   SlotClass slot = 0;
@@ -42,6 +33,11 @@ struct KeyExpectation {
   std::set<RegisterValue> acceptable;
   bool bad_read = false;
 };
+
+RegisterValue find_stored_value(const sim::SystemView& view, sim::ActorId id,
+                                const KeyExpectation& expectation) {
+  return find_value(node_state(view, id).keys[expectation.slot], expectation.key);
+}
 
 std::vector<KeyExpectation> collect_expectations(const ActorRoles& roles,
                                                  const sim::SystemView& view) {
@@ -64,9 +60,9 @@ std::vector<KeyExpectation> collect_expectations(const ActorRoles& roles,
 // `permanently_down` is set, and only the other nodes otherwise.
 bool is_stored_on_any(const ActorRoles& roles, const sim::SystemView& view,
                       const KeyExpectation& expectation, bool permanently_down) {
-  return std::any_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
+  return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
     if ((status(view, id) == sim::Status::permanently_down) != permanently_down) return false;
-    const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
+    const RegisterValue value = find_stored_value(view, id, expectation);
     return value.has_value() && expectation.acceptable.contains(value);
   });
 }
@@ -76,7 +72,7 @@ bool is_stored_on_any(const ActorRoles& roles, const sim::SystemView& view,
 RegisterValue simulate_read(const ActorRoles& roles, const sim::SystemView& view,
                             sim::ActorId owner, const DurableState& config,
                             const KeyExpectation& expectation) {
-  const RegisterValue local = find_stored_value(view, owner, expectation.slot, expectation.key);
+  const RegisterValue local = find_stored_value(view, owner, expectation);
   const protocol::NodeId to = config.migrating_to[expectation.slot];
   if (local || to == kNoNode) return local;
   const sim::ActorId target = roles.directory[to].actor;
@@ -84,8 +80,7 @@ RegisterValue simulate_read(const ActorRoles& roles, const sim::SystemView& view
   if (target_config == nullptr) return std::nullopt;
   const bool accepts_asking = claims(*target_config, expectation.slot) ||
                               target_config->importing_from[expectation.slot] != kNoNode;
-  return accepts_asking ? find_stored_value(view, target, expectation.slot, expectation.key)
-                        : std::nullopt;
+  return accepts_asking ? find_stored_value(view, target, expectation) : std::nullopt;
 }
 
 bool is_readable(const ActorRoles& roles, const sim::SystemView& view,
@@ -121,7 +116,7 @@ Violation make_unreadable_key_violation(const ActorRoles& roles, const sim::Syst
       at_slot(roles, expectation.slot, {.property = kNoLostWrites, .key = expectation.key});
   Violation outdated = current;
   for (const sim::ActorId id : roles.nodes) {
-    const RegisterValue value = find_stored_value(view, id, expectation.slot, expectation.key);
+    const RegisterValue value = find_stored_value(view, id, expectation);
     if (!value || status(view, id) == sim::Status::permanently_down) continue;
     Violation& copies = expectation.acceptable.contains(value) ? current : outdated;
     copies.nodes.push_back(view.system().name(id));
@@ -201,16 +196,16 @@ std::optional<Violation> find_unfinished_client(const ActorRoles& roles,
 bool client_error(const ActorRoles& roles, const sim::SystemView& view) {
   const client::Clients* clients = find_clients(roles, view);
   return clients != nullptr &&
-         std::any_of(clients->state().sessions.begin(), clients->state().sessions.end(),
-                     [](const client::Session& session) { return session.errors > 0; });
+         std::ranges::any_of(clients->state().sessions,
+                             [](const client::Session& session) { return session.errors > 0; });
 }
 
 bool duplicate_key(const ActorRoles& roles, const sim::SystemView& view) {
   for (const KeyExpectation& expectation : collect_expectations(roles, view)) {
-    const auto copies = std::count_if(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
+    const auto copies = std::ranges::count_if(roles.nodes, [&](sim::ActorId id) {
       const DurableState* config = effective_config(view, id);
       return config != nullptr && is_master(*config) &&
-             find_stored_value(view, id, expectation.slot, expectation.key).has_value();
+             find_stored_value(view, id, expectation).has_value();
     });
     if (copies > 1) return true;
   }

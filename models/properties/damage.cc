@@ -3,18 +3,13 @@
 #include <algorithm>
 
 #include "models/client/client.h"
-#include "models/operator/operator.h"
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/protocol/key_slot.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::properties {
 namespace {
-
-std::optional<std::string> find_value(const node::Keys& keys, const std::string& key) {
-  const auto found = keys.find(key);
-  return found == keys.end() ? std::nullopt : std::optional(found->second);
-}
 
 bool is_partitioned(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
   const sim::System& system = view.system();
@@ -53,11 +48,10 @@ bool is_connected(const ActorRoles& roles, const sim::SystemView& view) {
 DamageMonitor::DamageMonitor(const ActorRoles& roles, const sim::SystemView& initial)
     : roles_(roles) {
   for (const sim::ActorId id : roles.nodes) {
-    NodeHistory node{.id = id, .state = &node_state(initial, id), .status = status(initial, id)};
-    for (const node::Keys& keys : node.state->keys) {
-      for (const auto& [key, value] : keys) node.values[key].push_back(value);
+    nodes_.push_back({.id = id, .state = &node_state(initial, id), .status = status(initial, id)});
+    for (const node::Keys& keys : nodes_.back().state->keys) {
+      for (const auto& [key, value] : keys) nodes_.back().values[key].push_back(value);
     }
-    nodes_.push_back(std::move(node));
   }
 }
 
@@ -71,11 +65,9 @@ void DamageMonitor::add_milestone(Milestone::Kind kind, const NodeHistory& node,
 }
 
 std::size_t DamageMonitor::find_last_event(Milestone::Kind up_to) const {
-  std::size_t event = 0;
-  for (const Milestone& milestone : milestones_) {
-    if (milestone.kind <= up_to) event = milestone.event;
-  }
-  return event;
+  const auto* last =
+      find_last_if(milestones_, [&](const auto& each) { return each.kind <= up_to; });
+  return last ? last->event : 0;
 }
 
 void DamageMonitor::observe(const sim::SystemView& view) {
@@ -113,8 +105,8 @@ void DamageMonitor::observe_role(NodeHistory& node, const node::NodeState& befor
   for (NodeHistory& master : nodes_) {
     // CLUSTER RESET also makes a replica a master, but without slots.
     if (master.state->config.me == old_master && config.nodes.contains(old_master)) {
-      const auto record = before.config.nodes.find(old_master);
-      const bool was_flagged = record != before.config.nodes.end() && record->second.fail;
+      const auto* record = find_or_null(before.config.nodes, old_master);
+      const bool was_flagged = record != nullptr && record->fail;
       master.has_failed = was_flagged || master.status != sim::Status::up;
       master.was_forced_out = !was_flagged && !before.memory.manual.offset_known;
       observe_failover(master, node);
@@ -132,21 +124,20 @@ void DamageMonitor::observe_failover(NodeHistory& master, const NodeHistory& suc
     }
   }
   for (auto& [write, facts] : unprotected_writes_) {
-    const auto copy = successor.values.find(write.first);
-    if (facts.was_volatile && facts.holder == name(master) && copy != successor.values.end() &&
-        copy->second.back() == write.second) {
+    const auto* copy = find_or_null(successor.values, write.first);
+    if (facts.was_volatile && facts.holder == name(master) && copy &&
+        copy->back() == write.second) {
       facts.was_served_later = true;
     }
   }
   for (const auto& [key, values] : master.values) {
-    const auto copy = successor.values.find(key);
-    const Value replicated = copy == successor.values.end() ? Value() : copy->second.back();
+    const auto* copy = find_or_null(successor.values, key);
+    const Value replicated = copy ? copy->back() : Value();
     // If the master has migrated a key that its replica never had, both lack it without a sync.
     const auto has_key = [&written = key](const NodeHistory& node) {
       return node.values.contains(written) && node.values.at(written).back().has_value();
     };
-    const bool has_missed_all =
-        copy == successor.values.end() && std::ranges::any_of(nodes_, has_key);
+    const bool has_missed_all = copy == nullptr && std::ranges::any_of(nodes_, has_key);
     for (auto value = values.rbegin(); value != values.rend(); ++value) {
       if (*value == replicated && !has_missed_all) break;
       if (*value != replicated) add_unreplicated_write(master, key, *value);
@@ -296,10 +287,10 @@ bool DamageMonitor::is_left_out(protocol::SlotClass slot,
     return node.status <= sim::Status::paused &&
            node.state->config.owner[slot] == protocol::kNoNode;
   });
-  for (protocol::SlotClass other = 0; is_unassigned && other < roles_.slots.count(); ++other) {
-    if (claims(former_owner, other) && is_reassigned(other, former_owner.me)) return true;
-  }
-  return false;
+  const auto has_moved = [&](protocol::SlotClass other) {
+    return claims(former_owner, other) && is_reassigned(other, former_owner.me);
+  };
+  return is_unassigned && find_slot(roles_, has_moved);
 }
 
 // Rates a slot that only permanently down nodes claim, if any.

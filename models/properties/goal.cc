@@ -12,6 +12,7 @@
 #include "models/properties/view.h"
 #include "models/protocol/key_slot.h"
 #include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::properties {
@@ -119,9 +120,7 @@ class Parser {
   }
 
   Predicate parse_unary() {
-    if (accept("not")) {
-      return [a = parse_unary()](const SystemView& v) { return !a(v); };
-    }
+    if (accept("not")) return std::not_fn(parse_unary());
     if (accept("(")) {
       Predicate goal = parse_or();
       expect(")");
@@ -173,11 +172,10 @@ class Parser {
 
   Predicate parse_joined() {
     const NodeId id = parse_node_argument();
-    const bool is_member = std::ranges::count(roles_->nodes, roles_->directory[id].actor) > 0;
+    const bool is_member = contains(roles_->nodes, roles_->directory[id].actor);
     return make_cluster_test([=](const DurableState& config) {
-      const auto record = config.nodes.find(id);
-      return is_member && config.nodes.size() > 1 && record != config.nodes.end() &&
-             !record->second.handshake;
+      const auto* record = find_or_null(config.nodes, id);
+      return is_member && config.nodes.size() > 1 && record != nullptr && !record->handshake;
     });
   }
 
@@ -187,8 +185,7 @@ class Parser {
     std::vector<NodeId> ids;
     for (const protocol::Identity& identity : roles_->directory.identities) {
       const bool has_no_node =
-          snapshot_ != nullptr &&
-          std::ranges::count(snapshot_->nodes, identity.name, &NodeSnapshot::name) == 0;
+          snapshot_ != nullptr && !contains(snapshot_->nodes, identity.name, &NodeSnapshot::name);
       if (identity.actor == actor || has_no_node)
         ids.push_back(roles_->directory.by_id(identity.id));
     }
@@ -199,12 +196,10 @@ class Parser {
   }
 
   Predicate parse_actor_test(const Token& subject) {
-    const auto it = std::find(names_.begin(), names_.end(), subject.text);
-    const ActorId actor{static_cast<std::uint8_t>(it - names_.begin())};
-    const bool is_in_snapshot = snapshot_ != nullptr && it != names_.end();
-    if (is_in_snapshot || std::ranges::count(roles_->nodes, actor) > 0)
-      return parse_node_test(actor);
-    if (std::ranges::count(roles_->operators, actor) > 0) return parse_operator_test(actor);
+    const auto position = find_index(names_, subject.text);
+    const ActorId actor = position ? static_cast<ActorId>(*position) : sim::kNoActor;
+    if ((snapshot_ && position) || contains(roles_->nodes, actor)) return parse_node_test(actor);
+    if (contains(roles_->operators, actor)) return parse_operator_test(actor);
     fail_at(subject, "expected the name of a node or of an operator");
   }
 
@@ -268,13 +263,10 @@ class Parser {
 
   // A snapshot has the names of the keys in some slots, and no values.
   Predicate make_listed_key_test(ActorId actor, const Token& key) const {
-    const auto node =
-        std::ranges::find(snapshot_->nodes, names_[sim::index(actor)], &NodeSnapshot::name);
-    const auto keys = node->keys.find(protocol::key_slot(key.text));
-    const bool is_known = keys != node->keys.end();
-    if (!is_known && node->status == sim::Status::up)
-      fail_at(key, "expected a key of the scenario");
-    const bool is_stored = is_known && std::ranges::binary_search(keys->second, key.text);
+    const auto* node = find_by(snapshot_->nodes, &NodeSnapshot::name, names_[sim::index(actor)]);
+    const auto* keys = find_or_null(node->keys, protocol::key_slot(key.text));
+    if (!keys && node->status == sim::Status::up) fail_at(key, "expected a key of the scenario");
+    const bool is_stored = keys && std::ranges::binary_search(*keys, key.text);
     return [is_stored](const SystemView&) { return is_stored; };
   }
 
@@ -334,8 +326,8 @@ class Parser {
   static Predicate make_record_test(ActorId actor, std::optional<NodeId> peer, Test test) {
     return [=](const SystemView& v) {
       const DurableState& config = node_state(v, actor).config;
-      const auto record = config.nodes.find(peer.value_or(config.me));
-      return record != config.nodes.end() && test(record->second);
+      const auto* record = find_or_null(config.nodes, peer.value_or(config.me));
+      return record != nullptr && test(*record);
     };
   }
   std::optional<NodeId> parse_optional_node() {
@@ -378,11 +370,8 @@ class Parser {
   std::size_t parse_keyword_value(const std::vector<std::string>& keywords) {
     expect("=");
     const Token word = consume();
-    const auto it = std::find(keywords.begin(), keywords.end(), word.text);
-    if (it == keywords.end()) {
-      fail_at(word, fmt::format("expected one of {}", fmt::join(keywords, ", ")));
-    }
-    return static_cast<std::size_t>(it - keywords.begin());
+    if (const auto index = find_index(keywords, word.text)) return *index;
+    fail_at(word, fmt::format("expected one of {}", fmt::join(keywords, ", ")));
   }
 
   NodeId parse_node_value() {

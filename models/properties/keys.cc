@@ -42,7 +42,7 @@ bool is_left_on_replica(const ActorRoles& roles, const sim::SystemView& view, si
 
 bool key_exists(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot,
                 const std::string& key) {
-  return std::any_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
+  return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) {
     return status(view, id) != sim::Status::permanently_down &&
            node_state(view, id).keys[slot].contains(key) &&
            !is_left_on_replica(roles, view, id, slot);

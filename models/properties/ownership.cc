@@ -5,6 +5,7 @@
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/properties/violation_kinds.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::properties {
 
@@ -28,7 +29,7 @@ bool is_exempt(const ActorRoles& roles, const sim::SystemView& view, SlotClass s
 
 bool is_unowned(const ActorRoles& roles, const sim::SystemView& view, SlotClass slot) {
   if (is_exempt(roles, view, slot)) return false;
-  return std::none_of(roles.nodes.begin(), roles.nodes.end(), [&](sim::ActorId id) {
+  return std::ranges::none_of(roles.nodes, [&](sim::ActorId id) {
     const DurableState* config = effective_config(view, id);
     return config != nullptr && claims(*config, slot) && is_member(roles, view, id);
   });
@@ -94,13 +95,10 @@ std::optional<OpenSlot> find_open_slot_if(const ActorRoles& roles, const sim::Sy
     const DurableState* config = effective_config(view, id);
     if (config == nullptr || !is_member(roles, view, id)) continue;
     for (SlotClass slot = 0; slot < roles.slots.count(); ++slot) {
-      if (config->migrating_to[slot] != kNoNode && violates(*config, config->migrating_to[slot])) {
-        return OpenSlot{slot, config->me, config->migrating_to[slot], true};
-      }
-      if (config->importing_from[slot] != kNoNode &&
-          violates(*config, config->importing_from[slot])) {
-        return OpenSlot{slot, config->me, config->importing_from[slot], false};
-      }
+      const NodeId to = config->migrating_to[slot], from = config->importing_from[slot];
+      if (to != kNoNode && violates(*config, to)) return OpenSlot{slot, config->me, to, true};
+      if (from != kNoNode && violates(*config, from))
+        return OpenSlot{slot, config->me, from, false};
     }
   }
   return std::nullopt;
@@ -122,8 +120,8 @@ std::optional<Violation> find_open_slot(const ActorRoles& roles, const sim::Syst
 std::optional<Violation> find_invalid_peer(const ActorRoles& roles, const sim::SystemView& view) {
   using enum Violation::Kind;
   const auto open = find_open_slot_if(roles, view, [](const DurableState& config, NodeId peer) {
-    const auto known = config.nodes.find(peer);
-    return known == config.nodes.end() || known->second.replica;
+    const auto* record = find_or_null(config.nodes, peer);
+    return record == nullptr || record->replica;
   });
   if (!open) return std::nullopt;
   return make_open_slot_violation(roles, *open,

@@ -7,6 +7,7 @@
 #include "models/properties/predicates.h"
 #include "models/properties/view.h"
 #include "models/properties/violation_kinds.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::properties {
@@ -15,8 +16,8 @@ namespace {
 
 template <class Matches>
 bool any_operator(const ActorRoles& roles, const sim::SystemView& view, Matches matches) {
-  return std::any_of(roles.operators.begin(), roles.operators.end(),
-                     [&](sim::ActorId id) { return matches(get_operator(view, id)); });
+  return std::ranges::any_of(roles.operators,
+                             [&](sim::ActorId id) { return matches(get_operator(view, id)); });
 }
 
 bool procedure_terminates(const ActorRoles& roles, const sim::SystemView& view) {
@@ -40,19 +41,18 @@ bool command_refused(const ActorRoles& roles, const sim::SystemView& view) {
 }
 
 bool crashed(const ActorRoles& roles, const sim::SystemView& view) {
-  return std::any_of(roles.nodes.begin(), roles.nodes.end(),
-                     [&](sim::ActorId id) { return !is_live(view, id); });
+  return std::ranges::any_of(roles.nodes, [&](sim::ActorId id) { return !is_live(view, id); });
 }
 
 bool paused(const ActorRoles& roles, const sim::SystemView& view) {
-  return std::any_of(roles.nodes.begin(), roles.nodes.end(),
-                     [&](sim::ActorId id) { return status(view, id) == sim::Status::paused; });
+  return std::ranges::any_of(
+      roles.nodes, [&](sim::ActorId id) { return status(view, id) == sim::Status::paused; });
 }
 
 bool partitioned(const ActorRoles&, const sim::SystemView& view) {
   const auto& links = view.environment().link_status;
-  return std::any_of(links.begin(), links.end(),
-                     [](sim::LinkStatus link) { return link != sim::LinkStatus::open; });
+  return std::ranges::any_of(links,
+                             [](sim::LinkStatus link) { return link != sim::LinkStatus::open; });
 }
 
 // A live node claims a slot that it did not own initially.
@@ -75,7 +75,7 @@ std::optional<Violation> find_unmoved_slot(const ActorRoles& roles, const sim::S
       if (is_live(view, id) && claims(node_state(view, id).config, *slot))
         owners.push_back(view.system().name(id));
     }
-    const auto is_source = [&](const auto& name) { return std::ranges::count(move.sources, name); };
+    const auto is_source = [&](const auto& name) { return contains(move.sources, name); };
     if (owners.empty() || !std::ranges::all_of(owners, is_source)) continue;
     // A source that gives up its last slot joins the destination's shard, and can be promoted
     // there.

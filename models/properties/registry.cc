@@ -8,6 +8,7 @@
 #include "models/properties/predicates.h"
 #include "models/properties/violation_text.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::properties {
 namespace {
@@ -84,11 +85,11 @@ std::vector<PropertyInfo> make_registry() {
   std::vector<PropertyInfo> rows;
   for (const auto list : {list_ownership_properties, list_key_properties, list_failover_properties,
                           list_client_properties, list_progress_properties}) {
-    for (const PropertyInfo& row : list()) rows.push_back(row);
+    append_range(rows, list());
   }
   std::ranges::stable_partition(
       rows, [](const PropertyInfo& row) { return row.modality != sim::Modality::sometimes; });
-  for (const PropertyInfo& row : list_run_checks()) rows.push_back(row);
+  append_range(rows, list_run_checks());
   return rows;
 }
 
@@ -124,8 +125,7 @@ const std::vector<PropertyInfo>& registry() {
 }
 
 const PropertyInfo* find_property(std::string_view name) {
-  const auto row = std::ranges::find(registry(), name, &PropertyInfo::name);
-  return row == registry().end() ? nullptr : &*row;
+  return find_by(registry(), &PropertyInfo::name, name);
 }
 
 std::vector<std::string> list_names(const std::function<bool(const PropertyInfo&)>& is_selected) {

@@ -2,14 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <memory>
 
 #include "models/node/node.h"
 #include "models/properties/goal.h"
-#include "models/properties/registry.h"
 #include "models/protocol/slot_ranges.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/system/system.h"
 
 namespace slotlab::properties {
@@ -45,11 +44,9 @@ protocol::SlotClasses partition_slots(const NodesById& nodes,
   for (const auto& [id, node] : nodes) {
     if (node == nullptr) continue;
     for (const protocol::NodeLine& line : node->view->nodes) {
-      ranges.insert(ranges.end(), line.slots.begin(), line.slots.end());
-      for (const protocol::OpenSlot& open : line.migrating)
-        ranges.push_back({open.slot, open.slot});
-      for (const protocol::OpenSlot& open : line.importing)
-        ranges.push_back({open.slot, open.slot});
+      append_range(ranges, line.slots);
+      for (const auto& [slot, peer] : line.migrating) ranges.push_back({slot, slot});
+      for (const auto& [slot, peer] : line.importing) ranges.push_back({slot, slot});
     }
   }
   return protocol::SlotClasses::partition(ranges, slots);
@@ -173,33 +170,25 @@ std::string find_invalid_ids(const NodesById& nodes, const ClusterSnapshot& snap
 
 // Describes the first node whose state is unknown. Returns "" if there is none.
 std::string describe_unknown_node(const ClusterSnapshot& snapshot) {
-  const auto unknown = std::ranges::find_if(snapshot.nodes, is_unknown);
-  if (unknown == snapshot.nodes.end()) return "";
+  const NodeSnapshot* const unknown = find_first_if(snapshot.nodes, is_unknown);
+  if (unknown == nullptr) return "";
   return fmt::format("the state of {} is unknown: {}", unknown->name, unknown->error);
-}
-
-bool lists_peer(const NodeSnapshot& node, const NodeSnapshot& peer) {
-  return node.view->find_node(peer.view->myself().id) != nullptr;
 }
 
 }  // namespace
 
 const protocol::NodeLine& LocalView::myself() const {
-  const auto it = std::ranges::find(nodes, true, &protocol::NodeLine::myself);
-  SIM_ASSERT(it != nodes.end());
-  return *it;
+  const auto* const line = find_first_if(nodes, &protocol::NodeLine::myself);
+  SIM_ASSERT(line != nullptr);
+  return *line;
 }
 
 const protocol::NodeLine* LocalView::find_node(std::string_view id) const {
-  const auto it = std::ranges::find(nodes, id, &protocol::NodeLine::id);
-  return it == nodes.end() ? nullptr : &*it;
+  return find_by(nodes, &protocol::NodeLine::id, id);
 }
 
 const protocol::NodeLine* LocalView::find_owner(protocol::Slot slot) const {
-  for (const protocol::NodeLine& line : nodes) {
-    if (protocol::contains_slot(line.slots, slot)) return &line;
-  }
-  return nullptr;
+  return find_first_if(nodes, [&](const auto& line) { return contains_slot(line.slots, slot); });
 }
 
 protocol::Epoch LocalView::compute_config_epoch() const {
@@ -252,7 +241,7 @@ SnapshotResult evaluate_reachability(std::string_view property, const ClusterSna
   for (std::size_t i = 0; i < start.slots.count(); ++i) {
     slots.push_back(start.slots.range(static_cast<protocol::SlotClass>(i)));
   }
-  if (slots.empty()) slots = {{0, protocol::kSlots - 1}};
+  if (slots.empty()) slots = protocol::kEverySlot;
   SnapshotState state(nodes, /*is_complete=*/true, slots);
   state.copy_start(start);
   const std::optional<Violation> violation = info.find_violation(state.roles(), state);
@@ -265,7 +254,7 @@ SnapshotResult evaluate_goal(std::string_view text, const ClusterSnapshot& snaps
   std::string error = describe_unknown_node(snapshot);
   if (error.empty()) error = find_invalid_ids(nodes, snapshot);
   if (!error.empty()) return {.unknown = error};
-  const SnapshotState state(nodes, /*is_complete=*/true, {{0, protocol::kSlots - 1}});
+  const SnapshotState state(nodes, /*is_complete=*/true, protocol::kEverySlot);
   const auto members = std::make_shared<ActorRoles>(state.roles());
   std::erase_if(members->nodes, [&](sim::ActorId actor) {
     const NodeSnapshot* node = nodes.at(members->directory.identities[sim::index(actor)].id);
@@ -281,7 +270,8 @@ bool is_outside_cluster(const NodeSnapshot& node, const ClusterSnapshot& snapsho
   for (const NodeSnapshot& peer : snapshot.nodes) {
     if (!peer.view) return false;
     if (peer.view->myself().slots.empty()) continue;
-    if (lists_peer(node, peer) && lists_peer(peer, node)) return false;
+    const bool lists_peer = node.view->find_node(peer.view->myself().id) != nullptr;
+    if (lists_peer && peer.view->find_node(node.view->myself().id) != nullptr) return false;
     has_owner = true;
   }
   return has_owner;

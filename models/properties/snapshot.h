@@ -2,7 +2,6 @@
 // backend could not obtain is absent, never replaced by a default.
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>

@@ -1,6 +1,5 @@
 #include "models/properties/view.h"
 
-#include <algorithm>
 #include <typeinfo>
 
 #include "models/properties/violation_text.h"
@@ -21,16 +20,13 @@ const oper::Operator& get_operator(const sim::SystemView& view, sim::ActorId id)
 }
 
 bool is_in_other_cluster(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
-  const auto is_unjoined = [&](sim::ActorId node) {
-    return std::ranges::count(roles.unjoined, node) > 0;
-  };
   const auto knows = [&](sim::ActorId node, sim::ActorId peer) {
     const auto& table = node_state(view, node).config.nodes;
-    const auto entry = table.find(node_state(view, peer).config.me);
-    return entry != table.end() && !entry->second.handshake;
+    const auto* record = find_or_null(table, node_state(view, peer).config.me);
+    return record != nullptr && !record->handshake;
   };
-  return is_unjoined(id) && std::ranges::none_of(roles.nodes, [&](sim::ActorId peer) {
-           return !is_unjoined(peer) && (knows(id, peer) || knows(peer, id));
+  return contains(roles.unjoined, id) && std::ranges::none_of(roles.nodes, [&](sim::ActorId peer) {
+           return !contains(roles.unjoined, peer) && (knows(id, peer) || knows(peer, id));
          });
 }
 

@@ -9,6 +9,7 @@
 #include "models/node/state.h"
 #include "models/operator/operator.h"
 #include "models/properties/registry.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::properties {
 
@@ -45,6 +46,11 @@ inline bool is_master(const node::DurableState& config) {
 }
 inline protocol::Epoch own_epoch(const node::DurableState& config) {
   return config.nodes.at(config.me).config_epoch;
+}
+
+inline std::optional<std::string> find_value(const node::Keys& keys, const std::string& key) {
+  const std::string* const value = find_or_null(keys, key);
+  return value ? std::optional(*value) : std::nullopt;
 }
 
 inline const std::string& node_name(const ActorRoles& roles, protocol::NodeId id) {

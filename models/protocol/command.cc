@@ -1,4 +1,3 @@
-// Reply constructors and one-line formatting of commands and replies.
 #include "models/protocol/command.h"
 
 #include <algorithm>

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "models/protocol/dialect.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::protocol {
@@ -12,24 +13,18 @@ namespace slotlab::protocol {
 // `command` is in lower case; a subcommand is written "cluster|shards".
 // SOURCE: the "since" fields in src/commands of Redis 7.0.15.
 inline bool lacks_command(const Dialect& dialect, std::string_view command) {
-  struct Missing {
-    std::string_view dialect_prefix, command;
-  };
-  static constexpr Missing kMissing[] = {{"redis-6.", "cluster|addslotsrange"},
-                                         {"redis-6.", "cluster|delslotsrange"},
-                                         {"redis-6.", "cluster|links"},
-                                         {"redis-6.", "cluster|shards"},
-                                         {"redis-6.", "command|docs"},
-                                         {"redis-6.", "sort_ro"},
-                                         {"redis-6.", "spublish"},
-                                         {"redis-6.", "ssubscribe"},
-                                         {"redis-6.", "sunsubscribe"},
-                                         {"redis-6.0", "copy"},
-                                         {"redis-6.0", "getdel"},
-                                         {"redis-6.0", "reset"}};
-  return std::ranges::any_of(kMissing, [&](const Missing& each) {
-    return each.command == command && dialect.name.starts_with(each.dialect_prefix);
-  });
+  static constexpr std::string_view kSince6_2[] = {"copy", "getdel", "reset"};
+  static constexpr std::string_view kSince7_0[] = {"cluster|addslotsrange",
+                                                   "cluster|delslotsrange",
+                                                   "cluster|links",
+                                                   "cluster|shards",
+                                                   "command|docs",
+                                                   "sort_ro",
+                                                   "spublish",
+                                                   "ssubscribe",
+                                                   "sunsubscribe"};
+  return (dialect.name.starts_with("redis-6.0") && contains(kSince6_2, command)) ||
+         (dialect.name.starts_with("redis-6.") && contains(kSince7_0, command));
 }
 
 // Returns true for the commands of Release::redis_8 that Redis 7.4 to 8.2 already have.
@@ -48,7 +43,7 @@ inline bool has_early_command(const Dialect& dialect, std::string_view command) 
       {"redis-8.2", "cluster|slot-stats xackdel xdelex"}};
   return dialect.name.starts_with("redis-") && std::ranges::any_of(kAdded, [&](const Added& each) {
            return dialect.name >= each.first_dialect &&
-                  std::ranges::count(split_whitespace(each.commands), command) > 0;
+                  contains(split_whitespace(each.commands), command);
          });
 }
 

@@ -5,6 +5,7 @@
 
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::protocol {
@@ -352,9 +353,7 @@ ParsedName parse_name(std::string_view name) {
   const std::size_t number_at = name.find('-') + 1;  // 0 without a dash
   const std::string_view base = name.substr(0, name.find_first_of("+-", number_at));
   ParsedName parsed{name.substr(0, number_at), base.substr(number_at), name.substr(base.size())};
-  for (const VersionRow& each : kVersions) {
-    if (each.name == base) parsed.row = &each;
-  }
+  parsed.row = find_by(kVersions, &VersionRow::name, base);
   if (parsed.row != nullptr) return parsed;
 
   const auto parts = split(parsed.number, '.');

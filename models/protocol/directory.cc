@@ -1,4 +1,3 @@
-// Identity lookup.
 #include "models/protocol/directory.h"
 
 #include <algorithm>
@@ -10,7 +9,7 @@ namespace {
 
 template <class Match>
 NodeId find_identity(const Directory& directory, Match match) {
-  const auto it = std::find_if(directory.identities.begin(), directory.identities.end(), match);
+  const auto it = std::ranges::find_if(directory.identities, match);
   if (it == directory.identities.end()) return kNoNode;
   return NodeId{static_cast<std::uint8_t>(it - directory.identities.begin())};
 }

@@ -15,7 +15,7 @@ namespace {
 using ParseError = std::string;  // the expected syntax; empty on success
 
 bool is_node_id(std::string_view text) {
-  return text.size() == 40 && std::all_of(text.begin(), text.end(), [](char c) {
+  return text.size() == 40 && std::ranges::all_of(text, [](char c) {
            return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z');
          });
 }

@@ -1,4 +1,3 @@
-// One-line formatting of bus packets for traces.
 #include "models/protocol/packet.h"
 
 #include "sim/base/text.h"

@@ -1,4 +1,3 @@
-// One-line formatting of replication messages.
 #include "models/protocol/replication.h"
 
 #include <fmt/format.h>
@@ -7,21 +6,6 @@
 #include "sim/base/text.h"
 
 namespace slotlab::protocol {
-namespace {
-
-std::string format_replicated_command(const ReplicatedCommand& command) {
-  switch (command.kind) {
-    case ReplicatedCommand::Kind::set:
-      return fmt::format("SET {} {}", command.key, command.value);
-    case ReplicatedCommand::Kind::remove:
-      return fmt::format("DEL {}", command.key);
-    case ReplicatedCommand::Kind::setslot:
-      break;
-  }
-  return join_with_spaces(command.args);
-}
-
-}  // namespace
 
 std::string to_text(const SyncRequest& request, const Directory& directory) {
   return fmt::format("{} requests a {}", directory[request.replica].name,
@@ -38,7 +22,11 @@ std::string to_text(const SyncData& data, const Directory& directory) {
 }
 
 std::string to_text(const ReplicatedCommand& command, const Directory&) {
-  std::string out = "replicated " + format_replicated_command(command);
+  using Kind = ReplicatedCommand::Kind;
+  std::string out = "replicated ";
+  if (command.kind == Kind::set) out += fmt::format("SET {} {}", command.key, command.value);
+  if (command.kind == Kind::remove) out += fmt::format("DEL {}", command.key);
+  if (command.kind == Kind::setslot) out += join_with_spaces(command.args);
   return append_number(out += " (offset ", command.offset) += ')';
 }
 

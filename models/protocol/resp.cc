@@ -16,9 +16,6 @@ constexpr std::size_t kMaxRetainedBytes = std::size_t{64} << 10;  // capacity of
 
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
 
-constexpr std::pair<char, char> kEscapes[] = {
-    {'n', '\n'}, {'r', '\r'}, {'t', '\t'}, {'b', '\b'}, {'a', '\a'}};
-
 // Decodes the escape sequence at `pos`, which follows a backslash, and advances `pos` past it.
 char decode_escape(std::string_view line, std::size_t& pos) {
   const char c = line[pos++];
@@ -28,10 +25,9 @@ char decode_escape(std::string_view line, std::size_t& pos) {
       return static_cast<char>(*byte);
     }
   }
-  for (const auto& [name, decoded] : kEscapes) {
-    if (name == c) return decoded;
-  }
-  return c;
+  constexpr std::string_view kNames = "nrtba", kDecoded = "\n\r\t\b\a";
+  const std::size_t escape = kNames.find(c);
+  return escape == kNames.npos ? c : kDecoded[escape];
 }
 
 // Appends the quoted string at `pos` to `arg`. Returns false if the closing quote is missing or is

@@ -1,8 +1,6 @@
 // Looks up the name and description of a version rule.
-#include <algorithm>
-
-#include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::protocol {
 namespace {
@@ -10,14 +8,13 @@ namespace {
 constexpr bool kOwner = true, kOther = false;
 
 struct RuleRow {
-  Rule rule;
   std::string_view name;
   bool affects_ownership;
   std::string_view summary, remark = {};
 };
 
 // Indexed by Rule.
-#define SLOTLAB_ROW(rule, ...) {Rule::rule, __VA_ARGS__},
+#define SLOTLAB_ROW(rule, ...) {__VA_ARGS__},
 constexpr std::array<RuleRow, kRuleCount> kRuleRows = {{SLOTLAB_RULES(SLOTLAB_ROW)}};
 #undef SLOTLAB_ROW
 
@@ -36,8 +33,8 @@ std::string rule_description(Rule rule) {
 bool rule_affects_ownership(Rule rule) { return row(rule).affects_ownership; }
 
 std::optional<Rule> find_rule(std::string_view name) {
-  const auto it = std::ranges::find(kRuleRows, name, &RuleRow::name);
-  return it == kRuleRows.end() ? std::nullopt : std::optional<Rule>(it->rule);
+  const auto position = find_index(kRuleRows, name, &RuleRow::name);
+  return position ? std::optional(static_cast<Rule>(*position)) : std::nullopt;
 }
 
 }  // namespace slotlab::protocol

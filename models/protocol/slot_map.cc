@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 
 namespace slotlab::protocol {
 
@@ -63,9 +64,7 @@ void SlotMap::encode(sim::Encoder& out) const {
   }
 }
 
-bool SlotMap::has(NodeId node) const {
-  return std::ranges::any_of(runs_, [&](const Run& run) { return run.node == node; });
-}
+bool SlotMap::has(NodeId node) const { return contains(runs_, node, &Run::node); }
 
 SlotSet SlotMap::slots_of(NodeId node) const {
   SlotSet set(size_);

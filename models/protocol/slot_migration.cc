@@ -1,4 +1,3 @@
-// One-line formatting of atomic slot migration messages.
 #include "models/protocol/slot_migration.h"
 
 #include <fmt/format.h>

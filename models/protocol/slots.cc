@@ -1,4 +1,3 @@
-// Slot parsing, partitioning into classes, and set operations.
 #include "models/protocol/slots.h"
 
 #include <algorithm>

@@ -1,5 +1,6 @@
 #include "models/node/heartbeat.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "models/node/handover_hooks.h"

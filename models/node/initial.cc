@@ -1,5 +1,7 @@
 #include "models/node/initial.h"
 
+#include <algorithm>
+
 #include "models/node/failover/cluster_state.h"
 #include "models/node/handover_hooks.h"
 #include "models/node/persistence/persistence.h"

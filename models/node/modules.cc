@@ -1,5 +1,6 @@
 #include "models/node/modules.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>

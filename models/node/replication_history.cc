@@ -1,5 +1,6 @@
 #include "models/node/replication_history.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "models/protocol/rules.h"

@@ -1,5 +1,7 @@
 #include "models/node/commands/command_table.h"
 
+#include <algorithm>
+
 #include "models/node/handover_hooks.h"
 #include "models/node/modules.h"
 #include "models/protocol/command_versions.h"

@@ -2,6 +2,8 @@
 // SOURCE: Redis 7.0.15, clusterCommand in src/cluster.c.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/node/commands/cluster_commands.h"
 #include "models/node/ownership/epochs.h"
 #include "models/node/replies.h"

@@ -5,6 +5,7 @@
 // The model does not count packets, so INFO reports 0.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "models/node/commands/cluster_commands.h"

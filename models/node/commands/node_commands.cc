@@ -2,6 +2,8 @@
 // SOURCE: Redis 7.0.15, clusterCommand and clusterReset in src/cluster.c.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/node/commands/cluster_commands.h"
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/election.h"

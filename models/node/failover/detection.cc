@@ -1,5 +1,7 @@
 #include "models/node/failover/detection.h"
 
+#include <algorithm>
+
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"

@@ -1,5 +1,6 @@
 #include "models/node/failover/replica_migration.h"
 
+#include <algorithm>
 #include <array>
 #include <functional>
 

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/detection.h"
 #include "models/node/failover/election.h"

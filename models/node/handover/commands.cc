@@ -1,5 +1,7 @@
 // The commands whose meaning differs from Valkey 9.
 
+#include <algorithm>
+
 #include "models/node/failover/cluster_state.h"
 #include "models/node/handover/shard.h"
 #include "models/node/ownership/slot_table.h"

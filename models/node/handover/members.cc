@@ -1,6 +1,8 @@
 // The terms and members of shards, and the roles that follow from them.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/manual.h"
 #include "models/node/handover/shard.h"

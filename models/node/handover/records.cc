@@ -1,5 +1,7 @@
 // Slot records: how they spread, and the slot table that follows from them.
 
+#include <algorithm>
+
 #include "models/node/handover/shard.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replication.h"

@@ -1,6 +1,8 @@
 // The synchronous operations of the design: a master waits until every member of its shard has
 // acknowledged its replication stream or, to take the slots of a lost shard, for every node.
 
+#include <algorithm>
+
 #include "models/node/handover/shard.h"
 #include "models/node/heartbeat.h"
 #include "models/node/migration/jobs.h"

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/protocol/rules.h"
 
 namespace slotlab::node {

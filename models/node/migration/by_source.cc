@@ -3,6 +3,7 @@
 // SOURCE: Valkey 9.1.0, src/cluster_migrateslots.c.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 

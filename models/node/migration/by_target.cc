@@ -3,6 +3,7 @@
 // SOURCE: Redis 8.6.2, src/cluster_asm.c.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 

@@ -1,5 +1,7 @@
 #include "models/node/ownership/epochs.h"
 
+#include <algorithm>
+
 #include "models/protocol/rules.h"
 #include "sim/base/assert.h"
 

@@ -1,5 +1,6 @@
 #include "models/node/ownership/slot_table.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 

@@ -1,6 +1,8 @@
 // Updates the owner of each slot, then this node's role and keys.
 #include "models/node/ownership/update_slots.h"
 
+#include <algorithm>
+
 #include "models/node/ownership/slot_table.h"
 #include "models/node/serving/keyspace.h"
 #include "models/protocol/rules.h"

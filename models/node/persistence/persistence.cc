@@ -2,6 +2,8 @@
 // modelled and config_file_atomic does not affect the state.
 #include "models/node/persistence/persistence.h"
 
+#include <algorithm>
+
 #include "models/node/ownership/epochs.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/replica_validity.h"

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/served_settings.h"

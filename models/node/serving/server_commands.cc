@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fnmatch.h>
 
+#include <algorithm>
+
 #include "models/node/handover_hooks.h"
 #include "models/node/replication.h"
 #include "models/node/replies.h"

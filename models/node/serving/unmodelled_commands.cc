@@ -1,6 +1,8 @@
 // Commands that model nodes route but do not execute. Only their key positions are known.
 // SOURCE: the replies to COMMAND of Redis 7.0, 7.2 and 8.8, and of Valkey 9.1.
 
+#include <algorithm>
+
 #include "models/node/replies.h"
 #include "models/node/serving/commands.h"
 

@@ -99,9 +99,11 @@ class Operator final : public sim::Actor {
   void receive(sim::ActorId from, std::uint8_t stream, const sim::Message& message,
                sim::Effects& effects) override;
   void on_call_failed(sim::ActorId to, const sim::Message& request, sim::Effects& effects) override;
-  // REQUIRES: the operator is still running.
-  void abort() override;
-  bool can_abort() const override { return is_running(); }
+  void abort() override;  // REQUIRES: can_abort()
+  // An operator that waits for its turn cannot abort, or those that wait for it would start early.
+  bool can_abort() const override {
+    return is_running() && (state_.finished > 0 || !is_blocked_on_dependency());
+  }
   // Returns the number of finished or skipped steps, from 0 to plan().size(). An operator
   // that ends early keeps its last value.
   std::uint32_t phase() const override { return state_.finished; }

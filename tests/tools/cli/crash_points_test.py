@@ -154,6 +154,26 @@ def test_fix_deletes_keys(slotlab, tmp_path, dialect):
     slotlab.expect(1, "k3{41432}", "check", path, "--abort", "--between", "2,3")
 
 
+REASSIGNED_RANGE = """title: A range is deleted and added again
+dialect: redis-8
+cluster:
+  A: {epoch: 1, slots: [5-20]}
+operator:
+  steps:
+    - {step: 1, to: A, send: CLUSTER DELSLOTSRANGE 5 6}
+    - {step: 2, to: A, send: CLUSTER ADDSLOTSRANGE 5 6}
+"""
+
+
+def test_fix_repairs_each_slot_of_a_range_after_the_procedure(slotlab, write_file):
+    args = ("--process", "operator", "--delays", 1)
+    path = write_file(REASSIGNED_RANGE)
+    assert list_failures(slotlab, path, *args) == {"stops 1,2": "LOST"}
+    slotlab.output("crash-points", path, *args, "--repair", "fix", status=0)
+    path = write_file(REASSIGNED_RANGE.replace("5 6", "5 13"))
+    slotlab.expect_error("up to 8 slots", "crash-points", path, *args, "--repair", "fix")
+
+
 def test_unreached_steps(slotlab, write_file):
     args = ("crash-points", write_file(UNREACHABLE_FAULT), "--process", "operator")
     assert slotlab.output(*args, status=3).startswith("INCONCLUSIVE")

@@ -119,7 +119,11 @@ void add_repair(RepairKind kind, scenario::Scenario& scenario) {
     if (on_no_reply == oper::OnNoReply::wait) on_no_reply = oper::OnNoReply::stop;
     if (step.move) slots.insert(step.move->slot.value);  // a MIGRATE loop; `send` is a command
     if (!step.send) continue;
-    for (const protocol::SlotRange& range : step.send->slots) slots.insert(range.first);
+    for (const auto& [first, last] : step.send->slots) {
+      if (last - first >= 8)  // Each slot needs an operator, which the search must interleave.
+        throw InputError(scenario.file, step.label.at, "--repair allows ranges of up to 8 slots");
+      for (protocol::Slot slot = first; slot <= last; ++slot) slots.insert(slot);
+    }
   }
   Sourced<std::string> previous = scenario.operators.front().name;
   for (const protocol::Slot slot : slots) {

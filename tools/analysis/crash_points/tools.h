@@ -35,8 +35,8 @@ inline constexpr std::array<const char*, 3> kRepairNames = {"fix", "fix-replace"
                                                             "fix-unreachable"};
 
 // Adds operators that repair the slots of the procedure in turn, once it has ended for any reason.
-// The procedure then stops at a command that gets no reply, instead of waiting. Of a range that one
-// command names, such as DELSLOTSRANGE 5 9, only the first slot is repaired.
+// The procedure then stops at a command that gets no reply, instead of waiting.
+// ERRORS: throws InputError if a command names a range of more than 8 slots.
 // REQUIRES: `scenario` is a result of make_procedure_scenario().
 void add_repair(RepairKind kind, scenario::Scenario& scenario);
 

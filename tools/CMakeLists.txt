@@ -23,6 +23,7 @@ else()
             -P ${CMAKE_CURRENT_SOURCE_DIR}/analysis/compare/embed_transcripts.cmake
     DEPENDS analysis/compare/embed_transcripts.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake
             ${transcripts} ${PROJECT_SOURCE_DIR}/tests/data/suite/generated.json
+            ${PROJECT_SOURCE_DIR}/tests/data/suite/directed.yaml
             ${PROJECT_SOURCE_DIR}/tests/data/suite/timed.yaml
     VERBATIM)
   # The commands for a live cluster.

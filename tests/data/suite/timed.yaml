@@ -31,7 +31,7 @@ macros:
       B: {epoch: 2, slots: [5461-10922]}
       C: {epoch: 3, slots: [10923-16383]}
       A1: {replica-of: A}
-  four: "servers: {<settings>}}\n<nodes>"  # the default cluster
+  four: "servers: {<settings>}}\n<nodes>"
   six: "<four>  A2: {replica-of: A}\n  B1: {replica-of: B}\n"
   databases: "servers: {<settings>, cluster-databases: 3}}\n<nodes>  B1: {replica-of: B}\n"
   newcomer: |
@@ -83,6 +83,8 @@ macros:
     A: XREADGROUP GROUP g c COUNT 1 STREAMS {b}STREAM >
   digests: DEBUG DIGEST-VALUE <small> <large>
   read-collections: "B: <digests>; B: HPERSIST {b}HASH FIELDS 1 1; B: XPENDING {b}STREAM g"
+
+default-cluster: <four>
 
 runs:
   # Timers.

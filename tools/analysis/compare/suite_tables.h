@@ -15,11 +15,13 @@ struct SuiteEntry {
   std::string name;
   std::string cluster;  // YAML, without title, operators and checks
   std::string events;
+  bool needs_valkey_9 = false;  // only for a timed run
 };
 
-// Runs of the model through migrations, claims, elections and failure detection. The notation is
-// that of replay/event_script.h. Any node may crash, and may suspect any other.
+// Runs of the model through migrations, claims, elections and failure detection. They come from
+// tests/data/suite/directed.yaml. Any node may crash, and may suspect any other.
 std::vector<SuiteEntry> list_directed_runs();
+const char* read_directed_runs();  // the text of that file
 
 // Runs in virtual time, for what the model lacks. They come from tests/data/suite/timed.yaml, which
 // explains its notation. Those with options that `dialect` lacks are omitted.

@@ -1,11 +1,14 @@
-// Parses the runs of tests/data/suite/timed.yaml, such as "A: GET k; kill A; wait 3 B is ok; look".
+// Reads the runs of directed.yaml and timed.yaml in tests/data/suite, and parses the events of a
+// timed run, such as "A: GET k; kill A; wait 3 B is ok; look".
+#include "tools/analysis/compare/suite_tables.h"
+
 #include <iomanip>
 #include <span>
 #include <sstream>
 
 #include "sim/base/assert.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/compare/suite_tables.h"
 #include "tools/analysis/replay/event_script.h"
 
 namespace slotlab::compare {
@@ -112,26 +115,38 @@ std::string expand_macros(std::string text, const Json& macros) {
   return text;
 }
 
-}  // namespace
-
-std::vector<Transcript> list_timed_runs(const protocol::Dialect& dialect) {
-  const Json file = tree_to_json(scenario::parse_tree(read_timed_runs(), "timed.yaml"));
+// Returns one entry for each run of a file, or for each of its cases, with the macros expanded.
+std::vector<SuiteEntry> parse_suite_file(const char* text, const char* file_name) {
+  const Json file = tree_to_json(scenario::parse_tree(text, file_name));
   const Json& macros = file.at("macros");
-  const bool is_valkey_9 = dialect.descends_from(protocol::Release::valkey_9);
-  std::vector<Transcript> runs;
+  std::vector<SuiteEntry> entries;
   for (const auto& [name, value] : file.at("runs").items()) {
     const Json run = value.is_string() ? Json::object({{"events", value}}) : value;
-    if (run.value("needs-valkey-9", false) && !is_valkey_9) continue;
-    const std::string cluster = expand_macros(run.value("cluster", "<four>"), macros);
+    const Json& cluster = run.contains("cluster") ? run.at("cluster") : file.at("default-cluster");
     const Json cases = run.value("cases", Json::object({{"", ""}}));  // by default, one empty case
     for (const auto& [case_name, case_text] : cases.items()) {
       std::string events = run.at("events");
       replace_all(events, "<case>", case_text.get<std::string>());
-      const std::string full_name = case_name.empty() ? name : name + "/" + case_name;
-      runs.push_back(make_timed_transcript({full_name, cluster, expand_macros(events, macros)}));
+      entries.push_back({.name = case_name.empty() ? name : name + "/" + case_name,
+                         .cluster = expand_macros(cluster.get<std::string>(), macros),
+                         .events = expand_macros(events, macros),
+                         .needs_valkey_9 = run.value("needs-valkey-9", false)});
     }
   }
-  return runs;
+  return entries;
+}
+
+}  // namespace
+
+std::vector<SuiteEntry> list_directed_runs() {
+  return parse_suite_file(read_directed_runs(), "directed.yaml");
+}
+
+std::vector<Transcript> list_timed_runs(const protocol::Dialect& dialect) {
+  std::vector<SuiteEntry> entries = parse_suite_file(read_timed_runs(), "timed.yaml");
+  if (!dialect.descends_from(protocol::Release::valkey_9))
+    std::erase_if(entries, [](const SuiteEntry& each) { return each.needs_valkey_9; });
+  return map_to_vector(entries, make_timed_transcript);
 }
 
 }  // namespace slotlab::compare

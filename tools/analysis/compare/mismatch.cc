@@ -24,6 +24,9 @@ KindTraits find_traits(const replay::Field& field) {
   static const std::map<FieldKind, KindTraits> kTraits = {
       {crash, {"crash"}},
       {exit_status, {"exit", "", "has another exit status"}},
+      {reply, {"reply"}},
+      {wait, {"wait"}},
+      {impossible_event, {"run"}},
       {role, {"role", "CLUSTER NODES", "lists other nodes or roles"}},
       {master, {"role", "CLUSTER NODES", "lists other nodes or roles"}},
       {slots, {"slots", "CLUSTER NODES", "has another owner for a slot"}},
@@ -50,10 +53,9 @@ KindTraits find_traits(const replay::Field& field) {
       {cluster_slots, {"cluster-slots", "CLUSTER SLOTS", "replies differently to CLUSTER SLOTS"}},
       {cluster_shards,
        {"cluster-shards", "CLUSTER SHARDS", "replies differently to CLUSTER SHARDS"}}};
-  if (kTraits.contains(field.kind)) return kTraits.at(field.kind);
   if (field.kind == key_read) return {"keys", field.query, kTraits.at(keys).description};
-  // For the remaining kinds, the subject is the first word of the field's name, such as "reply".
-  return {.subject = to_lower(split(field.name, ' ').front())};
+  if (field.kind == other) return {.subject = field.subject.value_or(field.label)};
+  return kTraits.at(field.kind);
 }
 
 // Returns the words of a text that do not vary between runs. That excludes numbers, nodes (A, B1),
@@ -237,8 +239,8 @@ std::string Mismatch::query() const { return find_traits(field).query; }
 // quantity, and otherwise the words that differ, as in "state of slot: importing from > none".
 std::string Mismatch::symptom() const {
   if (is_routing()) return find_redirection(old_value) + "> " + find_redirection(new_value);
-  const bool is_read = field.kind == FieldKind::key_read;  // "ASKING; PTTL k" counts as "PTTL"
-  const std::string what = is_read ? field.command : join_with_spaces(list_plain_words(field.name));
+  std::string what = field.label;
+  std::ranges::replace(what, '-', ' ');  // as in the values
   const auto old_numbers = list_numbers(old_value), new_numbers = list_numbers(new_value);
   // A quantity is the count or TTL of keys, or a field that holds just a number, such as an epoch.
   const bool is_quantity = is_about_keys() || read_number<std::int64_t>(old_value).has_value();

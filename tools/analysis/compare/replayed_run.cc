@@ -44,7 +44,7 @@ void observe_model_node(const replay::ModelRun& model, sim::ActorId id, std::siz
   fields[replay::kClusterStateField] = state.memory.state_ok ? "ok" : "fail";
   for (const node::Keys& slot : state.keys) {
     for (const auto& [key, value] : slot) {
-      fields[{FieldKind::keys, "key " + key}] =
+      fields[{FieldKind::keys, "key", key}] =
           fmt::format("\"{}\"{}", value, state.expires.contains(key) ? " with an expiry" : "");
     }
   }
@@ -62,10 +62,10 @@ void observe_model_outputs(const replay::ModelRun& model, const Activation& acti
     const auto* reply = replay::message_as<protocol::ReplyMessage>(output.message);
     // Skip multi-line replies (INFO, CLUSTER NODES), which can differ although the states agree.
     if (reply != nullptr && reply->reply.text.find('\n') != std::string::npos) continue;
-    replay::Field field{FieldKind::other, "message to " + model.name(output.to)};
+    replay::Field field = replay::other_field("message", "message to", model.name(output.to));
     if (reply != nullptr) field = {FieldKind::reply, "reply"};
     if (replay::message_as<protocol::Packet>(output.message) != nullptr)
-      field = {FieldKind::packet, "packet to " + model.name(output.to)};
+      field = {FieldKind::packet, "packet to", model.name(output.to)};
     const std::string text =
         model.world().process(activation.node).describe_message(*output.message);
     const std::string if_not_sent = "none";  // the value for a side without such an output

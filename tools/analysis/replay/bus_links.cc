@@ -16,7 +16,7 @@ std::vector<BusPacket> BusLinks::read_packets(Socket& socket) try {
   }
   return packets;
 } catch (const std::out_of_range&) {
-  throw Divergence{socket.node, other_field("bus packet"), "well-formed", "malformed"};
+  throw Divergence{socket.node, other_field("bus", "bus packet"), "well-formed", "malformed"};
 }
 
 void BusLinks::store_packets(Socket& socket, Peer& peer) {
@@ -111,7 +111,7 @@ void BusLinks::expect_meet(ActorId from, ActorId to) {
   meet.reset();
   poll(from);
   if (!meet)
-    servers_.report({from, {FieldKind::packet, "packet to " + model_.name(to)}, "MEET", "none"});
+    servers_.report({from, {FieldKind::packet, "packet to", model_.name(to)}, "MEET", "none"});
 }
 
 void BusLinks::send_keepalives(ActorId node, const node::NodeState& state,
@@ -151,7 +151,7 @@ void BusLinks::end_redundant_handshakes(const Activation& activation) {
 Divergence make_packet_divergence(const ModelRun& model, ActorId from, ActorId to,
                                   const BusPacket* wanted, const BusPacket* sent) {
   const protocol::Directory& nodes = model.settings().directory;
-  Divergence result{from, {FieldKind::packet, "packet to " + model.name(to)}, "none", "none"};
+  Divergence result{from, {FieldKind::packet, "packet to", model.name(to)}, "none", "none"};
   if (sent != nullptr) result.server = format_bus_packet(*sent, nodes);
   if (wanted == nullptr) return result;
   BusPacket shown = *wanted;  // a merged heartbeat is shown with the type that the server uses

@@ -92,22 +92,22 @@ Fields describe_node_table(const std::vector<protocol::NodeLine>& lines, const N
       // A node in handshake has a random ID. The model omits it if its address is already known.
       const bool is_new = std::ranges::count(lines, line.port, &protocol::NodeLine::port) == 1;
       if (is_new)
-        fields[{FieldKind::handshake, fmt::format("handshake with port {}", line.port)}] =
+        fields[{FieldKind::handshake, "handshake with port", std::to_string(line.port)}] =
             "in progress";
       continue;
     }
     const std::string name = name_of(line.id);
-    fields[{FieldKind::config_epoch, "config epoch of " + name}] = std::to_string(line.epoch);
-    fields[{FieldKind::role, "role of " + name}] = line.replica ? "replica" : "master";
+    fields[{FieldKind::config_epoch, "config epoch of", name}] = std::to_string(line.epoch);
+    fields[{FieldKind::role, "role of", name}] = line.replica ? "replica" : "master";
     if (!line.master_id.empty())
-      fields[{FieldKind::master, "master of " + name}] = name_of(line.master_id);
-    if (!line.no_addr) fields[{FieldKind::port, "port of " + name}] = std::to_string(line.port);
+      fields[{FieldKind::master, "master of", name}] = name_of(line.master_id);
+    if (!line.no_addr) fields[{FieldKind::port, "port of", name}] = std::to_string(line.port);
     if (line.pfail || line.fail)
-      fields[{FieldKind::failure_flag, "failure flag of " + name}] = line.fail ? "FAIL" : "PFAIL";
+      fields[{FieldKind::failure_flag, "failure flag of", name}] = line.fail ? "FAIL" : "PFAIL";
     if (!line.slots.empty())
-      fields[{FieldKind::slots, "slots of " + name}] = format_slot_ranges(line.slots);
+      fields[{FieldKind::slots, "slots of", name}] = format_slot_ranges(line.slots);
     const auto add_open_slot = [&](const protocol::OpenSlot& open, const char* state) {
-      fields[{FieldKind::open_slot, fmt::format("state of slot {}", open.slot)}] =
+      fields[{FieldKind::open_slot, "state of slot", std::to_string(open.slot)}] =
           state + name_of(open.id);
     };
     for (const protocol::OpenSlot& open : line.migrating) add_open_slot(open, "migrating to ");
@@ -126,7 +126,7 @@ Fields Comparator::read_node_table(ActorId node, const std::string& text) const 
   try {
     lines = protocol::parse_nodes_text(text, "CLUSTER NODES").nodes;
   } catch (const InputError& error) {
-    throw Divergence{node, other_field("node table"), "well-formed", error.what()};
+    throw Divergence{node, other_field("node", "node table"), "well-formed", error.what()};
   }
   return describe_node_table(lines, std::bind_front(&ServerGroup::name_of, &servers_));
 }
@@ -170,7 +170,7 @@ Fields Comparator::register_keys(const node::NodeState& state) {
       keys_.insert(key);
       values_[compute_value_digest(value, /*has_expiry=*/false)] = plain;
       values_[compute_value_digest(value, /*has_expiry=*/true)] = expiring;
-      fields[{FieldKind::keys, "key " + key}] = state.expires.contains(key) ? expiring : plain;
+      fields[{FieldKind::keys, "key", key}] = state.expires.contains(key) ? expiring : plain;
     }
   }
   return fields;
@@ -193,7 +193,7 @@ Fields Comparator::read_keys(ActorId node) {
   for (const std::string& key : keys_) {
     const std::string& digest = digests[position++].text;
     if (digest == std::string(2 * SHA_DIGEST_LENGTH, '0')) continue;  // no such key
-    server[{FieldKind::keys, "key " + key}] =
+    server[{FieldKind::keys, "key", key}] =
         find_or_default(values_, digest, "a value with digest " + digest);
   }
   return server;

@@ -106,8 +106,8 @@ void DataProxy::await_job_message(const Activation& activation, const sim::Outpu
     });
   };
   if (!keyword.empty() && !servers_.tick_until(node, is_written)) {
-    servers_.report(
-        {node, other_field("migration message to " + model_.name(output.to)), keyword, "none"});
+    servers_.report({node, other_field("migration", "migration message to", model_.name(output.to)),
+                     keyword, "none"});
   }
   // Later writes are sent only after the child that wrote the snapshot has been reaped.
   if (message.kind == JobKind::snapshot) servers_.tick(node);

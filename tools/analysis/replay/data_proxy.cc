@@ -119,7 +119,7 @@ void DataProxy::collect_restore_commands(const Activation& activation, ActorId p
   DataConnection* connection = find(Purpose::migrate, node, peer, has_output);
   const bool model_sends = !commands.empty(), server_sends = connection != nullptr;
   if (model_sends != server_sends) {
-    return servers_.report({node, other_field("command to " + model_.name(peer)),
+    return servers_.report({node, other_field("command", "command to", model_.name(peer)),
                             model_sends ? "RESTORE-ASKING" : "none",
                             server_sends ? "RESTORE-ASKING" : "none"});
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <tuple>
 
@@ -43,17 +44,30 @@ enum class FieldKind : std::uint8_t {
 };
 
 struct Field {
+  Field() = default;
+  // A node, slot or key belongs in `instance`, not in `text`: {FieldKind::role, "role of", "B"}.
+  Field(FieldKind field_kind, const std::string& text,
+        const std::optional<std::string>& instance = {})
+      : kind(field_kind), name(instance ? text + " " + *instance : text), label(text) {}
+
   FieldKind kind = FieldKind::other;
-  std::string name = {};        // unique within a node: "key foo", "nodes.conf: role of B"
-  std::string saved_name = {};  // in nodes.conf, the name of the field that is saved: "role of B"
-  std::string query = {}, command = {};  // of a key_read: "ASKING; PTTL foo" and "PTTL"
+  std::string name;        // unique within a node: "key foo", "nodes.conf: role of B"
+  std::string label;       // the same for all nodes, slots and keys: "key", "nodes.conf: role of"
+  std::string saved_name;  // in nodes.conf, the name of the field that is saved: "role of B"
+  std::string query;       // of a key_read: "ASKING; PTTL foo"
+  std::optional<std::string> subject;  // of the kind `other`: one word for a label that has several
 
   bool operator==(const Field& other) const { return name == other.name; }
   auto operator<=>(const Field& other) const { return name <=> other.name; }
-  auto members() { return std::tie(kind, name, saved_name, query, command); }  // serialized for MPI
+  auto members() { return std::tie(kind, name, label, saved_name, query, subject); }  // for MPI
 };
 
-inline Field other_field(const std::string& name) { return {FieldKind::other, name}; }
+inline Field other_field(const std::string& subject, const std::string& label,
+                         const std::optional<std::string>& instance = {}) {
+  Field field(FieldKind::other, label, instance);
+  field.subject = subject;
+  return field;
+}
 inline Field reply_field(const std::string& to) { return {FieldKind::reply, "reply to " + to}; }
 inline const Field kCurrentEpochField{FieldKind::current_epoch, "current epoch"};
 inline const Field kClusterStateField{FieldKind::cluster_state, "cluster state"};

@@ -1,4 +1,4 @@
-// Each describe_*() function turns a reply into Fields, a map from a label to a text, such as
+// Each describe_*() function turns a reply into Fields, a map from a field to a text, such as
 // "CLUSTER LINKS: link to B" -> "open". It omits whatever can differ between two equal binaries.
 #include "tools/analysis/replay/observer.h"
 
@@ -48,8 +48,8 @@ void describe_slots_reply(const Reply& reply, const Inspection& inspection, Fiel
       if (node.size() > 3 && !node[3].items.empty()) nodes.back() += " " + format_map(node[3]);
     }
     if (!nodes.empty()) std::sort(nodes.begin() + 1, nodes.end());  // the master stays first
-    fields[{FieldKind::cluster_slots, fmt::format("CLUSTER SLOTS: nodes of {}-{}",
-                                                  entry.items[0].number, entry.items[1].number)}] =
+    const std::string slots = fmt::format("{}-{}", entry.items[0].number, entry.items[1].number);
+    fields[{FieldKind::cluster_slots, "CLUSTER SLOTS: nodes of", slots}] =
         fmt::format("{}", fmt::join(nodes, ", "));
   }
 }
@@ -71,8 +71,8 @@ void describe_shards_reply(const Reply& reply, const Inspection& inspection, Fie
     }
     for (const auto& member : members) names += " " + member.first;
     for (const auto& [name, text] : members) {
-      fields[{FieldKind::cluster_shards, "CLUSTER SHARDS: entry of " + name}] = text;
-      fields[{FieldKind::cluster_shards, "CLUSTER SHARDS: shard of " + name}] =
+      fields[{FieldKind::cluster_shards, "CLUSTER SHARDS: entry of", name}] = text;
+      fields[{FieldKind::cluster_shards, "CLUSTER SHARDS: shard of", name}] =
           fmt::format("nodes{} with {}slots{}", names, slots.empty() ? "no " : "", slots);
     }
   }
@@ -87,9 +87,9 @@ Fields describe_node_lines(const std::string& text, const protocol::NodesText& t
     if (node.handshake) continue;
     std::string address(protocol::split_node_line(lines.at(node.line - 1)).address);
     if (!node.shard_id.empty()) replace_all(address, node.shard_id, "ID");  // it may be random
-    fields[{FieldKind::address, "address of " + name_of(node.id)}] = address;
+    fields[{FieldKind::address, "address of", name_of(node.id)}] = address;
     if (node.no_failover)
-      fields[{FieldKind::nofailover, "nofailover flag of " + name_of(node.id)}] = "set";
+      fields[{FieldKind::nofailover, "nofailover flag of", name_of(node.id)}] = "set";
   }
   return fields;
 }
@@ -98,7 +98,7 @@ void describe_nodes_reply(const Reply& reply, const Inspection& inspection, Fiel
   const protocol::NodesText table = protocol::parse_nodes_text(reply.text, "CLUSTER NODES");
   fields.merge(describe_node_lines(reply.text, table, inspection.name_of));
 } catch (const InputError& error) {
-  fields[other_field("CLUSTER NODES: syntax")] = error.what();
+  fields[other_field("cluster", "CLUSTER NODES: syntax")] = error.what();
 }
 
 // Whether a field of CLUSTER INFO counts packets whose number does not depend on random gossip.
@@ -122,7 +122,7 @@ void describe_links(const Reply& reply, const Inspection& inspection, Fields& fi
     const std::string peer = inspection.name_of(find_map_value(link, "node").text);
     if (peer.size() == kNodeIdLength) continue;  // a handshake has an ID, but no name
     fields[{FieldKind::cluster_links,
-            "CLUSTER LINKS: link " + find_map_value(link, "direction").text + " " + peer}] = "open";
+            "CLUSTER LINKS: link " + find_map_value(link, "direction").text, peer}] = "open";
   }
 }
 
@@ -151,8 +151,9 @@ void describe_jobs(const Reply& reply, const Inspection&, Fields& fields) {
     for (const char* name : {"operation", "state", "slots", "slot_ranges", "retries"}) {
       const Reply value = find_map_value(reply.items[i], name);
       if (value.type == Reply::Type::nil) continue;
-      fields[{FieldKind::atomic_migration, fmt::format("atomic migration {}: {}", i + 1, name)}] =
-          protocol::to_text(value);
+      Field field{FieldKind::atomic_migration, fmt::format("atomic migration {}: {}", i + 1, name)};
+      field.label = fmt::format("atomic migration {}", name);
+      fields[field] = protocol::to_text(value);
     }
   }
 }
@@ -202,7 +203,9 @@ void add_key_reads(const Inspection& inspection, Pipeline& pipeline, Fields& fie
       query += mode + "; ";
     }
     query += join_with_spaces(read);
-    const Field field{FieldKind::key_read, "read " + query, {}, query, read[0]};
+    Field field{FieldKind::key_read, "read", query};
+    field.label = read[0];  // "ASKING; PTTL foo" counts as "PTTL"
+    field.query = query;
     pipeline.add(read, [&fields, read, field](const Reply& reply) {
       fields[field] = format_read_reply(read, reply);
     });
@@ -214,6 +217,16 @@ void add_key_reads(const Inspection& inspection, Pipeline& pipeline, Fields& fie
     add_read({"READONLY", "READWRITE"}, read);
     add_read({"ASKING", "PING"}, read);
   }
+}
+
+// Returns the field for the copy of `field` in nodes.conf.
+Field make_saved_field(const Field& field, bool is_synced) {
+  Field saved;
+  saved.kind = is_synced ? FieldKind::synced_nodes_conf : FieldKind::nodes_conf;
+  saved.name = (is_synced ? "nodes.conf after a power loss: " : "nodes.conf: ") + field.name;
+  saved.label = (is_synced ? "nodes.conf after power loss: " : "nodes.conf: ") + field.label;
+  saved.saved_name = field.name;
+  return saved;
 }
 
 }  // namespace
@@ -232,17 +245,15 @@ void ObservationLog::update(std::size_t event, const std::string& node, const st
 }
 
 Fields describe_nodes_conf(const std::string& text, bool is_synced, const NodeNamer& name_of) {
-  const std::string prefix = is_synced ? "nodes.conf after a power loss: " : "nodes.conf: ";
-  const FieldKind kind = is_synced ? FieldKind::synced_nodes_conf : FieldKind::nodes_conf;
   protocol::NodesText table;
   try {
     table = protocol::parse_nodes_text(text, "nodes.conf");
   } catch (const InputError& error) {
-    return {{{kind, prefix + "syntax"}, error.what()}};
+    return {{make_saved_field({FieldKind::other, "syntax"}, is_synced), error.what()}};
   }
   Fields fields = describe_node_lines(text, table, name_of);
   fields[kCurrentEpochField] = std::to_string(table.current_epoch.value_or(0));
-  fields[other_field("last vote epoch")] = std::to_string(table.last_vote_epoch.value_or(0));
+  fields[{FieldKind::other, "last vote epoch"}] = std::to_string(table.last_vote_epoch.value_or(0));
   for (const protocol::NodeLine& line : table.nodes) {
     std::vector<std::string> shard;  // its ID may be random
     for (const protocol::NodeLine& other : table.nodes) {
@@ -250,10 +261,10 @@ Fields describe_nodes_conf(const std::string& text, bool is_synced, const NodeNa
     }
     std::ranges::sort(shard);
     if (!line.shard_id.empty())
-      fields[other_field("shard of " + name_of(line.id))] = join_with_spaces(shard);
+      fields[{FieldKind::other, "shard of", name_of(line.id)}] = join_with_spaces(shard);
   }
   Fields prefixed;
-  for (auto& [field, value] : fields) prefixed[{kind, prefix + field.name, field.name}] = value;
+  for (auto& [field, value] : fields) prefixed[make_saved_field(field, is_synced)] = value;
   return prefixed;
 }
 
@@ -283,7 +294,7 @@ Fields inspect_server(const Inspection& inspection) {
   for (const std::string& id : inspection.peer_ids) {
     pipeline.add({"CLUSTER", "COUNT-FAILURE-REPORTS", id}, [&](const Reply& reply) {
       if (reply.is_error()) return;
-      fields[{FieldKind::failure_reports, "failure reports about " + inspection.name_of(id)}] =
+      fields[{FieldKind::failure_reports, "failure reports about", inspection.name_of(id)}] =
           std::to_string(reply.number);
     });
   }
@@ -348,7 +359,7 @@ void ReplayObserver::record_outputs(std::size_t event) {
   std::ranges::for_each(servers_.take_divergences(), add_output);
   for (const auto& [link, packets] : bus_.take_dropped()) {
     add_output({.node = link.first,
-                .field = {FieldKind::packet, "packets sent to " + model_.name(link.second)},
+                .field = {FieldKind::packet, "packets sent to", model_.name(link.second)},
                 .model = "none",
                 .server = fmt::format("{}", fmt::join(packets, "; "))});
   }
@@ -373,7 +384,8 @@ void ReplayObserver::read_server_output(std::size_t event) {
     if (known >= log.size()) continue;
     std::string text = protocol::replace_ids(servers_.to_model_ids(log.substr(known)),
                                              model_.settings().directory.identities);
-    server_output_.push_back({event, model_.name(node), other_field("log"), std::move(text)});
+    server_output_.push_back(
+        {event, model_.name(node), {FieldKind::other, "log"}, std::move(text)});
   }
 }
 

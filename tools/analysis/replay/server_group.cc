@@ -215,8 +215,10 @@ bool ServerGroup::tick_until(ActorId node, const std::function<bool()>& done) {
 Reply ServerGroup::await_reply(ActorId node, const Args& command, protocol::ReplyReader& reader) {
   constexpr int kMaxSeconds = 70;
   const std::string name = format_command_name(command);
-  report(
-      {node, other_field("blocking"), "none", "the server does not reply to " + name + " at once"});
+  report({node,
+          {FieldKind::other, "blocking"},
+          "none",
+          "the server does not reply to " + name + " at once"});
   for (int second = 0; second < kMaxSeconds; ++second) {
     set_wall_clock(node, wall_clock(node) + 1000);
     advance(node, sim::seconds(1));

@@ -100,8 +100,8 @@ DataConnection* SyncProxy::reconnect_replica(ActorId replica, ActorId master) {
                       [&](DataConnection& each) { return servers_.is_open(each.replica_end()); });
   };
   if (!servers_.tick_until(replica, [&] { return find_open_link() != nullptr; }))
-    throw Divergence{replica, other_field("connection to " + model_.name(master)), "opened",
-                     "none"};
+    throw Divergence{replica, other_field("connection", "connection to", model_.name(master)),
+                     "opened", "none"};
   DataConnection* link = find_open_link();
   link->is_adopted = true;  // From now on, find_replication() returns this connection.
   link->master_end() = servers_.connect(master, Port::client);
@@ -126,7 +126,7 @@ void SyncProxy::load_snapshot(ActorId replica, ActorId master, const std::string
            protocol::find_info_field(info.text, "aof_rewrite_scheduled") == "0";
   };
   if (servers_.tick_until(replica, has_loaded)) return;
-  const Field field = other_field("snapshot from " + model_.name(master));
+  const Field field = other_field("snapshot", "snapshot from", model_.name(master));
   throw Divergence{replica, field, "loaded", "not loaded"};
 }
 
@@ -138,7 +138,7 @@ void SyncProxy::send_unreadable_snapshot(ActorId replica, ActorId master,
     servers_.peek_input(link->replica_end());
     return !servers_.is_open(link->replica_end());
   };
-  const Field field = other_field("snapshot from " + model_.name(master));
+  const Field field = other_field("snapshot", "snapshot from", model_.name(master));
   if (!servers_.tick_until(replica, has_failed))
     throw Divergence{replica, field, "rejected", "loaded"};
   servers_.close(link->master_end());

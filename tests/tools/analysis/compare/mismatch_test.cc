@@ -28,12 +28,30 @@ TEST(Mismatch, OfTwoErrorTextsCannotCauseALaterOne) {
 
 TEST(Mismatch, OfALongerAndAShorterTtlHaveDifferentSymptoms) {
   const auto symptom = [](const char* name, const char* ttl) {
-    const replay::Field field{.kind = FieldKind::key_read, .name = name, .command = "PTTL"};
+    replay::Field field{FieldKind::key_read, name};
+    field.label = "PTTL";
     return Mismatch{.field = field, .old_value = "about 90 s", .new_value = ttl}.symptom();
   };
   const std::string longer = symptom("read PTTL {b}1", "about 100 s");
   EXPECT_EQ(longer, symptom("read ASKING; PTTL foo", "about 91 s"));
   EXPECT_NE(longer, symptom("read PTTL {b}1", "about 9 s"));
+}
+
+TEST(Mismatch, HasTheSameSymptomForEveryKey) {
+  for (const char* key : {"{b}1", "foo", "two words"}) {
+    const Mismatch lost{
+        .field = {FieldKind::keys, "key", key}, .old_value = "v0", .new_value = "none"};
+    EXPECT_EQ(lost.symptom(), "key:  > none") << key;
+  }
+}
+
+TEST(Mismatch, HasASubjectForEveryKindOfField) {
+  for (int kind = 0; kind <= static_cast<int>(FieldKind::impossible_event); ++kind) {
+    const Mismatch mismatch{.field = {static_cast<FieldKind>(kind), "down"}};
+    EXPECT_EQ(mismatch.subject() == "down", mismatch.field.kind == FieldKind::other) << kind;
+  }
+  const Mismatch sync{.field = replay::other_field("snapshot", "snapshot from", "A")};
+  EXPECT_EQ(sync.subject(), "snapshot");
 }
 
 TEST(Mismatch, HasTheNearestLogLinesAndNoneOfTheStartup) {

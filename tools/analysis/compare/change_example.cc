@@ -18,55 +18,58 @@ namespace {
 
 // A mismatch before the first event comes from the commands that prepare the run. Another run may
 // show the change more directly, for instance in the reply to such a command.
-void select_direct_example(ChangeGroup& group, const SideRunner& runner, ClusterCache& cache) {
-  Change& change = group.change;
-  if (!change.example.mismatch.is_in_initial_state()) return;
+Occurrence choose_example(const ChangeGroup& group, const SideRunner& runner, ClusterCache& cache) {
+  Occurrence best = group.change.example;
+  if (!best.mismatch.is_in_initial_state()) return best;
   for (const Occurrence& each : group.primaries()) {
     // FieldKind is ordered from cause to effect: a reply comes before nodes.conf.
-    const bool is_more_direct = each.mismatch.field.kind < change.example.mismatch.field.kind;
-    if (!is_more_direct || !runner.is_repeatable(*each.run, each.mismatch, cache)) continue;
-    change.example = each;
-    // A change without a rule is called after its example, such as "cluster-setslot/epoch".
-    if (!change.rule) change.kind = each.mismatch.name();
+    const bool is_more_direct = each.mismatch.field.kind < best.mismatch.field.kind;
+    if (is_more_direct && runner.is_repeatable(*each.run, each.mismatch, cache)) best = each;
   }
+  return best;
 }
 
-// Returns the name for --accept: "KIND@CHECKSUM", with a checksum of all mismatches of the change.
-// A rule needs none, except between two binaries, where another patch may add to its mismatches.
-std::string make_change_name(const ChangeGroup& group, const Comparison& sides) {
-  const Change& change = group.change;
+// A change is called after its rule, "bump-on-import", or else after its example, with a checksum
+// of all its mismatches: "cluster-setslot/epoch@5d1c07e20000040000000100". Between two binaries,
+// a rule gets a checksum too, because another patch may add to its mismatches.
+void name_change(Change& change, const ChangeChecksum& checksum, const Comparison& sides) {
+  if (!change.rule) change.kind = change.example.mismatch.name();
   const bool needs_checksum = !change.rule || (sides.has_two_binaries() && change.has_example());
-  return needs_checksum ? change.kind + "@" + group.checksum.format() : change.kind;
+  change.name = needs_checksum ? change.kind + "@" + checksum.format() : change.kind;
 }
 
-// The user has accepted a change as "KIND@CHECKSUM", and a later patch adds mismatches to it. The
-// example should then be one of the added mismatches. They can be found because CHECKSUM ends with
-// a Bloom filter of the examples that the change had when it was accepted.
-void select_unaccepted_example(ChangeGroup& group, const std::set<std::string>& current_checksums,
-                               const SideRunner& runner, ClusterCache& cache) {
+// Suppose that the user has accepted "KIND@CHECKSUM", and a later patch adds mismatches to that
+// change. No group has CHECKSUM any longer, and the report should show one of the added mismatches.
+void compare_with_accepted(ChangeGroup& group, const std::deque<ChangeGroup>& all_groups,
+                           const SideRunner& runner, ClusterCache& cache) {
+  const auto checksum_of = [](const ChangeGroup& each) { return each.checksum.format(); };
   Change& change = group.change;
+  change.is_accepted = runner.options().accepted.contains(change.name);
+  if (change.is_accepted) return;
   for (const std::string& accepted : runner.options().accepted) {
     if (!accepted.starts_with(change.kind + "@")) continue;
     const std::string checksum = accepted.substr(change.kind.size() + 1);
-    if (current_checksums.contains(checksum)) continue;  // It accepts another change of this kind.
+    if (contains(all_groups, checksum, checksum_of)) continue;  // It accepts another change.
     change.differs_from_accepted = true;
     for (const Occurrence& addition : group.checksum.list_examples_missing_from(checksum)) {
       if (!runner.is_repeatable(*addition.run, addition.mismatch, cache)) continue;
       change.example = addition;
-      change.rule.reset();  // It explains only what was accepted.
+      change.rule.reset();  // It explains only what was accepted. The name stays.
       return;
     }
   }
 }
 
-// Returns a sort key. Changes that are not accepted come first, and crashes first among those. The
-// remaining criteria only break ties, in favour of the change that is easier to understand.
+// Returns a sort key, with the most important criterion first.
 auto make_report_order(const ChangeGroup& group) {
+  const auto first_if = [](bool condition) { return condition ? 0 : 1; };
+  const auto last_if = [](bool condition) { return condition ? 1 : 0; };
   const Change& change = group.change;
   const Mismatch& mismatch = change.example.mismatch;
-  return std::tuple(change.is_accepted, !mismatch.is_crash(), !change.has_example(),
-                    change.differs_from_accepted, !change.rule, mismatch.is_in_initial_state(),
-                    mismatch.field.kind);
+  return std::tuple(last_if(change.is_accepted), first_if(mismatch.is_crash()),
+                    first_if(change.has_example()), last_if(change.differs_from_accepted),
+                    first_if(change.rule.has_value()), last_if(mismatch.is_in_initial_state()),
+                    mismatch.field.kind);  // causes before effects
 }
 
 // Returns a shorter run with the same symptom, that is, the same mismatch apart from its nodes and
@@ -157,15 +160,12 @@ void prepare_for_report(std::deque<ChangeGroup>& groups, const SideRunner& runne
   // How many shorter runs shrinking may execute for the first, second and third change.
   constexpr std::size_t kShrinkBudgets[] = {200, 40, 40};
   const CompareOptions& options = runner.options();
-  std::set<std::string> checksums;
-  for (const ChangeGroup& group : groups) checksums.insert(group.checksum.format());
   os::run_pinned_workers(1, [&](unsigned) {  // Simulated servers are much faster on one core.
     ClusterCache cache;
     for (ChangeGroup& group : groups) {
-      select_direct_example(group, runner, cache);  // This settles the KIND in the name.
-      group.change.name = make_change_name(group, runner.comparison());
-      group.change.is_accepted = options.accepted.contains(group.change.name);
-      if (!group.change.is_accepted) select_unaccepted_example(group, checksums, runner, cache);
+      group.change.example = choose_example(group, runner, cache);
+      name_change(group.change, group.checksum, runner.comparison());
+      compare_with_accepted(group, groups, runner, cache);
     }
     std::ranges::stable_sort(groups, {}, make_report_order);
     for (std::size_t i = 0; i < groups.size(); ++i) {

@@ -145,48 +145,49 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
   if (!result.why_incomplete.empty()) result_.incomplete_runs[run->name] = result.why_incomplete;
   if (!result.shared_crash.empty()) result_.shared_crashes[run->name] = result.shared_crash;
 
-  Repetitions repetitions;  // the results of this run with other seeds
+  Repetitions repetitions;
   EffectTracker effects;
   bool is_unstable = false;
   for (std::size_t i = 0; i < result.mismatches.size(); ++i) {
     const Mismatch& mismatch = result.mismatches[i];
-    if (is_unsupported_event(result_, mismatch)) {
+    const auto later = std::span(result.mismatches).subspan(i + 1);
+    if (is_unsupported_event(result_, mismatch)) {  // It ends the run.
       const std::string& reason = mismatch.ends_new_run ? mismatch.new_value : mismatch.old_value;
       result_.incomplete_runs[run->name] = reason;
-      break;
-    }
-    if (const std::optional<EffectTracker::Cause> cause = effects.find_cause(mismatch)) {
+    } else if (const std::optional<EffectTracker::Cause> cause = effects.find_cause(mismatch)) {
       effects.add_to_group(run, mismatch, *cause);
-      continue;
-    }
-    const std::optional<protocol::Rule> rule = find_explaining_rule(runner_, *run, mismatch);
-    const auto later = std::span(result.mismatches).subspan(i + 1);
-    const auto is_similar = [&](const auto& each) { return each.resembles(*run, mismatch, later); };
-    ChangeGroup* group = rule ? find_group(*rule) : find_first_if(groups_, is_similar);
-    // A mismatch that vanishes with another seed is no change. Repeating a run is slow, so only a
-    // change that no run has shown yet starts that. The results then serve the rest of the run too.
-    const bool is_new_change = group == nullptr || !group->change.has_example();
-    const bool tries_other_seeds = is_new_change || !repetitions.empty();
-    if (tries_other_seeds && !runner_.is_repeatable(*run, mismatch, cache, &repetitions)) {
+    } else if (ChangeGroup* group = find_or_add_group(*run, mismatch, later, repetitions, cache)) {
+      effects.add_to_group(run, mismatch, {group, ChangeGroup::Origin::primary});
+    } else {  // It occurs only with some seeds.
       is_unstable = true;
       if (mismatch.ends_run()) result_.incomplete_runs[run->name] = describe_random_end(mismatch);
-      continue;
     }
-    if (!group) group = rule ? &add_group(*rule) : &choose_group_for_new_symptom(*run, mismatch);
-    effects.add_to_group(run, mismatch, {group, ChangeGroup::Origin::primary});
   }
   if (is_unstable) ++result_.unstable_runs;
 }
 
-// A new symptom usually starts a group. But a timed run can miss a known change, such as another
-// epoch after SETSLOT, and see only what follows, such as another slot owner. That mismatch joins
-// the known change. It is still primary, since its own run has no earlier one that explains it.
-ChangeGroup& ChangeFinder::choose_group_for_new_symptom(const TestRun& run,
-                                                        const Mismatch& primary) {
+// Returns the group for a primary mismatch, or null if the mismatch vanishes with another seed.
+ChangeGroup* ChangeFinder::find_or_add_group(const TestRun& run, const Mismatch& primary,
+                                             std::span<const Mismatch> later,
+                                             Repetitions& repetitions, ClusterCache& cache) {
+  const std::optional<protocol::Rule> rule = find_explaining_rule(runner_, run, primary);
+  const auto is_similar = [&](const auto& each) { return each.resembles(run, primary, later); };
+  ChangeGroup* const known = rule ? find_group(*rule) : find_first_if(groups_, is_similar);
+
+  // Repeating a run is slow, so a change that has shown before is no reason to start that.
+  const bool has_shown_before = known != nullptr && known->change.has_example();
+  const bool was_run_repeated = !repetitions.empty();
+  if (has_shown_before && !was_run_repeated) return known;
+  if (!runner_.is_repeatable(run, primary, cache, &repetitions)) return nullptr;
+
+  if (known != nullptr) return known;
+  if (rule) return &add_group(*rule);
+  // The mismatch resembles no change. But a timed run can miss one, such as another epoch after
+  // SETSLOT, and see only what follows, such as another slot owner.
   for (ChangeGroup& group : groups_) {
-    if (group.may_have_late_effect(run, primary)) return group;
+    if (group.may_have_late_effect(run, primary)) return &group;
   }
-  return groups_.emplace_back(primary.name());
+  return &groups_.emplace_back(primary.name());
 }
 
 }  // namespace slotlab::compare

@@ -36,7 +36,9 @@ class ChangeFinder {
 
  private:
   void attribute_run(const TestRunPtr& run, const RunComparison& result, ClusterCache& cache);
-  ChangeGroup& choose_group_for_new_symptom(const TestRun& run, const Mismatch& primary);
+  ChangeGroup* find_or_add_group(const TestRun& run, const Mismatch& primary,
+                                 std::span<const Mismatch> later, Repetitions& repetitions,
+                                 ClusterCache& cache);
 
   Comparison& result_;
   const SideRunner& runner_;

@@ -1,73 +1,10 @@
-// There are two kinds of run. A replayed run inspects the nodes after every message and timer. A
-// timed run lets the servers run freely, and inspects them only now and then.
-//
-// If SETSLOT leaves a lower epoch, the mismatch has the event kind "cluster-setslot", the subject
-// "epoch", the name "cluster-setslot/epoch" (these two), and the symptom "current epoch: less".
 #include "tools/analysis/compare/change_group.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <boost/crc.hpp>
-#include <charconv>
 
 #include "tools/analysis/compare/timed_run.h"
 
 namespace slotlab::compare {
-namespace {
-
-constexpr unsigned kFilterBits = 64;
-constexpr std::size_t kHashDigits = 8;
-
-std::uint32_t compute_crc(const std::string& text) {
-  boost::crc_32_type crc;
-  crc.process_bytes(text.data(), text.size());
-  return crc.checksum();
-}
-
-}  // namespace
-
-void ChangeChecksum::add_to_hash(const Occurrence& occurrence) {
-  const auto& [run, mismatch] = occurrence;
-  // The text of a crash or an error may contain a path or an address, so it is not hashed.
-  const std::string values =
-      mismatch.ends_run() ? mismatch.symptom() : mismatch.old_value + "\n" + mismatch.new_value;
-  hash_ += compute_crc(fmt::format("{} {} {} {} {}", run->name, mismatch.event, mismatch.node,
-                                   mismatch.field.name, values));
-}
-
-void ChangeChecksum::add_example(const Occurrence& occurrence) {
-  const std::string key = occurrence.mismatch.name() + occurrence.mismatch.symptom();
-  filter_.try_emplace(compute_crc(key) % kFilterBits, occurrence);
-  example_events_.emplace(occurrence.run->name, occurrence.mismatch.event);
-}
-
-void ChangeChecksum::add_example_once_per_event(const Occurrence& occurrence) {
-  const auto& [run, mismatch] = occurrence;
-  if (!example_events_.contains({run->name, mismatch.event})) add_example(occurrence);
-}
-
-std::string ChangeChecksum::format() const {
-  std::uint64_t filter = 0;
-  for (const auto& [bit, occurrence] : filter_) filter |= std::uint64_t{1} << bit;
-  return fmt::format("{:08x}{:016x}", hash_, filter);
-}
-
-std::vector<Occurrence> ChangeChecksum::list_examples_missing_from(
-    std::string_view checksum) const {
-  checksum.remove_prefix(std::min(kHashDigits, checksum.size()));
-  std::uint64_t filter = UINT64_MAX;  // Nothing is missing from a malformed checksum.
-  std::from_chars(checksum.data(), checksum.data() + checksum.size(), filter, 16);
-  std::vector<Occurrence> missing;
-  for (const auto& [bit, occurrence] : filter_) {
-    if ((filter >> bit & 1) == 0) missing.push_back(occurrence);
-  }
-  // The best example comes first. FieldKind lists causes (a role) before effects (nodes.conf).
-  std::ranges::stable_sort(missing, {}, [](const Occurrence& each) {
-    return std::tuple(each.run->is_timed(), each.mismatch.event, each.mismatch.field.kind);
-  });
-  return missing;
-}
 
 void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
   if (!change.has_example()) change.example = occurrence;
@@ -77,7 +14,9 @@ void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
 
   const std::string symptom = occurrence.mismatch.symptom();
   if (origin == Origin::primary) {
-    add_primary(occurrence);
+    const bool is_new = primary_keys_.insert(occurrence.mismatch.name() + symptom).second;
+    if (is_new) primaries_.push_back(occurrence);
+    checksum.add_example(occurrence);
   } else if (!all_symptoms_.contains(symptom)) {  // The report has one effect for each symptom.
     change.effects.push_back(occurrence);
     checksum.add_example_once_per_event(occurrence);  // All effects would fill the Bloom filter.
@@ -86,41 +25,41 @@ void ChangeGroup::add(const Occurrence& occurrence, Origin origin) {
   if (origin != Origin::later_effect) immediate_symptoms_.insert(symptom);
 }
 
-void ChangeGroup::add_primary(const Occurrence& occurrence) {
-  const Mismatch& mismatch = occurrence.mismatch;
-  const bool is_new = primary_keys_.insert(mismatch.name() + mismatch.symptom()).second;
-  if (is_new) primaries_.push_back(occurrence);
-  checksum.add_example(occurrence);
-}
-
-// Any one of four signs is enough.
 bool ChangeGroup::resembles(const TestRun& run, const Mismatch& primary,
                             std::span<const Mismatch> later) const {
-  // 1. The same name, which points to the same code of the server. Some names are too vague: any
-  // timer can fire in the "idle" event of a replayed run, and all redirections share a name.
+  // The same name, such as "cluster-setslot/epoch", points to the same code of the server. But any
+  // timer can fire in an "idle" event, and all redirections have the name "routing".
   const auto name_of = [](const Occurrence& each) { return each.mismatch.name(); };
   const bool has_vague_name = primary.event_kind == "idle" || primary.is_routing();
   if (!has_vague_name && contains(primaries_, primary.name(), name_of)) return true;
 
-  // 2. The same subject, as in "heartbeat/epoch" and "cluster-setslot/epoch", and a known symptom.
-  const auto subject_of = [](const Occurrence& each) { return each.mismatch.subject(); };
-  const bool has_known_subject = contains(primaries_, primary.subject(), subject_of);
-  if (has_known_subject && all_symptoms_.contains(primary.symptom())) return true;
+  // Once the state differs, so does output such as CLUSTER SHARDS, whatever the change is.
+  const std::vector<Mismatch> effects = filter_to_vector(later, [&](const Mismatch& each) {
+    return each.affects_state() || !primary.affects_state();
+  });
+  return run.is_timed() ? resembles_timed(primary, effects) : resembles_replayed(primary, effects);
+}
 
-  // 3. A symptom that is typical for this kind of run. A replayed run shows a change at once, in
-  // one event. A timed run may show nothing but its later effects.
-  const auto is_typical = [&](const Mismatch& each) {
-    if (run.is_timed()) return all_symptoms_.contains(each.symptom());
+// A timed run inspects the nodes only now and then. It may miss the lower epoch, and show only the
+// other slot owner, so any symptom of this change counts.
+bool ChangeGroup::resembles_timed(const Mismatch& primary,
+                                  std::span<const Mismatch> effects) const {
+  const auto is_known = [&](const auto& each) { return all_symptoms_.contains(each.symptom()); };
+  return is_known(primary) || std::ranges::any_of(effects, is_known);
+}
+
+// A replayed run inspects the nodes after every message and timer, so a change shows at once.
+bool ChangeGroup::resembles_replayed(const Mismatch& primary,
+                                     std::span<const Mismatch> effects) const {
+  const auto is_known = [&](const Mismatch& each) {
     return each.event == primary.event && immediate_symptoms_.contains(each.symptom());
   };
-  if (is_typical(primary)) return true;
-
-  // 4. An effect with a typical symptom. Output such as CLUSTER SHARDS does not count if the state
-  // differs, because it then differs too, whatever the change is.
-  return std::ranges::any_of(later, [&](const Mismatch& effect) {
-    const bool only_displays_primary = primary.affects_state() && !effect.affects_state();
-    return !only_displays_primary && is_typical(effect);
-  });
+  if (is_known(primary) || std::ranges::any_of(effects, is_known)) return true;
+  // The symptom of a later effect counts only with the subject of a known primary mismatch:
+  // "heartbeat/epoch" can join "cluster-setslot/epoch", but "heartbeat/slots" cannot.
+  const auto subject_of = [](const Occurrence& each) { return each.mismatch.subject(); };
+  return all_symptoms_.contains(primary.symptom()) &&
+         contains(primaries_, primary.subject(), subject_of);
 }
 
 // A replayed run has shown that SETSLOT leaves another epoch. A timed run sends SETSLOT, waits, and

@@ -23,27 +23,30 @@ namespace {
 constexpr std::size_t kEarlyStopBatch = 16, kMaxBatch = 256;  // in runs
 
 // A rule of a binary is measured by comparing the binary with the model, with and without the rule.
-bool has_evidence(const Side& side, protocol::Rule rule, replay::RuleEvidence evidence) {
-  return side.measured && side.measured->rules[static_cast<std::size_t>(rule)].evidence == evidence;
+// Where that gives no answer, the binary's dialect only assumes the rule from the version number.
+enum class MeasuredChange : std::uint8_t {
+  none,            // the sides agree, or the rule is only assumed
+  gained_or_lost,  // one side certainly has the rule, and the other certainly lacks it
+  undecided,  // the old binary fits the model, but the new one neither with nor without the rule
+};
+
+MeasuredChange find_measured_change(const Comparison& sides, protocol::Rule rule) {
+  const auto has_evidence = [&](const Side& side, replay::RuleEvidence evidence) {
+    return side.measured &&
+           side.measured->rules[static_cast<std::size_t>(rule)].evidence == evidence;
+  };
+  const auto is_certain = [&](const Side& side) {
+    return side.is_model() || has_evidence(side, replay::RuleEvidence::measured);
+  };
+  if (!is_certain(sides.old_side)) return MeasuredChange::none;
+  if (is_certain(sides.new_side) && sides.list_changed_rules().contains(rule))
+    return MeasuredChange::gained_or_lost;
+  if (sides.has_two_binaries() && has_evidence(sides.new_side, replay::RuleEvidence::undecided))
+    return MeasuredChange::undecided;
+  return MeasuredChange::none;
 }
 
-bool is_rule_known(const Side& side, protocol::Rule rule) {
-  return side.is_model() || has_evidence(side, rule, replay::RuleEvidence::measured);
-}
-
-// Whether one side is known to have the rule, and the other to lack it.
-bool is_rule_toggled(const Comparison& sides, protocol::Rule rule) {
-  return is_rule_known(sides.old_side, rule) && is_rule_known(sides.new_side, rule) &&
-         sides.list_changed_rules().contains(rule);
-}
-
-// Whether the old binary fits the model, but the new one fits it neither with nor without the rule.
-bool has_become_undecided(const Comparison& sides, protocol::Rule rule) {
-  return sides.has_two_binaries() && is_rule_known(sides.old_side, rule) &&
-         has_evidence(sides.new_side, rule, replay::RuleEvidence::undecided);
-}
-
-// Returns the rules in which the sides may differ: all but those whose probe they have agreed on.
+// Returns the rules whose probe has a mismatch, has ended early, or is not among `probes`.
 std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
                                             std::span<const RunComparison> results) {
   std::set<protocol::Rule> rules;
@@ -57,10 +60,6 @@ std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
 
 std::string name_new_side_probe(protocol::Rule rule) {
   return "probe/" + std::string(rule_name(rule)) + "/new";
-}
-
-bool selects_rule(const std::string& only, protocol::Rule rule) {
-  return only.empty() || only == "probe" || only == name_new_side_probe(rule);
 }
 
 Status decide_status(const Comparison& result, const CompareOptions& options) {
@@ -197,37 +196,37 @@ class SideComparer {
     }
   }
 
-  // Without `known`, this measures all rules. Given those of a similar binary, it measures only the
-  // `suspects` and the rules for which an equal result of the probe proves nothing.
-  void measure_rules(Side& side, const replay::MeasuredDialect& known = {},
+  // Rules outside `suspects` may be copied from `similar`, the result for another binary.
+  void measure_rules(Side& side, const replay::MeasuredDialect& similar = {},
                      const std::set<protocol::Rule>& suspects = {}) {
     runner_.show_progress("measuring the rules of " + side.binary->description());
-    side.measured = replay::measure_dialect(*side.binary, options_.interrupt, known, suspects);
+    side.measured = replay::measure_dialect(*side.binary, options_.interrupt, similar, suspects);
     side.dialect = side.measured->name;
     runner_.check_interrupt();
   }
 
-  // A changed rule shows as a mismatch in its probe, or else only in the measurements of the sides.
+  // Reports the mismatches of the probes, and then the changes that only the measurements show.
   void compare_rules(std::span<const TestRunPtr> probes, std::span<const RunComparison> results) {
     const std::set<protocol::Rule> suspects = find_suspect_rules(probes, results);
     if (result_.has_two_binaries()) measure_rules(new_, *old_.measured, suspects);
     finder_.attribute_runs(probes, results);
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
+      const bool is_selected = suite_.selects("probe") || suite_.only == name_new_side_probe(rule);
       const bool is_reported = finder_.find_group(rule) != nullptr;
-      if (is_reported || !selects_rule(options_.only, rule)) continue;
-      if (is_rule_toggled(result_, rule)) {
-        add_toggled_rule(rule);
-      } else if (has_become_undecided(result_, rule) && !suspects.contains(rule)) {
-        finder_.add_group(rule).change.is_undecided = true;  // Its probe has shown no problem.
-      }
+      if (is_reported || !is_selected) continue;
+      const MeasuredChange change = find_measured_change(result_, rule);
+      if (change == MeasuredChange::gained_or_lost) add_gained_or_lost_rule(rule);
+      // For a suspect, attribute_runs() has already reported what went wrong in the probe.
+      if (change == MeasuredChange::undecided && !suspects.contains(rule))
+        finder_.add_group(rule).change.is_undecided = true;
     }
   }
 
   // Suppose that only the new side sends a certain heartbeat. The probe was built for the old side,
   // so it ignores that heartbeat. A second probe, built for the new side, can give an example.
-  void add_toggled_rule(protocol::Rule rule) {
-    // Against a binary, the dialect of a run is the model side, so no other dialect can be used.
+  void add_gained_or_lost_rule(protocol::Rule rule) {
+    // To compare the model with a binary, every run must be built for the model's dialect.
     const bool is_model_against_binary = result_.count_binaries() == 1;
     if (!is_model_against_binary) {
       const SuiteOptions suite{.dialect = new_.dialect, .only = name_new_side_probe(rule)};

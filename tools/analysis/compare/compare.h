@@ -96,7 +96,7 @@ struct Comparison {
   bool stopped_early = false;
 
   std::size_t count_runs() const;
-  std::set<protocol::Rule> list_changed_rules() const;  // that only one side is known to have
+  std::set<protocol::Rule> list_changed_rules() const;  // in which the two dialects differ
   int count_binaries() const { return (old_side.binary ? 1 : 0) + (new_side.binary ? 1 : 0); }
   bool has_two_binaries() const { return count_binaries() == 2; }
   bool has_recordings() const { return old_side.is_recorded() || new_side.is_recorded(); }

@@ -70,7 +70,7 @@ std::vector<std::string> list_plain_words(std::string text) {
   return words;
 }
 
-// Returns the plain words of `text` that `other` lacks.
+// Returns the plain words that `other` lacks: "fail" for "flags master,fail" and "flags master".
 std::string join_own_words(const std::string& text, const std::string& other) {
   std::vector<std::string> words = list_plain_words(text);
   for (const std::string& shared : list_plain_words(other)) std::erase(words, shared);
@@ -86,12 +86,21 @@ std::vector<std::int64_t> list_numbers(const std::string& text) {
   return numbers;
 }
 
-// Returns the code with which a reply redirects the client, with a trailing space ("ASK "), or "".
+// Returns the prefix of the error with which a reply redirects the client, or "" if it has none.
 std::string find_redirection(const std::string& reply) {
   for (const char* code : {"MOVED ", "ASK ", "TRYAGAIN ", "CLUSTERDOWN ", "CROSSSLOT "}) {
     if (reply.find(code) != std::string::npos) return code;
   }
   return {};
+}
+
+// Whether the values are two amounts of the same thing: the epochs "3" and "2", or the TTLs
+// "about 100 s" and "about 200 s". The numbers in other values, such as an address, have no order.
+bool differs_in_amount(const Mismatch& mismatch) {
+  const bool is_number = read_number<std::int64_t>(mismatch.old_value).has_value();
+  return (is_number || mismatch.is_about_keys()) &&
+         list_plain_words(mismatch.old_value) == list_plain_words(mismatch.new_value) &&
+         list_numbers(mismatch.old_value) != list_numbers(mismatch.new_value);
 }
 
 using FieldKey = std::pair<std::string, replay::Field>;  // a node and one of its fields
@@ -132,12 +141,12 @@ class RecordReader {
   std::map<FieldKey, std::vector<std::string>> outputs_;  // of the latest event
 };
 
-// Compares the events with numbers below `limit`.
+// Compares the initial state, which is event 0, and the events before `first_omitted`.
 std::vector<Mismatch> compare_observations(const Record& old_record, const Record& new_record,
-                                           std::size_t limit) {
+                                           std::size_t first_omitted) {
   RecordReader old_side(old_record), new_side(new_record);
   std::vector<Mismatch> mismatches;
-  for (std::size_t event = 0; event < limit; ++event) {
+  for (std::size_t event = 0; event < first_omitted; ++event) {
     std::map<FieldKey, const Observation*> changed;
     old_side.read(event, changed);
     new_side.read(event, changed);
@@ -235,20 +244,15 @@ bool Mismatch::affects_state() const {
 
 std::string Mismatch::query() const { return find_traits(field).query; }
 
-// A symptom has one of three forms: "ASK > MOVED " for routing, "current epoch: less" for a
-// quantity, and otherwise the words that differ, as in "state of slot: importing from > none".
 std::string Mismatch::symptom() const {
-  if (is_routing()) return find_redirection(old_value) + "> " + find_redirection(new_value);
-  std::string what = field.label;
-  std::ranges::replace(what, '-', ' ');  // as in the values
-  const auto old_numbers = list_numbers(old_value), new_numbers = list_numbers(new_value);
-  // A quantity is the count or TTL of keys, or a field that holds just a number, such as an epoch.
-  const bool is_quantity = is_about_keys() || read_number<std::int64_t>(old_value).has_value();
-  const bool has_same_words = list_plain_words(old_value) == list_plain_words(new_value);
-  // Numbers vary between runs, so keep only the direction of the first one that differs.
-  if (is_quantity && has_same_words && old_numbers != new_numbers)
-    return what + (new_numbers > old_numbers ? ": more" : ": less");
-  return fmt::format("{}: {} > {}", what, join_own_words(old_value, new_value),
+  if (is_routing())  // "ASK > MOVED "
+    return fmt::format("{}> {}", find_redirection(old_value), find_redirection(new_value));
+  std::string label = field.label;
+  std::ranges::replace(label, '-', ' ');  // as list_plain_words() does in the values
+  if (differs_in_amount(*this))           // "current epoch: less"
+    return label + (list_numbers(new_value) > list_numbers(old_value) ? ": more" : ": less");
+  // "state of slot: importing from > none"
+  return fmt::format("{}: {} > {}", label, join_own_words(old_value, new_value),
                      join_own_words(new_value, old_value));
 }
 
@@ -262,12 +266,11 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
   const std::optional<RunEnd> first_end = find_first_end(old_record, new_record);
   const bool is_old_longer = old_record.events.size() > new_record.events.size();
   const std::vector<RecordedEvent>& events = is_old_longer ? old_record.events : new_record.events;
-  const std::size_t last_event = first_end ? first_end->event : events.size();
-  // The event at which a side stops is observed only in part, so its observations are left out.
-  const std::size_t limit = first_end ? last_event : last_event + 1;
+  // Events are numbered from 1. The one at which a side stops is observed only in part.
+  const std::size_t first_omitted = first_end ? first_end->event : events.size() + 1;
   RunComparison result{
-      .mismatches = compare_observations(old_record, new_record, limit),
-      .events = last_event,
+      .mismatches = compare_observations(old_record, new_record, first_omitted),
+      .events = first_end ? first_end->event : events.size(),
       .replies_and_views = std::min(old_record.replies_and_views, new_record.replies_and_views)};
   if (old_record.end && new_record.end && is_same_end(*old_record.end, *new_record.end)) {
     const RunEnd& end = *old_record.end;

@@ -11,7 +11,8 @@
 
 namespace slotlab::compare {
 
-// Generates candidates and offers each to keep_if_better(), which alone changes `best_`.
+// `best_` is always the shortest run so far in which the sides differ. Only its actions are
+// executed. Its script may give more of them, and serves only to make further candidates.
 class ReplayedRun::Shrinker {
  public:
   // With `keeps_last_event`, a candidate must end with an event like the last one of `start`.
@@ -42,20 +43,18 @@ class ReplayedRun::Shrinker {
     return ReplayedRun(best_->name, best_->dialect, std::move(cluster), script);
   }
 
-  // Returns the shortest prefix of `script` that still gives `count` actions.
-  replay::EventScript trim_script(replay::EventScript script, std::size_t count) const {
-    while (!script.empty() && make_run({script.begin(), script.end() - 1}).actions_.size() >= count)
-      script.pop_back();
-    return script;
-  }
-
   // An operator cannot skip a command, so only a change of the script can remove one.
   void try_fewer_lines() {
-    replay::EventScript script = trim_script(best_->script_, best_->actions_.size());
+    replay::EventScript script = best_->script_;
+    const auto is_last_line_unused = [&] {
+      return make_run({script.begin(), script.end() - 1}).actions_.size() >= best_->actions_.size();
+    };
+    while (!script.empty() && is_last_line_unused()) script.pop_back();
     remove_items(script, [&](const auto& fewer) { return keep_if_better(make_run(fewer)); });
   }
 
-  // sim::shrink() proposes only runs that violate a property, so it gets one that never holds.
+  // sim::shrink() proposes only runs that violate a property, so it gets one that never holds. Its
+  // own result is not used, because keep_if_better() also cuts off the end of a candidate.
   void try_fewer_actions() {
     const ReplayedRun start = *best_;
     const auto never = [](const sim::SystemView&) { return false; };
@@ -100,16 +99,17 @@ class ReplayedRun::Shrinker {
 
 TestRunPtr ReplayedRun::shrink(std::size_t differing_event,
                                const std::function<bool(const TestRun&)>& accept) const {
+  // Events 1 to N are the N actions. After them, a replay of two binaries lets the servers idle.
+  const bool differs_before_last_action = differing_event < actions_.size();
+  const bool differs_while_idle = differing_event > actions_.size();
   const auto start = std::make_shared<ReplayedRun>(*this);
-  if (differing_event < actions_.size()) {  // Events are numbered from 1.
+  if (differs_before_last_action) {
     start->actions_.resize(differing_event);
     // A replay plans the servers' clocks from the whole run, so even later events can matter.
     if (!accept(*start)) start->actions_ = actions_;
   }
   if (start->actions_.empty()) return start;
-  // The last event is needed, unless the difference is in the waits that a replay appends to a run.
-  const bool keeps_last_event = differing_event <= actions_.size();
-  return Shrinker(*start, keeps_last_event, accept).run();
+  return Shrinker(*start, /*keeps_last_event=*/!differs_while_idle, accept).run();
 }
 
 }  // namespace slotlab::compare

@@ -148,10 +148,11 @@ VerificationResult check_cluster_fix(const SlotContext& context, const std::stri
     session.program.push_back({.commands = {client::Args{"GET", node.keys[0].names[0].value}}});
   }
   add_check(setup, Modality::always, properties::kLinearizable);
-  // Do not attribute a violation to the tool if it also occurs without it.
-  if (setup.clients.sessions.empty() || !search_with_cache(context, check).violations.empty()) {
-    return {.verdict = Verdict::holds};
-  }
+  if (setup.clients.sessions.empty()) return {.verdict = Verdict::holds};
+  // Attribute a violation to the tool only if it is known not to occur without it.
+  const VerificationResult baseline = search_with_cache(context, check);
+  if (!baseline.violations.empty()) return {.verdict = Verdict::holds};
+  if (!baseline.passed()) return baseline;
   scenario::OperatorSpec& op = setup.operators.emplace_back();
   op.name.value = "operator";
   op.fair = true;                               // it does not idle forever between two commands

@@ -284,6 +284,7 @@ def announced_port_is_foreign(lab):
     announce_port(lab, b, foreign.port)
     lab.expect_no_change("--from", b.address)
     assert "another server" in lab.output
+    assert "cluster support disabled" in " ".join(lab.output.split())
     # With this option, only the source can find out.
     report = lab.attempt("--map", f"{foreign.address}={b.address}")
     assert (report["outcome"], foreign.count_keys()) == ("failed", 1)

@@ -216,6 +216,12 @@ class ClusterProbe {
     const auto check_identity = [&] {
       const protocol::Reply reply = transport_.connect(*address)->call({"CLUSTER", "NODES"});
       if (is_table_of(reply, view.self()->id)) return;
+      if (reply.is_error()) {  // from a server without cluster mode, or from the node at maxclients
+        facts.failure =
+            "another server may be at this address, which the node announces to clients: " +
+            omit_final_period(format_query_error(reply.text));
+        return;
+      }
       facts.failure =
           "another server replies at this address, which the node announces to clients (check "
           "cluster-announce-ip and cluster-announce-port)";

@@ -1,7 +1,9 @@
 // Runs, and functions that replay them to recover their states for printing and analysis.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <span>
 #include <tuple>
 #include <vector>
 
@@ -15,6 +17,10 @@ struct Run {
   std::vector<Action> actions;
   // For a lasso, the index of the first action of the cycle. SIZE_MAX for a finite run.
   std::size_t cycle_start = SIZE_MAX;
+  // Returns the actions before the cycle, or all actions of a finite run.
+  std::span<const Action> stem() const {
+    return std::span(actions).first(std::min(cycle_start, actions.size()));
+  }
   auto members() { return std::tie(initial, actions, cycle_start); }
   bool operator==(const Run&) const = default;
 };

@@ -56,7 +56,7 @@ class RunDescriber {
         property_(property),
         budget_(budget),
         result_(classifier_.evaluate(property, run)),
-        stem_(make_prefix(result_.actions, std::min(run.cycle_start, run.actions.size()))) {}
+        stem_(make_prefix(result_.actions, run.stem().size())) {}
 
   RunSummary describe() {
     RunSummary summary;

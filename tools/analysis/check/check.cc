@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "sim/base/input_error.h"
+#include "tools/analysis/check/run_verdicts.h"
 #include "tools/analysis/check/search.h"
 #include "tools/analysis/check/stages.h"
 #include "tools/analysis/check/validation.h"
@@ -28,17 +29,6 @@ std::optional<Timeline> make_property_timeline(const CheckTarget& target,
   return timeline;
 }
 
-// Counts the events before the first violating state. REQUIRES: `run` violates the invariant.
-std::uint32_t count_events_to_violation(const CheckTarget& target, std::size_t property,
-                                        const sim::Run& run) {
-  sim::World world(target.system);
-  std::uint32_t events = 0;
-  while (target.properties[property].holds(world)) {
-    world.take(run.actions[events++], sim::TraceLevel::none);
-  }
-  return events;
-}
-
 // Maps the run of property `index` from the pruned cluster to the full one. Returns false if it
 // does not reproduce there, which means that a pruned node affects the result.
 bool map_run_to_full_cluster(const CheckTarget& run_target, std::size_t index,
@@ -49,7 +39,8 @@ bool map_run_to_full_cluster(const CheckTarget& run_target, std::size_t index,
   if (!property.run) return false;
   // Validation has inserted the operators' commands to the pruned nodes, which changes the depth.
   if (property.modality == sim::Modality::always) {
-    property.depth = count_events_to_violation(run_target, index, *property.run);
+    property.depth = static_cast<std::uint32_t>(
+        evaluate_property(run_target, index, *property.run).event.value());
   } else if (property.depth) {
     *property.depth += static_cast<std::uint32_t>(property.run->actions.size() - events);
   }
@@ -100,7 +91,6 @@ CheckResult check_target(CheckTarget& target, const SearchOptions& options,
   }
   if (target.pruned) target.settings = target.pruned->settings;  // Report what was searched.
   add_search_limits(target, options, result);
-  result.initial_states = target.space->initial().size();
   draw_conclusions(target, result);
   return result;
 }

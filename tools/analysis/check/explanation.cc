@@ -63,7 +63,7 @@ std::string describe_last_violation(const CheckTarget& target, const Explanation
 }
 
 // Builds the graph of `target`, and fills in `report`. REQUIRES: report.property is violated.
-void explain_graph(const CheckTarget& target, const ExplainOptions& options,
+void explain_graph(const CheckTarget& target, const SearchOptions& options, const sim::Trace* trace,
                    ExplanationReport& report) {
   const sim::Space& space = *target.space;
   const std::size_t property = *report.property;
@@ -78,8 +78,8 @@ void explain_graph(const CheckTarget& target, const ExplainOptions& options,
   }
   sim::ExplainOptions analysis{.property = property, .budget = options.budget};
   analysis.violation_kind = sim::select_violation_kind(report.graph, property, modality);
-  if (options.trace != nullptr) {  // project_trace() skips the messages that `space` drops.
-    analysis.run = run_to_edges(report.graph, project_trace(space, *options.trace));
+  if (trace != nullptr) {  // project_trace() skips the messages that `space` drops.
+    analysis.run = run_to_edges(report.graph, project_trace(space, *trace));
   }
   report.explanation = sim::explain(report.graph, analysis);
   if (!report.explanation) {
@@ -96,8 +96,9 @@ void explain_graph(const CheckTarget& target, const ExplainOptions& options,
 }  // namespace
 
 ExplanationReport explain_result(const CheckTarget& target, const CheckResult& result,
-                                 const ExplainOptions& options, const AnalysisContext& context) {
-  SIM_ASSERT(options.trace == nullptr || !target.pruned);
+                                 const SearchOptions& options, const sim::Trace* trace,
+                                 const AnalysisContext& context) {
+  SIM_ASSERT(trace == nullptr || !target.pruned);
   const sim::ExploreResult& search = result.search;
   ExplanationReport report;
   report.property =
@@ -106,17 +107,18 @@ ExplanationReport explain_result(const CheckTarget& target, const CheckResult& r
   if (!report.inconclusive_reason.empty() || !report.property) return report;
   const sim::PropertyResult& property = search.properties[*report.property];
   if (property.verdict != sim::Verdict::violated || !property.run) return report;
+  const std::uint64_t max_states = options.max_states.value_or(kDefaultMaxGraphStates);
   // Both kinds are exhaustive: `exact` drops the messages without effect, and `full` keeps them.
   if (!target.is_textbook() && target.search == SearchKind::full) {
     report.inconclusive_reason = "explanations require the exact search";
-  } else if (search.states > options.max_states) {
+  } else if (search.states > max_states) {
     report.inconclusive_reason =
         fmt::format("the state space has {}, above the limit of {} for explanations",
-                    format_count(search.states, "state"), format_number(options.max_states));
+                    format_count(search.states, "state"), format_number(max_states));
   } else {
     context.on_progress("analysing the state graph");
     const CheckTarget& found_in = find_run_target(target, result, *report.property);
-    explain_graph(found_in.after_pruning(), options, report);
+    explain_graph(found_in.after_pruning(), options, trace, report);
   }
   return report;
 }

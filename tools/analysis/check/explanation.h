@@ -26,19 +26,13 @@ struct ExplanationReport {
   Timeline run, safe_run;  // The counterexample, and a run without the violation if there is one.
 };
 
-struct ExplainOptions {
-  // A run of the target to explain. If null, a counterexample with the fewest faults is chosen.
-  const sim::Trace* trace = nullptr;
-  std::uint64_t max_states = kDefaultMaxGraphStates;  // Larger state spaces are inconclusive.
-  sim::Budget budget = {};
-};
-
 // Explains the selected or reported property of `result` without repeating the search. If
 // uninvolved nodes were pruned (prune_bystanders()), the explanation refers to the smaller cluster.
-// REQUIRES: `result` is from check_target(target) with `needs_graph`. If options.trace is set, no
-// node was pruned (target.pruned is null), because the trace may involve any node.
+// `trace` is the run to explain. If it is null, a counterexample with the fewest faults is chosen.
+// REQUIRES: `result` is from check_target(target, options) with `needs_graph`. If `trace` is set,
+// no node was pruned (target.pruned is null), because the trace may involve any node.
 ExplanationReport explain_result(const CheckTarget& target, const CheckResult& result,
-                                 const ExplainOptions& options,
+                                 const SearchOptions& options, const sim::Trace* trace,
                                  const AnalysisContext& context = {});
 
 // ERRORS: throws InputError for a `sometimes` property, which has no counterexample to explain.

@@ -21,14 +21,12 @@ sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
   return trace;
 }
 
-std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result) {
-  const auto reported = find_reported_property_or_witness(result);
-  if (!reported) return std::nullopt;
-  const sim::PropertyResult& property = result.search.properties[*reported];
+sim::Trace make_trace(const CheckTarget& target, const CheckResult& result, std::size_t index) {
+  const sim::PropertyResult& property = result.search.properties[index];
   const bool is_exhaustive = property.found_by == sim::SearchStage::exhaustive;
   const char* const driver = is_exhaustive ? "exhaustive" : "bounded";
-  const CheckTarget& ordered = find_run_target(target, result, *reported);  // with its epochs, IDs
-  sim::Trace trace = make_trace(ordered, driver, *result.timelines[*reported]);
+  const CheckTarget& ordered = find_run_target(target, result, index);  // with its epochs, IDs
+  sim::Trace trace = make_trace(ordered, driver, *result.timelines[index]);
   if (property.verdict == sim::Verdict::violated) trace.property = property.name;
   return trace;
 }

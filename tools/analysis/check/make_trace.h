@@ -16,7 +16,7 @@ sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver
 sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
                       const Timeline& timeline);
 
-// Returns the trace of the counterexample or witness that the report shows, if there is one.
-std::optional<sim::Trace> make_trace(const CheckTarget& target, const CheckResult& result);
+// Returns the trace of the counterexample or witness of a property. REQUIRES: it has one.
+sim::Trace make_trace(const CheckTarget& target, const CheckResult& result, std::size_t index);
 
 }  // namespace slotlab

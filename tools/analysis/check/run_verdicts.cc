@@ -3,64 +3,54 @@
 #include <algorithm>
 
 #include "sim/search/run_path.h"
+#include "sim/system/world.h"
 
 namespace slotlab {
+namespace {
 
-RunMonitor::RunMonitor(const sim::Space& space) {
-  for (std::size_t i = 0; i < space.property_count(); ++i) {
-    verdicts_.push_back({.name = space.property_name(i), .modality = space.property_modality(i)});
-  }
-  last_false_.resize(verdicts_.size());
-}
-
-void RunMonitor::record(std::size_t property, bool holds, std::size_t events,
-                        const std::function<std::string()>& explain) {
-  RunVerdict& verdict = verdicts_[property];
-  const bool always = verdict.modality == sim::Modality::always;
-  const bool sometimes = verdict.modality == sim::Modality::sometimes;
-  const bool first = !verdict.event && ((always && !holds) || (sometimes && holds));
-  if (first) verdict.event = events;
-  if (first || (verdict.modality == sim::Modality::eventually_always && !holds)) {
-    verdict.explanation = explain();
-  }
+// Records whether P `holds` in the state after `events` events. explain() describes that state.
+void observe_run_state(const sim::Run& run, std::size_t events, bool holds, const auto& explain,
+                       RunVerdict& verdict) {
+  using enum sim::Modality;
   verdict.holds_at_end = holds;
-  verdict.violated = always && verdict.event.has_value();
-  if (!holds) last_false_[property] = events;
-}
-
-void RunMonitor::observe(const std::vector<sim::Property>& properties, const sim::World& world,
-                         std::size_t events) {
-  for (std::size_t i = 0; i < properties.size(); ++i) {
-    const sim::Property& property = properties[i];
-    record(i, property.holds(world), events,
-           [&] { return property.explain ? property.explain(world) : std::string(); });
+  if (verdict.modality == eventually_always && !holds) {
+    verdict.explanation = explain();
+    verdict.violated = events >= run.cycle_start;
+  }
+  const bool decides =
+      (verdict.modality == always && !holds) || (verdict.modality == sometimes && holds);
+  if (decides && !verdict.event) {
+    verdict.event = events;
+    verdict.explanation = explain();
+    verdict.violated = verdict.modality == always;
   }
 }
 
-void RunMonitor::observe(const sim::Space& space, const std::vector<std::uint32_t>& state,
-                         std::size_t events) {
-  const sim::PropertyBits bits = space.check(state);  // Bit i is the value of P for property i.
-  for (std::size_t i = 0; i < verdicts_.size(); ++i) {
-    record(i, (bits >> i & 1) != 0, events, [&] { return space.explain(i, state); });
-  }
-}
+}  // namespace
 
-std::vector<RunVerdict> RunMonitor::finish(std::optional<std::size_t> cycle_start) const {
-  std::vector<RunVerdict> verdicts = verdicts_;
-  if (!cycle_start) return verdicts;
-  for (std::size_t i = 0; i < verdicts.size(); ++i) {
-    if (verdicts[i].modality != sim::Modality::eventually_always) continue;
-    verdicts[i].violated = last_false_[i] && *last_false_[i] >= *cycle_start;
+std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& run) {
+  const auto states = sim::states_along(space, run);
+  std::vector<RunVerdict> verdicts;
+  for (std::size_t p = 0; p < space.property_count(); ++p) {
+    verdicts.push_back({.name = space.property_name(p), .modality = space.property_modality(p)});
+    for (std::size_t i = 0; i < states.size(); ++i) {
+      const bool holds = (space.check(states[i]) >> p & 1) != 0;  // one bit per property
+      observe_run_state(run, i, holds, [&] { return space.explain(p, states[i]); }, verdicts[p]);
+    }
   }
   return verdicts;
 }
 
-std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& run) {
-  RunMonitor monitor(space);
-  const auto states = sim::states_along(space, run);
-  for (std::size_t i = 0; i < states.size(); ++i) monitor.observe(space, states[i], i);
-  return monitor.finish(run.cycle_start == SIZE_MAX ? std::nullopt
-                                                    : std::optional(run.cycle_start));
+RunVerdict evaluate_property(const CheckTarget& target, std::size_t index, const sim::Run& run) {
+  const sim::Property& property = target.properties[index];
+  RunVerdict verdict{.name = property.name, .modality = property.modality};
+  sim::World world(target.system);
+  const auto explain = [&] { return property.explain ? property.explain(world) : ""; };
+  for (std::size_t events = 0; events <= run.actions.size(); ++events) {
+    if (events > 0) world.take(run.actions[events - 1], sim::TraceLevel::none);
+    observe_run_state(run, events, property.holds(world), explain, verdict);
+  }
+  return verdict;
 }
 
 bool any_violated(const std::vector<RunVerdict>& verdicts) {

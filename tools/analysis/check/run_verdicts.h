@@ -3,15 +3,11 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "sim/explorer.h"
-#include "sim/property/property.h"
-#include "sim/system/world.h"
+#include "tools/analysis/check/target.h"
 
 namespace slotlab {
 
@@ -27,28 +23,11 @@ struct RunVerdict {
   std::optional<sim::Severity> severity = {};  // Of a violation, if the caller has classified it.
 };
 
-// Evaluates properties incrementally, one state at a time. A lasso is a run that ends in a cycle,
-// which repeats forever. It violates `eventually-always P` if P is false in any state of the cycle.
-class RunMonitor {
- public:
-  explicit RunMonitor(const sim::Space& space);
-  // Observes the state after `events` events. The first call passes the initial state and 0.
-  void observe(const std::vector<sim::Property>& properties, const sim::World& world,
-               std::size_t events);
-  void observe(const sim::Space& space, const std::vector<std::uint32_t>& state,
-               std::size_t events);
-  // Returns one verdict per property. For a lasso, `cycle_start` events precede the cycle.
-  std::vector<RunVerdict> finish(std::optional<std::size_t> cycle_start = {}) const;
-
- private:
-  void record(std::size_t property, bool holds, std::size_t events,
-              const std::function<std::string()>& explain);
-  std::vector<RunVerdict> verdicts_;
-  std::vector<std::optional<std::size_t>> last_false_;  // Per property: when P was last false.
-};
-
-// REQUIRES: `run` is a path in `space`.
+// Returns one verdict per property. A run violates `eventually-always P` if it ends in a cycle, and
+// P is false in any state of that cycle. REQUIRES: `run` is a path in `space`.
 std::vector<RunVerdict> evaluate_run(const sim::Space& space, const sim::Run& run);
+// The same for one property of a scenario. It executes only the run, and so needs no state space.
+RunVerdict evaluate_property(const CheckTarget& target, std::size_t index, const sim::Run& run);
 
 bool any_violated(const std::vector<RunVerdict>& verdicts);
 

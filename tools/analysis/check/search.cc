@@ -9,11 +9,10 @@
 #include "models/node/node.h"
 #include "models/properties/names.h"
 #include "models/scenario/involvement.h"
-#include "sim/drive/run.h"
 #include "sim/statespace/concretize.h"
 #include "sim/statespace/system_space.h"
-#include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/step_coverage.h"
+#include "tools/analysis/check/violation.h"
 
 namespace slotlab {
 namespace {
@@ -64,11 +63,7 @@ void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (!property.run || property.verdict != sim::Verdict::violated) continue;
-    sim::World world(target.system);
-    // Check only the events before a cycle, which may keep sending to a node that never reads.
-    const std::size_t stem = std::min(property.run->cycle_start, property.run->actions.size());
-    sim::execute_actions(world, std::span(property.run->actions).first(stem));
-    if (!world.capacity_hit()) continue;
+    if (fits_scenario(target, *property.run)) continue;
     result.gaps[i] = "the counterexample overflows a link; raise 'max-messages-in-flight'";
     property = withdraw_verdict(property, result.gaps[i]);
     property.run.reset();
@@ -80,11 +75,8 @@ void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
 // `unreached_step` is a sentence such as "no run completes step 2", or "" if there is no such step.
 std::string find_coverage_gap(const CheckTarget& target, const CheckResult& result,
                               const std::string& unreached_step) {
-  const std::vector<sim::FaultRule>& faults = target.system->spec().faults;
-  for (std::size_t rule = 0; rule < faults.size(); ++rule) {
-    if (result.coverage.injected[rule] > 0) continue;
-    return fmt::format("no run reaches the fault '{}'", faults[rule].name);
-  }
+  if (const auto rule = find_index(result.coverage.injected, 0u))
+    return fmt::format("no run reaches the fault '{}'", target.system->spec().faults[*rule].name);
   // These two properties report an unfinished procedure themselves.
   for (const char* name : {properties::kProcedureDone, properties::kCommandRefused}) {
     if (contains(result.search.properties, name, &sim::PropertyResult::name)) return {};
@@ -165,10 +157,7 @@ void require_coverage(const CheckTarget& target, CheckResult& result) {
   if (target.is_textbook() || !has_coverage) return;
   const std::string scope =
       result.search.complete ? "" : " " + sim::format_delay_bound(*result.bounded);
-  const auto count_finished_steps = [&](std::size_t operator_index) {
-    return result.coverage.max_phase[sim::index(target.roles->operators[operator_index])];
-  };
-  const std::string step = describe_unreached_step(*target.scenario, count_finished_steps);
+  const std::string step = describe_unreached_step(target, result.coverage);
   if (!step.empty()) result.unreached_step = step + scope;  // It is reported even if it is allowed.
   const std::string gap = find_coverage_gap(target, result, step);
   if (!gap.empty()) mark_inconclusive(gap + scope, result);

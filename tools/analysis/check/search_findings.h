@@ -26,7 +26,6 @@ struct ProcedureStop {
 
 struct SearchFindings {
   sim::ExploreResult search;  // The verdict and the run of each property, and the state counts.
-  std::size_t initial_states = 1;  // A further count; only a textbook model has several.
   std::vector<RunOrigin> origins;  // Per property. Only search_in_stages() fills it.
   bool always_recovers = false;    // The exhaustive search has shown that every violation ends.
   std::optional<ProcedureStop> stop;

@@ -8,20 +8,6 @@
 namespace slotlab {
 namespace {
 
-std::size_t count_events_before_cycle(const sim::Run& run) {
-  return std::min(run.cycle_start, run.actions.size());  // SIZE_MAX means there is no cycle.
-}
-
-// Whether the run stays within the scenario's limits on faults, elections and queued messages.
-bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
-  sim::World world(target.system);
-  for (const sim::Action action : std::span(run.actions).first(count_events_before_cycle(run))) {
-    if (!world.is_enabled(action)) return false;
-    world.take(action, sim::TraceLevel::none);
-  }
-  return !world.capacity_hit();
-}
-
 // Moves the first fault as late in the procedure as the outcome allows: "crash, step 1, step 2"
 // becomes "step 1, step 2, crash". The fault does not pass a command that makes a node send a
 // message, because the run would then also depend on that message being late.
@@ -104,8 +90,7 @@ ViolationSummary shrink_and_summarize(const CheckTarget& target, std::size_t pro
   const sim::Run& run = *result.run;
   const Classification classification = classifier.evaluate(property, run);
   const bool is_invariant = result.modality == sim::Modality::always;
-  const std::size_t depth =
-      is_invariant ? classification.first_violation : count_events_before_cycle(run);
+  const std::size_t depth = is_invariant ? classification.first_violation : run.stem().size();
   result.depth = static_cast<std::uint32_t>(depth);
   sim::World world(target.system);
   for (std::size_t i = 0; i < depth; ++i) world.take(run.actions[i], sim::TraceLevel::none);
@@ -116,6 +101,15 @@ ViolationSummary shrink_and_summarize(const CheckTarget& target, std::size_t pro
 }
 
 }  // namespace
+
+bool fits_scenario(const CheckTarget& target, const sim::Run& run) {
+  sim::World world(target.system);
+  for (const sim::Action action : run.stem()) {
+    if (!world.is_enabled(action)) return false;
+    world.take(action, sim::TraceLevel::none);
+  }
+  return !world.capacity_hit();
+}
 
 sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events) {
   sim::Run run{.actions = actions};

@@ -59,6 +59,16 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
 
 }  // namespace
 
+std::string describe_unreached_step(const CheckTarget& target,
+                                    const sim::SearchCoverage& coverage) {
+  for (std::size_t i = 0; i < target.scenario->operators.size(); ++i) {
+    const oper::Plan& steps = target.scenario->operators[i].steps;
+    const std::uint32_t completed = coverage.max_phase[sim::index(target.roles->operators[i])];
+    if (completed < steps.size()) return "no run completes step " + steps[completed].label.value;
+  }
+  return {};
+}
+
 std::string describe_unhonoured(const CheckTarget& target) {
   if (!target.system || !target.scenario) return {};
   const auto ignored = scenario::list_unmodelled(*target.scenario);

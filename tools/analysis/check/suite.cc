@@ -6,7 +6,9 @@
 #include <filesystem>
 
 #include "models/scenario/builtin.h"
+#include "sim/base/input_error.h"
 #include "sim/base/text.h"
+#include "tools/analysis/check/target.h"
 
 namespace slotlab {
 namespace {
@@ -51,13 +53,8 @@ std::vector<std::optional<std::string>> select_dialects(const std::string& file,
     const std::vector<std::string> listed = read_scenario_dialects(file);
     return {listed.begin(), listed.end()};
   } catch (const InputError&) {
-    return {std::nullopt};  // check_case() loads the file again and reports the error.
+    return {std::nullopt};  // Its check loads the file again and reports the error.
   }
-}
-
-CaseStatus to_case_status(Status status) {
-  if (status == Status::passed) return CaseStatus::passed;
-  return status == Status::failed ? CaseStatus::failed : CaseStatus::inconclusive;
 }
 
 }  // namespace
@@ -68,8 +65,8 @@ bool is_scenario_directory(const std::string& path) {
   return !scenario::list_builtins(path).empty();
 }
 
-std::vector<std::string> find_scenario_files(const std::vector<std::string>& paths,
-                                             std::vector<std::string>* omitted) {
+Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect) {
+  Suite suite;
   std::vector<std::string> files;
   for (const std::string& path : paths) {
     if (!is_scenario_directory(path)) {
@@ -87,40 +84,21 @@ std::vector<std::string> find_scenario_files(const std::vector<std::string>& pat
     for (const std::string& file : found) {
       if (names_large_directory || !is_builtin_large(file)) {
         files.push_back(file);
-      } else if (omitted != nullptr) {
-        omitted->push_back(file);
+      } else {
+        suite.omitted.push_back(file);
       }
     }
   }
-  return files;
+  for (const std::string& file : files) {
+    for (const auto& each : select_dialects(file, dialect)) suite.cases.push_back({file, each});
+  }
+  return suite;
 }
 
 std::vector<std::string> split_dialects(const std::string& list) {
   std::vector<std::string> names;
   for (const std::string_view name : split(list, ',')) require_dialect(names.emplace_back(name));
   return names;
-}
-
-Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect) {
-  Suite suite;
-  for (const std::string& file : find_scenario_files(paths, &suite.omitted)) {
-    for (const auto& selected : select_dialects(file, dialect)) {
-      suite.cases.push_back({file, selected});
-    }
-  }
-  return suite;
-}
-
-CaseResult check_case(const SuiteCase& test_case, const SearchOptions& options, bool prune,
-                      const AnalysisContext& context) {
-  CaseResult result;
-  if (options.budget.interrupt != nullptr && *options.budget.interrupt) return result;
-  CheckTarget target = load_target(test_case.file, test_case.dialect, options.kind);
-  if (prune) prune_bystanders(target);
-  result.check = check_target(target, options, context);
-  result.status = to_case_status(result.check.status);
-  result.target = std::move(target);
-  return result;
 }
 
 }  // namespace slotlab

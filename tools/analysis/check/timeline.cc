@@ -70,9 +70,7 @@ std::vector<std::string> format_label_cells(const Timeline& timeline) {
 
 // Puts the event's changes and replies, or else its notes, to the right of a column of `width`.
 std::string format_event_row(std::string label, std::size_t width, const TimelineEvent& event) {
-  std::vector<std::string> lines = format_event_changes(event);
-  for (const auto& reply : select_notable_replies(event))
-    lines.push_back(format_timeline_reply(reply));
+  std::vector<std::string> lines = format_event_effects(event);
   if (lines.empty()) {
     for (const sim::Note& note : event.notes) lines.push_back("(" + sim::format_note(note) + ")");
   }
@@ -142,8 +140,12 @@ std::string format_timeline_reply(const TimelineEvent::Reply& reply) {
   return fmt::format("reply to {}: {}", reply.caller, reply.text);
 }
 
-std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& event) {
-  return filter_to_vector(event.replies, [](const auto& reply) { return !reply.routine; });
+std::vector<std::string> format_event_effects(const TimelineEvent& event) {
+  std::vector<std::string> lines = format_event_changes(event);
+  for (const TimelineEvent::Reply& reply : event.replies) {
+    if (!reply.routine) lines.push_back(format_timeline_reply(reply));
+  }
+  return lines;
 }
 
 std::vector<std::string> format_event_labels(const Timeline& timeline) {

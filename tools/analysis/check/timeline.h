@@ -48,8 +48,8 @@ std::string format_timeline(const Timeline& timeline);
 // Returns one line per fact that was added, or removed without replacement ("B: no longer ...").
 // Omits routine operator progress and the view changes implied by a crash.
 std::vector<std::string> format_event_changes(const TimelineEvent& event);
-// Returns the event's replies, except +OK and multi-line replies such as that of CLUSTER NODES.
-std::vector<TimelineEvent::Reply> select_notable_replies(const TimelineEvent& event);
+// Returns those lines, and one per reply, except +OK and multi-line replies as to CLUSTER NODES.
+std::vector<std::string> format_event_effects(const TimelineEvent& event);
 // For example "reply to operator: []".
 std::string format_timeline_reply(const TimelineEvent::Reply& reply);
 std::vector<std::string> format_event_labels(const Timeline& timeline);

@@ -40,6 +40,10 @@ std::optional<properties::Violation> find_violation_at(Classifier& classifier,
                                                        const Classification& classified,
                                                        std::size_t events);
 
+// Whether the run stays within the scenario's limits on faults, elections and queued messages.
+// Ignores its cycle, which may keep sending to a node that never reads.
+bool fits_scenario(const CheckTarget& target, const sim::Run& run);
+
 // Returns the run of the first `events` actions, or of all if there are fewer.
 sim::Run make_prefix(const std::vector<sim::Action>& actions, std::size_t events);
 

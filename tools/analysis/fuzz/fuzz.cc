@@ -119,14 +119,10 @@ std::string describe_untested_part(const CheckTarget& target, const CheckResult&
                                    const RunOptions& options) {
   if (!walked.describe_unmodelled().empty()) return walked.describe_unmodelled();
   const sim::SearchCoverage& coverage = walked.walks.coverage;
-  const std::string step = describe_unreached_step(*target.scenario, [&](std::size_t i) {
-    return coverage.max_phase[sim::index(target.roles->operators[i])];  // its furthest step
-  });
+  const std::string step = describe_unreached_step(target, coverage);
   if (!step.empty()) return step;
-  for (std::size_t rule = 0; rule < coverage.injected.size(); ++rule) {
-    if (coverage.injected[rule] > 0) continue;
-    return fmt::format("no run injects the fault '{}'", target.system->spec().faults[rule].name);
-  }
+  if (const auto rule = find_index(coverage.injected, 0u))
+    return fmt::format("no run injects the fault '{}'", target.system->spec().faults[*rule].name);
   if (options.property) return {};  // the goals were not searched
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     const sim::PropertyResult& goal = walked.search.properties[i];

@@ -30,9 +30,7 @@ EvaluatedRun evaluate_on_space(const CheckTarget& target, const sim::Trace& trac
 EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& trace) {
   Timeline timeline{.events = {}, .cycle_start = trace.cycle_start};
   sim::World world(target.system);
-  RunMonitor monitor(*target.space);
   sim::Run run{.actions = {}, .cycle_start = trace.cycle_start.value_or(SIZE_MAX)};
-  monitor.observe(target.properties, world, 0);
   for (const sim::TraceEvent& event : trace.events) {
     const std::optional<sim::Action> action = sim::find_action(world, event.id);
     SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.text());
@@ -40,10 +38,10 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
         make_timeline_event(*target.system, world.take(*action, sim::TraceLevel::local_views)));
     timeline.events.back().at = event.at;
     run.actions.push_back(*action);
-    monitor.observe(target.properties, world, timeline.events.size());
   }
-  std::vector<RunVerdict> verdicts = monitor.finish(trace.cycle_start);
-  for (std::size_t i = 0; i < verdicts.size(); ++i) {
+  std::vector<RunVerdict> verdicts;
+  for (std::size_t i = 0; i < target.properties.size(); ++i) {
+    verdicts.push_back(evaluate_property(target, i, run));
     if (verdicts[i].violated) verdicts[i].severity = Classifier(target).evaluate(i, run).severity;
   }
   return {.timeline = std::move(timeline), .properties = std::move(verdicts)};
@@ -86,13 +84,12 @@ std::string describe_absence_of_violation(const CheckResult& result, sim::Verdic
 
 // Returns the counterexample or witness that `check` prints, or else the last witness, or else a
 // run in virtual time. Only a counterexample has a verdict.
-SelectedRun choose_run(const CheckTarget& target, CheckResult result) {
+SelectedRun choose_run(const CheckTarget& target, const CheckResult& result) {
   std::optional<std::size_t> index = find_reported_property_or_witness(result);
   if (!index) index = find_last_witness(result.search);
   if (!index) return simulate_timed_run(target, /*seed=*/1, kDefaultTimedEvents);
   const sim::PropertyResult& property = result.search.properties[*index];
-  result.selected_property = index;  // make_trace() returns the run of that property
-  const sim::Trace trace = *make_trace(target, result);
+  const sim::Trace trace = make_trace(target, result, *index);
   if (!result.violations[*index])
     return {.trace = trace, .origin = fmt::format("a witness for '{}'", property.name)};
   return {.trace = trace,

@@ -49,16 +49,10 @@ struct CheckOptions {
   std::shared_ptr<const ServerCheck> server;  // Made from `server_options`; may be null.
 };
 
-ExplainOptions make_explain_options(const CheckOptions& options, const sim::Trace* trace) {
-  return {.trace = trace,
-          .max_states = options.search.max_states.value_or(kDefaultMaxGraphStates),
-          .budget = options.search.budget};
-}
-
 void save_reported_trace(const std::string& path, const CheckTarget& target,
                          const CheckResult& result) {
-  if (const auto trace = make_trace(target, result)) {
-    sim::write_trace(*trace, path);
+  if (const auto reported = find_reported_property_or_witness(result)) {
+    sim::write_trace(make_trace(target, result, *reported), path);
   } else {
     write_err(fmt::format("slotlab: no counterexample; '{}' was not written\n", path));
   }
@@ -93,8 +87,8 @@ ExitStatus replay_trace_and_report(const CheckOptions& options) {
   const Interrupt interrupt;
   const CaseReport report = options.server->replay_trace(options.paths.front());
   write_out(options.report.json ? format_json(report_to_json(*report.result))
-                                : report.details + (options.quiet ? "" : report.server->method));
-  return to_exit_status(report.status);
+                                : report.text + (options.quiet ? "" : report.server->method));
+  return report.status;
 }
 
 // Formats the results of --server. Unless `is_verbose`, one line suffices if all are confirmed.
@@ -145,8 +139,7 @@ CheckResult search_and_analyze(const CheckOptions& options, CheckTarget& target,
   if (shows_causes) explain_violations(target, options.search.budget, result);
   if (prints_answer) add_advice(target, options.search, result, answer);
   if (options.explain) {
-    answer.explanation =
-        explain_result(target, result, make_explain_options(options, trace), context);
+    answer.explanation = explain_result(target, result, options.search, trace, context);
   }
   return result;
 }
@@ -213,23 +206,23 @@ ExitStatus check_one(const CheckOptions& options, const std::optional<std::strin
 }
 
 CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options) {
+  if (Interrupt::flag())
+    return make_unchecked_case(test_case, ExitStatus::inconclusive, "not checked: interrupted");
   options.search.budget.stopwatch = {};  // The time limit applies per case.
   ProgressLine progress(!options.quiet);
   const AnalysisContext context = progress.make_context(test_case.file + ": ");
-  CaseResult result = check_case(test_case, options.search, /*prune=*/!options.all_nodes, context);
+  CheckTarget target = load_target(test_case.file, test_case.dialect, options.search.kind);
+  if (!options.all_nodes) prune_bystanders(target);
+  CheckResult result = check_target(target, options.search, context);
+  const bool shows_causes =
+      options.explain || options.report.json || result.status != Status::passed;
+  if (shows_causes) explain_violations(target, options.search.budget, result);
   AnswerParts answer{.suggests_trace = false, .verbose = options.verbose};
-  const bool has_failed = result.status != CaseStatus::passed;
-  if (result.target && (options.explain || options.report.json || has_failed)) {
-    explain_violations(*result.target, options.search.budget, result.check);  // Finds the causes.
-  }
-  if (result.target && options.explain) {
-    answer.explanation = explain_result(*result.target, result.check,
-                                        make_explain_options(options, nullptr), context);
-  }
-  CaseReport report = make_case_report(test_case, result, answer);
-  if (options.server && result.target) {
-    add_server_report(report, options.server->replay_counterexamples(*result.target, result.check));
-  }
+  if (options.explain)
+    answer.explanation = explain_result(target, result, options.search, /*trace=*/nullptr, context);
+  CaseReport report = make_case_report(test_case, target, result, answer);
+  if (options.server)
+    add_server_report(report, options.server->replay_counterexamples(target, result));
   return report;
 }
 
@@ -239,23 +232,17 @@ CaseReport run_suite_case(const SuiteCase& test_case, const CheckOptions& option
                ? options.server->replay_trace(test_case.file)
                : check_suite_scenario(test_case, options);
   } catch (const InputError& error) {
-    CaseResult result;
-    result.status = CaseStatus::bad_input;
-    result.error = error;
-    return make_case_report(test_case, result, {});
+    return make_unchecked_case(test_case, ExitStatus::bad_input, error.what(), error.at().line);
   }
 }
 
 // Rejects a report path that names a scenario in an input directory. The general check,
 // require_distinct_files(), compares only the arguments themselves.
 void validate_report_path(std::string_view flag, const std::optional<std::string>& path,
-                          const std::vector<std::string>& inputs) {
-  if (!path) return;
-  require_writable(flag, *path);
-  std::error_code ignored;
-  if (!std::filesystem::exists(*path, ignored)) return;
-  for (const std::string& file : find_scenario_files(inputs)) {
-    if (!std::filesystem::equivalent(*path, file, ignored)) continue;
+                          const Suite& suite) {
+  for (const SuiteCase& test_case : suite.cases) {
+    std::error_code ignored;
+    if (!path || !std::filesystem::equivalent(*path, test_case.file, ignored)) continue;
     throw InputError(
         fmt::format("{}: {}: this file is also an input; choose another path", flag, *path));
   }
@@ -276,25 +263,26 @@ void validate_suite_options(const CheckOptions& options) {
                     "--junit or --sarif",
                     flag));
   }
-  validate_report_path("--junit", options.report.junit, options.paths);
-  validate_report_path("--sarif", options.report.sarif, options.paths);
+  options.report.check_files();
 }
 
 ExitStatus check_as_suite(const CheckOptions& options) {
   validate_suite_options(options);
   const Interrupt interrupt;
   const Suite suite = make_suite(options.paths, options.dialect);
+  validate_report_path("--junit", options.report.junit, suite);
+  validate_report_path("--sarif", options.report.sarif, suite);
   std::size_t columns = 0;
   for (const SuiteCase& test_case : suite.cases) columns = std::max(columns, test_case.file.size());
 
   std::vector<CaseReport> reports;
   for (const SuiteCase& test_case : suite.cases) {
     const CaseReport& report = reports.emplace_back(run_suite_case(test_case, options));
-    const bool should_print = !options.quiet || report.status != CaseStatus::passed;
+    const bool should_print = !options.quiet || report.status != ExitStatus::success;
     if (should_print && !options.report.json) write_out(format_case_report(report, columns));
   }
   write_report(summarize_suite(suite, reports), options.report);
-  return to_exit_status(combine_case_statuses(reports));
+  return combine_case_statuses(reports);
 }
 
 void validate_server_options(const CheckOptions& options, bool is_single) {

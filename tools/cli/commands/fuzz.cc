@@ -120,7 +120,7 @@ std::string format_fuzz_command(const FuzzOptions& options, std::uint64_t seed) 
 
 // Writes the files that --trace or --out requests. Returns the path of the trace, or "".
 std::string save_fuzz_finding(const FuzzOptions& options, const fuzz::Finding& finding) {
-  sim::Trace trace = make_trace(finding.target, finding.result).value();
+  sim::Trace trace = make_trace(finding.target, finding.result, *finding.result.selected_property);
   std::string path = options.trace.value_or("");
   if (options.out) {
     const std::string stem = find_unused_stem(*options.out);

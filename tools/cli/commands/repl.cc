@@ -157,9 +157,7 @@ std::string format_session_event(const learn::Line& line, const learn::Driver& d
     text = fmt::format("{:8.3f} s  {}\n", seconds, learn::format_event(event.label));
     indent += std::string(12, ' ');  // the width of the time column
   }
-  for (const std::string& change : format_event_changes(event)) text += indent + change + "\n";
-  for (const auto& reply : select_notable_replies(event))
-    text += indent + format_timeline_reply(reply) + "\n";
+  for (const std::string& effect : format_event_effects(event)) text += indent + effect + "\n";
   return text;
 }
 

@@ -51,9 +51,8 @@ class BinaryCheck final : public ServerCheck {
     const sim::Trace trace = read_trace_file(path);
     const CheckTarget target = load_trace_target(trace, SearchKind::full);  // no reductions
     const auto result = replay::confirm_trace(target, trace, path, binary_, replay_);
-    CaseReport report;
-    report.test_case = {path, target.dialect};
-    report.status = result.as_expected ? CaseStatus::passed : CaseStatus::failed;
+    CaseReport report{{.file = path, .dialect = target.dialect}};
+    report.status = result.as_expected ? ExitStatus::success : ExitStatus::failure;
     if (!result.as_expected) {  // The trace has a violation that its scenario does not expect.
       report.summary =
           fmt::format("'{}' violated on {}", result.confirmation.property, binary_.description());
@@ -87,7 +86,7 @@ void add_server_check(CLI::App& command, ServerCheckOptions& options) {
 }
 
 std::shared_ptr<const ServerCheck> make_server_check(const ServerCheckOptions& options) {
-  return options.servers.empty() ? nullptr : std::make_shared<BinaryCheck>(options);
+  return std::make_shared<BinaryCheck>(options);
 }
 
 }  // namespace slotlab::cli

@@ -31,7 +31,7 @@ class ServerCheck {
 };
 
 void add_server_check(CLI::App& command, ServerCheckOptions& options);
-// Returns null without --server. ERRORS: throws InputError if the binary cannot be simulated.
+// REQUIRES: --server is given. ERRORS: throws InputError if the binary cannot be simulated.
 std::shared_ptr<const ServerCheck> make_server_check(const ServerCheckOptions& options);
 
 }  // namespace slotlab::cli

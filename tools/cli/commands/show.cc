@@ -61,17 +61,14 @@ std::string format_timed_trace(const Timeline& timeline) {
   };
   for (std::size_t i = 0; i < timeline.events.size(); ++i) {
     const TimelineEvent& event = timeline.events[i];
-    const std::vector<std::string> changes = format_event_changes(event);
-    if (changes.empty() && event.replies.empty()) {
+    const std::vector<std::string> effects = format_event_effects(event);
+    if (effects.empty() && event.replies.empty()) {
       ++no_ops;
       continue;
     }
     flush();
     text += fmt::format("{:>6}  {:>14}  {}\n", i + 1, sim::to_text(*event.at), event.label.text());
-    for (const std::string& line : changes) text += fmt::format("{:24}{}\n", "", line);
-    for (const auto& reply : select_notable_replies(event)) {
-      text += fmt::format("{:24}{}\n", "", format_timeline_reply(reply));
-    }
+    for (const std::string& line : effects) text += fmt::format("{:24}{}\n", "", line);
   }
   flush();
   return text;

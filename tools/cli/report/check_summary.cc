@@ -119,7 +119,7 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   json["bounded"] = bounded_search_to_json(result);
   json["states"] = search.states;
   json["transitions"] = search.transitions;
-  json["states_generated"] = search.transitions + result.initial_states;
+  json["states_generated"] = search.transitions + target.space->initial().size();
   json["depth"] = search.depth;
   json["levels"] = search.states > 0 ? search.depth + 1 : 0;
   json["rounds"] = search.rounds;

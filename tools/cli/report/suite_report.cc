@@ -17,7 +17,7 @@
 namespace slotlab::cli {
 namespace {
 
-std::size_t count_cases(const std::vector<CaseReport>& reports, CaseStatus status) {
+std::size_t count_cases(const std::vector<CaseReport>& reports, ExitStatus status) {
   return static_cast<std::size_t>(std::ranges::count(reports, status, &CaseReport::status));
 }
 
@@ -68,9 +68,9 @@ void summarize_failing_property(const CheckResult& check, std::size_t index, Cas
 
 const char* case_label(const CaseReport& report) {
   if (report.server && report.server->diverged > 0) return "DIVERGED";
-  if (report.status == CaseStatus::passed) return "ok";
-  if (report.status == CaseStatus::failed) return "FAIL";
-  return report.status == CaseStatus::bad_input ? "BAD INPUT" : "INCONCLUSIVE";
+  if (report.status == ExitStatus::success) return "ok";
+  if (report.status == ExitStatus::failure) return "FAIL";
+  return report.status == ExitStatus::bad_input ? "BAD INPUT" : "INCONCLUSIVE";
 }
 
 // Returns the total numbers of replays, or nullopt without --server.
@@ -86,9 +86,9 @@ std::optional<ServerReport> count_replays(const std::vector<CaseReport>& reports
   return total;
 }
 
-Status to_status(CaseStatus status) {
-  if (status == CaseStatus::passed) return Status::passed;
-  return status == CaseStatus::inconclusive ? Status::inconclusive : Status::failed;
+Status to_status(ExitStatus status) {
+  if (status == ExitStatus::success) return Status::passed;
+  return status == ExitStatus::inconclusive ? Status::inconclusive : Status::failed;
 }
 
 std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport>& reports) {
@@ -97,10 +97,10 @@ std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport
     text += fmt::format("NOT CHECKED   {} (large; pass its path to check it)\n", file);
   }
   text += fmt::format("\n{} passed, {} failed",
-                      format_count(count_cases(reports, CaseStatus::passed), "case"),
-                      count_cases(reports, CaseStatus::failed));
-  const std::size_t inconclusive = count_cases(reports, CaseStatus::inconclusive);
-  const std::size_t invalid = count_cases(reports, CaseStatus::bad_input);
+                      format_count(count_cases(reports, ExitStatus::success), "case"),
+                      count_cases(reports, ExitStatus::failure));
+  const std::size_t inconclusive = count_cases(reports, ExitStatus::inconclusive);
+  const std::size_t invalid = count_cases(reports, ExitStatus::bad_input);
   if (inconclusive > 0) text += fmt::format(", {} inconclusive", inconclusive);
   if (invalid > 0) text += fmt::format(", {} bad input", invalid);
   if (const auto replays = count_replays(reports)) {
@@ -112,23 +112,16 @@ std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport
 
 // Adds the JUnit case, and the findings of a failure. An inconclusive or invalid case is unchecked.
 void add_case_result(const CaseReport& report, Report& summary) {
-  const SuiteCase& test_case = report.test_case;
-  summary.cases.push_back({.file = test_case.file,
-                           .dialect = test_case.dialect.value_or(""),
-                           .status = to_exit_status(report.status),
-                           .summary = report.summary,
-                           .text = strip_colours(report.details),
-                           .line = report.line,
-                           .note = report.note,
-                           .severity = report.severity});
-  if (report.status == CaseStatus::passed) return;
-  if (report.status != CaseStatus::failed) {
-    summary.unchecked.push_back(test_case.file + ": " + report.summary);
+  summary.cases.push_back(report);
+  summary.cases.back().text = strip_colours(report.text);
+  if (report.status == ExitStatus::success) return;
+  if (report.status != ExitStatus::failure) {
+    summary.unchecked.push_back(report.file + ": " + report.summary);
     return;
   }
   for (ReportedFinding finding : report.result->findings) {
-    finding.details["file"] = test_case.file;
-    finding.details["dialect"] = value_or_null(test_case.dialect);
+    finding.details["file"] = report.file;
+    finding.details["dialect"] = text_or_null(report.dialect);
     summary.findings.push_back(std::move(finding));
   }
 }
@@ -137,28 +130,28 @@ void add_case_result(const CaseReport& report, Report& summary) {
 
 void add_server_report(CaseReport& report, ServerReport server) {
   if (!server.problem.empty()) {
-    report.status = CaseStatus::inconclusive;
+    report.status = ExitStatus::inconclusive;
     report.summary = server.problem;
   }
-  report.details.insert(0, server.verdicts);
+  report.text.insert(0, server.verdicts);
   report.note += strip_colours(server.verdicts);
   add_server_result(*report.result, server);
   report.server = std::move(server);
 }
 
-CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result,
-                            const AnswerParts& parts) {
-  CaseReport report;
-  report.test_case = test_case;
-  report.status = result.status;
-  if (!result.target) {  // the case is invalid or was cancelled
-    report.summary = result.error ? result.error->what() : "not checked: interrupted";
-    report.details = report.summary;
-    if (result.error) report.line = result.error->at().line;
-    return report;
-  }
-  const CheckTarget& target = *result.target;
-  const CheckResult& check = result.check;
+CaseReport make_unchecked_case(const SuiteCase& test_case, ExitStatus status,
+                               const std::string& reason, std::uint32_t line) {
+  CaseReport report{{.file = test_case.file, .dialect = test_case.dialect.value_or("")}};
+  report.status = status;
+  report.summary = report.text = reason;
+  report.line = line;
+  return report;
+}
+
+CaseReport make_case_report(const SuiteCase& test_case, const CheckTarget& target,
+                            const CheckResult& check, const AnswerParts& parts) {
+  CaseReport report{{.file = test_case.file, .dialect = test_case.dialect.value_or("")}};
+  report.status = to_exit_status(check.status);
   report.statistics =
       format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
   report.result = summarize_check(target, check);
@@ -172,9 +165,9 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
   }
   const auto reported = find_reported_property(check);  // the property whose run is printed
   if (check.bounded || reported) report.note += strip_colours(format_verdicts(target, check));
-  const bool passed = result.status == CaseStatus::passed;
-  report.details = passed && !parts.explanation ? format_assumptions(check.assumptions)
-                                                : format_answer(target, check, parts);
+  const bool passed = check.status == Status::passed;
+  report.text = passed && !parts.explanation ? format_assumptions(check.assumptions)
+                                             : format_answer(target, check, parts);
   if (passed) return report;
   report.summary = describe_unexpected_result(target, check);
   // The printed violation explains the failure only if the scenario does not expect it.
@@ -185,22 +178,23 @@ CaseReport make_case_report(const SuiteCase& test_case, const CaseResult& result
 
 std::string format_case_report(const CaseReport& report, std::size_t file_columns) {
   const std::string status = fmt::format("{:<12}", case_label(report));
-  if (report.status == CaseStatus::bad_input) return red(status) + "  " + report.summary + "\n";
+  if (report.status == ExitStatus::bad_input) return red(status) + "  " + report.summary + "\n";
   if (report.statistics.empty()) return "";  // Cases after an interrupt appear only in the totals.
   return fmt::format("{}  {:<{}}  {:<10}  {}\n{}",
-                     report.status == CaseStatus::passed ? green(status) : red(status),
-                     report.test_case.file, file_columns, report.test_case.dialect.value_or(""),
-                     report.statistics, indent_details(report.details));
+                     report.status == ExitStatus::success ? green(status) : red(status),
+                     report.file, file_columns, report.dialect, report.statistics,
+                     indent_details(report.text));
 }
 
-CaseStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
-  CaseStatus worst = CaseStatus::passed;  // then inconclusive, failed and bad_input
-  for (const CaseReport& report : reports) worst = std::max(worst, report.status);
+ExitStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
+  using enum ExitStatus;
+  if (count_cases(reports, bad_input) > 0) return bad_input;
   // A replay that the server did not confirm makes the suite inconclusive, even if a case fails.
   const bool has_unconfirmed = std::ranges::any_of(reports, [](const CaseReport& report) {
     return report.server && !report.server->problem.empty();
   });
-  return has_unconfirmed && worst == CaseStatus::failed ? CaseStatus::inconclusive : worst;
+  if (count_cases(reports, failure) > 0) return has_unconfirmed ? inconclusive : failure;
+  return count_cases(reports, inconclusive) > 0 ? inconclusive : success;
 }
 
 Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& reports) {
@@ -211,11 +205,11 @@ Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& report
   for (const CaseReport& report : reports) add_case_result(report, summary);
   for (const std::string& file : suite.omitted) summary.unchecked.push_back(file + ": too large");
   Json& json = summary.details;
-  json["as_expected"] = count_cases(reports, CaseStatus::passed) == reports.size();
-  json["totals"] = {{"passed", count_cases(reports, CaseStatus::passed)},
-                    {"failed", count_cases(reports, CaseStatus::failed)},
-                    {"inconclusive", count_cases(reports, CaseStatus::inconclusive)},
-                    {"bad_input", count_cases(reports, CaseStatus::bad_input)}};
+  json["as_expected"] = count_cases(reports, ExitStatus::success) == reports.size();
+  json["totals"] = {{"passed", count_cases(reports, ExitStatus::success)},
+                    {"failed", count_cases(reports, ExitStatus::failure)},
+                    {"inconclusive", count_cases(reports, ExitStatus::inconclusive)},
+                    {"bad_input", count_cases(reports, ExitStatus::bad_input)}};
   if (const auto replays = count_replays(reports)) {
     json["replays"] = {{"confirmed", replays->confirmed},
                        {"diverged", replays->diverged},
@@ -224,18 +218,13 @@ Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& report
   json["cases"] = Json::array();
   for (const CaseReport& report : reports) {
     json["cases"].push_back(
-        {{"file", report.test_case.file},
-         {"dialect", value_or_null(report.test_case.dialect)},
+        {{"file", report.file},
+         {"dialect", text_or_null(report.dialect)},
          {"status", case_label(report)},
-         {"error", report.status == CaseStatus::bad_input ? Json(report.summary) : Json()},
+         {"error", report.status == ExitStatus::bad_input ? Json(report.summary) : Json()},
          {"check", report.result ? report_to_json(*report.result) : Json()}});
   }
   return summary;
-}
-
-ExitStatus to_exit_status(CaseStatus status) {
-  if (status == CaseStatus::bad_input) return ExitStatus::bad_input;
-  return to_exit_status(to_status(status));
 }
 
 }  // namespace slotlab::cli

@@ -5,8 +5,9 @@
 #include "models/scenario/build.h"
 #include "sim/base/ranges.h"
 #include "sim/trace/event_text.h"
+#include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/learn/crash_map.h"
+#include "tools/analysis/crash_points/crash_analysis.h"
 #include "tools/analysis/learn/level.h"
 #include "tools/analysis/learn/procedure.h"
 #include "tools/cli/web/cluster_json.h"
@@ -27,6 +28,11 @@ PageLines read_page_lines(const Json& request) { return request.value("lines", P
 
 learn::Level read_page_level(const Json& request) {
   return learn::parse_level(request.value("level", ""), "level");
+}
+
+std::optional<std::string> read_page_dialect(const Json& request) {
+  const std::string dialect = request.value("dialect", "");
+  return dialect.empty() ? std::nullopt : std::optional(dialect);
 }
 
 // Returns a cache key: the members of a request that determine a session's initial state.
@@ -60,10 +66,9 @@ Json level_to_page_json(const learn::Level& level) {
 
 // The answer_*() functions implement the operations that need no session (see page_api.h).
 Json answer_search(const Json& request) {
-  const std::string dialect = request.value("dialect", "");
   CheckTarget target =
       parse_target(request.value("name", "scenario"), request.value("scenario", ""),
-                   dialect.empty() ? std::nullopt : std::optional(dialect), SearchKind::exact);
+                   read_page_dialect(request), SearchKind::exact);
   const show::SelectedRun run = show::select_checked_run(target, std::nullopt, {}, /*context=*/{});
   Json response = selected_run_to_page_json(target, run);
   response["scenario"] = target.scenario_text;  // It states the run's order of epochs and IDs.
@@ -99,19 +104,35 @@ Json answer_procedure_hint(const Json& request) {
           {"text", hint.procedure}};
 }
 
+// The crash map of a level is the grid of `slotlab crash-points` for the learner's procedure.
 Json answer_crashes(const Json& request) {
-  const learn::CrashMapCell cell = learn::check_crash_cell(
-      read_page_level(request), request.value("text", ""), request.value("dialect", ""),
-      request.value("process", ""), request.value("cell", std::size_t{0}));
-  const crash_points::CellLabel label = crash_points::label_cell(cell.answer);
-  return {{"kind", crash_kind_name(cell.kind)},
-          {"last", cell.is_last},
-          {"answer", answer_name(cell.answer.answer)},
+  scenario::Scenario scenario =
+      learn::compile_procedure(read_page_level(request), request.value("text", ""));
+  scenario.checks.clear();  // The grid then has the default properties.
+  scenario.expects.clear();
+  const crash_points::CrashGrid grid = crash_points::make_crash_grid(
+      make_target(scenario, read_page_dialect(request)), request.value("process", ""));
+  const std::size_t cell = request.value("cell", std::size_t{0});
+  if (cell >= grid.cells.size()) throw InputError("the crash map has no such cell");
+
+  const crash_points::CrashKind kind = grid.row_of(cell).kind;
+  SearchOptions options;  // A low bound keeps the page responsive.
+  options.max_delays = kind == crash_points::CrashKind::restart ? 0 : 1;
+  CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, cell));
+  const CheckResult result = check_pruned_target(target, options);
+
+  const std::optional<std::size_t> violated = find_reported_property(result);
+  const sim::Trace trace = violated ? make_trace(target, result, *violated) : sim::Trace{};
+  const BriefAnswer brief = make_brief_answer(result);
+  const crash_points::CellLabel label = crash_points::label_cell(brief);
+  return {{"kind", crash_kind_name(kind)},
+          {"last", cell + 1 == grid.cells.size()},
+          {"answer", answer_name(brief.answer)},
           {"label", label.word},
           {"meaning", label.meaning},
-          {"delays", value_or_null(cell.answer.delays)},
-          {"scenario", cell.trace.scenario_text},
-          {"lines", learn::list_trace_lines(cell.trace)}};
+          {"delays", value_or_null(brief.delays)},
+          {"scenario", trace.scenario_text},
+          {"lines", learn::list_trace_lines(trace)}};
 }
 
 Json make_page_error(const std::string& text, Position position = {}) {

@@ -99,10 +99,7 @@ Finding make_model_finding(const scenario::Scenario& scenario, const CheckTarget
     finding.violation = {summary->violation,
                          {.text = summary->cause, .mechanism = kCause, .entry = why_known}};
   }
-  const char* search = property.found_by == sim::SearchStage::exhaustive ? "exhaustive" : "bounded";
-  finding.trace =
-      make_trace(find_run_target(target, checked, index), search, *checked.timelines[index]);
-  finding.trace.property = property.name;
+  finding.trace = make_trace(target, checked, index);
   return finding;
 }
 

@@ -40,6 +40,16 @@ Step make_migrate_step(protocol::Slot slot, std::string from, std::string to, bo
   return step;
 }
 
+Step make_atomic_start(bool is_redis, const std::vector<protocol::SlotRange>& ranges,
+                       const std::string& from, const std::string& to) {
+  std::vector<CommandArg> args = {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"};
+  if (is_redis) args = {"CLUSTER", "MIGRATION", "IMPORT"};
+  for (const protocol::SlotRange& range : ranges)
+    args.insert(args.end(), {slot_arg(range.first), slot_arg(range.last)});
+  if (!is_redis) args.insert(args.end(), {"NODE", id_arg(to)});
+  return make_command_step(is_redis ? to : from, std::move(args));
+}
+
 std::vector<Condition> list_conditions(const Step& step) {
   std::vector<Condition> conditions = step.expect;
   if (step.until) conditions.push_back(*step.until);

@@ -138,6 +138,10 @@ Step make_command_step(std::string to, std::vector<CommandArg> args);
 Step make_setslot_step(std::string to, protocol::Slot slot, std::string action,
                        std::string peer = {});
 Step make_migrate_step(protocol::Slot slot, std::string from, std::string to, bool replace = false);
+// Starts an atomic migration: Redis at the destination, and Valkey at the source.
+// SOURCE: the documentation of CLUSTER MIGRATION (Redis) and CLUSTER MIGRATESLOTS (Valkey).
+Step make_atomic_start(bool is_redis, const std::vector<protocol::SlotRange>& ranges,
+                       const std::string& from, const std::string& to);
 
 // Returns the conditions of `expect`, `until` and `only_if`.
 std::vector<Condition> list_conditions(const Step& step);

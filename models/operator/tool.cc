@@ -99,35 +99,24 @@ void plan_controller(const Tool& tool, Planner& planner,
 Plan make_atomic_migration(ToolVersion version, const std::vector<protocol::SlotRange>& ranges,
                            const std::string& from, const std::string& to) {
   SIM_ASSERT(is_atomic(version) && !ranges.empty());
-  Plan steps;
-  const auto send = [&](const std::string& node, std::vector<CommandArg> args) -> Step& {
-    Step& step = steps.emplace_back(make_command_step(node, std::move(args)));
-    step.error_policy = {OnError::stop, OnNoReply::stop, /*max_retries=*/0};
-    return step;
-  };
   const auto has_state = [&](const char* states) {
     return Condition{Condition::Test::migration, states, ranges.front().first};
   };
   const bool is_redis = version == ToolVersion::redis_cli_8_10;
-  std::vector<CommandArg> start = {"CLUSTER", is_redis ? "MIGRATION" : "MIGRATESLOTS",
-                                   is_redis ? "IMPORT" : "SLOTSRANGE"};
-  for (const protocol::SlotRange& range : ranges) {
-    start.insert(start.end(), {slot_arg(range.first), slot_arg(range.last)});
-  }
+  Plan steps = {make_atomic_start(is_redis, ranges, from, to)};
   if (is_redis) {
-    send(to, std::move(start));
     for (const std::string& node : {to, from}) {
-      Step& poll = send(node, {"CLUSTER", "MIGRATION", "STATUS", "ALL"});
+      Step& poll =
+          steps.emplace_back(make_command_step(node, {"CLUSTER", "MIGRATION", "STATUS", "ALL"}));
       poll.expect = {has_state("running or failed or completed")};  // Redis retries after a failure
       poll.until = has_state("completed");
     }
   } else {
-    start.insert(start.end(), {"NODE", id_arg(to)});
-    send(from, std::move(start));
-    Step& poll = send(from, {"CLUSTER", "GETSLOTMIGRATIONS"});
+    Step& poll = steps.emplace_back(make_command_step(from, {"CLUSTER", "GETSLOTMIGRATIONS"}));
     poll.expect = {has_state("running or success")};
     poll.until = has_state("success");
   }
+  for (Step& step : steps) step.error_policy = {OnError::stop, OnNoReply::stop, /*max_retries=*/0};
   return steps;
 }
 

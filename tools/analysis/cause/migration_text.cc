@@ -23,8 +23,8 @@ struct StartedMigration {
 
 // Whether the command that `op` sends at `position` is a step of the documented SETSLOT procedure.
 bool sends_documented_step(const RunHistory& history, std::size_t position, std::size_t op) {
-  const oper::Plan& plan = history.target().scenario->operators[op].steps;
-  const std::size_t next_step = history.event(position - 1).operators[op].step_index;
+  const oper::Plan& plan = history.scenario().operators[op].steps;
+  const std::size_t next_step = history.operator_before(position, op).step_index;
   return next_step < plan.size() && is_documented_step(plan, next_step);
 }
 

@@ -290,8 +290,7 @@ const sim::LinkSpec* RunHistory::find_link(std::size_t position) const {
 }
 
 std::optional<std::string> RunHistory::find_value(std::size_t position, std::size_t node) const {
-  const std::string* const value = find_or_null(state(position, node).keys[slot()], key());
-  return value ? std::optional(*value) : std::nullopt;
+  return properties::find_value(state(position, node).keys[slot()], key());
 }
 
 bool RunHistory::replies_to(std::size_t position, sim::ActorId caller) const {

@@ -233,11 +233,7 @@ std::vector<RowEvents> group_into_rows(const RunHistory& history, const ViewColu
   return rows;
 }
 
-struct RowCaption {
-  std::string kind, text;  // "gossip", "B and C hear from A"
-};
-
-RowCaption make_message_caption(const RunHistory& history, const RowEvents& row) {
+RunTable::Row make_message_caption(const RunHistory& history, const RowEvents& row) {
   std::vector<std::string> senders, receivers;
   for (const std::size_t position : row.positions) {
     append_if_absent(senders, history.event(position).label.from);
@@ -252,7 +248,8 @@ RowCaption make_message_caption(const RunHistory& history, const RowEvents& row)
   return {kind == Delay::Kind::replication ? "sync" : "data", text};
 }
 
-RowCaption make_row_caption(const RunHistory& history, const RowEvents& row) {
+// Returns a row with only its kind and event: {"gossip", "B and C hear from A"}.
+RunTable::Row make_row_caption(const RunHistory& history, const RowEvents& row) {
   const std::size_t position = row.positions.front();
   const RunHistory::Event& event = history.event(position);
   const std::string replies = format_row_replies(history, position).value_or("");
@@ -290,9 +287,9 @@ RunTable make_run_table(const RunHistory& history, std::size_t decisive) {
   for (const std::size_t node : columns.nodes) table.nodes.push_back(history.name(node));
   table.rows.push_back({"start", "", format_view_cells(history, columns, 0)});
   for (const RowEvents& row : group_into_rows(history, columns, decisive)) {
-    const auto [kind, text] = make_row_caption(history, row);
-    const auto cells = format_view_cells(history, columns, row.positions.back());
-    table.rows.push_back({kind, text, cells, row.is_decisive});
+    RunTable::Row& added = table.rows.emplace_back(make_row_caption(history, row));
+    added.cells = format_view_cells(history, columns, row.positions.back());
+    added.is_decisive = row.is_decisive;
   }
   return table;
 }

@@ -13,10 +13,7 @@ namespace {
 
 std::string find_inconclusive_reason(const CheckResult& result) {
   if (!result.describe_unmodelled().empty()) return result.describe_unmodelled();
-  const std::optional<sim::StopCause> cause = result.search.stopped_by;
-  if (cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided) {
-    return format_stop_cause(*cause);  // a limit or an interrupt; the other two are normal ends
-  }
+  if (result.has_stopped_early()) return format_stop_cause(*result.search.stopped_by);
   for (const sim::PropertyResult& property : result.search.properties) {
     const bool is_undecided = property.verdict == sim::Verdict::inconclusive;
     if (is_undecided && !property.explanation.empty()) return property.explanation;

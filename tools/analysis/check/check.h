@@ -90,6 +90,8 @@ void draw_conclusions(const CheckTarget& target, CheckResult& result);
 // Returns true if the property at `index` has its expected verdict and severity, or holds in a
 // target without expectations. A bounded search without a violation counts as `holds`.
 bool meets_expectation(const CheckTarget& target, const CheckResult& result, std::size_t index);
+// Whether its verdict contradicts the expected one or, without expectations, is `violated`.
+bool is_unexpected_verdict(const CheckTarget& target, const CheckResult& result, std::size_t index);
 
 // Returns "PASS", "NO FAILURE FOUND", "DOCUMENTED LOSS", "INCONCLUSIVE" or "FAIL".
 const char* answer_name(Answer answer);

@@ -82,7 +82,7 @@ bool supersedes_violation(const Damage& damage, const sim::Property& property) {
 
 bool checks_property(const CheckTarget& target, const char* name) {
   return std::ranges::any_of(target.properties, [&](const sim::Property& each) {
-    return each.name == name && each.modality != sim::Modality::sometimes;
+    return each.name == name && !is_goal(each);
   });
 }
 

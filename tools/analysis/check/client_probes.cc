@@ -11,6 +11,7 @@
 #include "models/scenario/involvement.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/check/target.h"
 
 namespace slotlab {
 namespace {
@@ -19,15 +20,9 @@ client::Args make_new_key_write(protocol::Slot slot) {
   return {"SET", "new{" + protocol::find_hash_tag({slot, slot}) + "}", "1"};
 }
 
-bool sends_any(const scenario::Scenario& scenario, const auto& matches) {
-  const auto sends = [&](const oper::Step& step) { return step.send && matches(*step.send); };
-  return std::ranges::any_of(scenario.operators,
-                             [&](const auto& op) { return std::ranges::any_of(op.steps, sends); });
-}
-
 // Such a key gets no probe: the check of the replies would not know of, say, an operator's EXPIRE.
 bool is_used_by_operator(const scenario::Scenario& scenario, const std::string& key) {
-  return sends_any(scenario, [&](const oper::Command& command) {
+  return find_command_step(scenario, [&](const oper::Command& command) {
     if (equals_ignore_case(command.args[0].text, "MIGRATE")) return false;
     return contains(command.args, key, &oper::CommandArg::text);
   });
@@ -98,7 +93,7 @@ std::vector<client::Args> list_probe_commands(const scenario::Scenario& scenario
       commands.push_back({"DEL", key});
     }
     // A command such as FLUSHALL can also lose a write to a slot that does not move.
-    if (!sends_any(scenario, can_affect_every_slot)) continue;
+    if (!find_command_step(scenario, can_affect_every_slot)) continue;
     if (const auto slot = find_unnamed_slot(node, named))
       commands.push_back(make_new_key_write(*slot));
   }

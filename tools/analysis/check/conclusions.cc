@@ -13,7 +13,7 @@ sim::Verdict combine_verdicts(const CheckTarget& target,
   sim::Verdict verdict = sim::Verdict::holds;
   for (const sim::PropertyResult& property : properties) {
     // A textbook model reports its unreachable states, but does not fail on them.
-    if (target.is_textbook() && property.modality == sim::Modality::sometimes) continue;
+    if (target.is_textbook() && is_goal(property)) continue;
     if (property.verdict == sim::Verdict::violated) return sim::Verdict::violated;
     if (property.verdict == sim::Verdict::inconclusive || verdict == sim::Verdict::holds)
       verdict = property.verdict;  // `inconclusive` outweighs `bounded`, which outweighs `holds`.
@@ -75,6 +75,12 @@ bool meets_expectation(const CheckTarget& target, const CheckResult& result, std
   return !severity || severity == result.search.properties[index].severity;
 }
 
+bool is_unexpected_verdict(const CheckTarget& target, const CheckResult& result,
+                           std::size_t index) {
+  if (target.has_expectations) return result.unexpected[index];
+  return result.search.properties[index].verdict == sim::Verdict::violated;
+}
+
 std::optional<std::size_t> find_reported_property(const CheckResult& result) {
   const auto& properties = result.search.properties;
   if (const auto selected = result.selected_property)
@@ -100,7 +106,6 @@ std::optional<std::size_t> find_reported_property(const CheckResult& result) {
 
 std::optional<std::size_t> find_reported_property_or_witness(const CheckResult& result) {
   const auto& properties = result.search.properties;
-  const auto is_goal = [](const auto& each) { return each.modality == sim::Modality::sometimes; };
   if (result.selected_property || !std::ranges::all_of(properties, is_goal)) {
     return find_reported_property(result);
   }

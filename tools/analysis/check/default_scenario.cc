@@ -7,6 +7,7 @@
 
 #include "models/protocol/dialect.h"
 #include "models/protocol/rules.h"
+#include "models/protocol/slot_ranges.h"
 #include "models/scenario/load.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
@@ -48,20 +49,6 @@ scenario::Scenario make_manual_migration(const Variation& variation) {
       "the documented migration");
 }
 
-// Returns the command that migrates `slots` (each as a range "N N"), and the poll for its end.
-// SOURCE: the documentation of CLUSTER MIGRATION (Redis) and CLUSTER MIGRATESLOTS (Valkey).
-oper::Plan make_atomic_plan(bool is_redis, const std::string& from, const std::string& to,
-                            const std::vector<protocol::Slot>& slots) {
-  std::vector<oper::CommandArg> start = {"CLUSTER", is_redis ? "MIGRATION" : "MIGRATESLOTS",
-                                         is_redis ? "IMPORT" : "SLOTSRANGE"};
-  for (const protocol::Slot slot : slots) start.insert(start.end(), 2, oper::slot_arg(slot));
-  if (!is_redis) start.insert(start.end(), {"NODE", oper::id_arg(to)});
-  oper::Step poll = oper::make_command_step(to, {"CLUSTER", "NODES"});
-  poll.until = {.test = oper::Condition::Test::owner, .number = slots.back(), .nodes = {to}};
-  poll.error_policy.max_retries = 0;  // unlimited
-  return {oper::make_command_step(is_redis ? to : from, std::move(start)), poll};
-}
-
 // Replaces the documented steps with one atomic migration from each source.
 void use_atomic_migration(scenario::Scenario& scenario) {
   const std::string& name = scenario.dialects.front().value;
@@ -72,17 +59,21 @@ void use_atomic_migration(scenario::Scenario& scenario) {
                      " has no atomic migration; expected redis-8 or valkey-9");
   }
   oper::Plan& steps = scenario.operators.front().steps;
-  std::map<std::pair<std::string, std::string>, std::vector<protocol::Slot>> moves;  // by from, to
+  std::map<std::pair<std::string, std::string>, protocol::SlotRanges> moves;  // by from, to
   for (const oper::Step& step : steps) {
     if (!step.move) continue;  // Only the MIGRATE steps are needed.
-    moves[{step.move->from.value, step.move->to.value}].push_back(step.move->slot.value);
+    const protocol::Slot slot = step.move->slot.value;
+    moves[{step.move->from.value, step.move->to.value}].push_back({slot, slot});
   }
   steps.clear();
   for (const auto& [nodes, slots] : moves) {
-    oper::Plan part = make_atomic_plan(is_redis, nodes.first, nodes.second, slots);
+    const auto& [from, to] = nodes;
+    steps.push_back(oper::make_atomic_start(is_redis, slots, from, to));
+    oper::Step& poll = steps.emplace_back(oper::make_command_step(to, {"CLUSTER", "NODES"}));
+    poll.until = {.test = oper::Condition::Test::owner, .number = slots.back().last, .nodes = {to}};
+    poll.error_policy.max_retries = 0;  // unlimited
     // In the handover proposal (slot_records) a migration may time out, so the poll must give up.
-    if (dialect.has(protocol::Rule::slot_records)) part.back().error_policy.max_retries = 1;
-    append_range(steps, part);
+    if (dialect.has(protocol::Rule::slot_records)) poll.error_policy.max_retries = 1;
   }
   oper::number_steps(steps);
   scenario.title += ", by atomic migration";

@@ -9,11 +9,9 @@ namespace slotlab {
 namespace {
 
 bool sends_literal_id(const scenario::Scenario& scenario, const std::string& id) {
-  const auto has_id = [&](const oper::Step& step) {
-    return step.send && contains(step.send->args, id, &oper::CommandArg::text);
-  };
-  return std::ranges::any_of(scenario.operators,
-                             [&](const auto& op) { return std::ranges::any_of(op.steps, has_id); });
+  return find_command_step(scenario, [&](const oper::Command& command) {
+    return contains(command.args, id, &oper::CommandArg::text);
+  });
 }
 
 // Returns the next hexadecimal number of the same length, or zero after the last.

@@ -152,16 +152,14 @@ std::string describe_untracked_write(const scenario::Scenario& scenario) {
   static const std::set<std::string> kWrites = {
       "SET",    "SETNX",  "GETSET", "MSET",     "MSETNX", "APPEND",  "INCR",          "DECR",
       "INCRBY", "DECRBY", "RENAME", "RENAMENX", "COPY",   "RESTORE", "RESTORE-ASKING"};
-  for (const scenario::OperatorSpec& op : scenario.operators) {
-    for (const oper::Step& step : op.steps) {
-      if (!step.send || !kWrites.contains(scenario::find_command_action(*step.send))) continue;
-      return fmt::format(
-          "the key that step {} writes could be lost unnoticed; write it under "
-          "'clients', or name the properties under 'check'",
-          step.label.value);
-    }
-  }
-  return {};
+  const oper::Step* const write = find_command_step(scenario, [](const oper::Command& command) {
+    return kWrites.contains(scenario::find_command_action(command));
+  });
+  if (!write) return {};
+  return fmt::format(
+      "the key that step {} writes could be lost unnoticed; write it under "
+      "'clients', or name the properties under 'check'",
+      write->label.value);
 }
 
 }  // namespace slotlab

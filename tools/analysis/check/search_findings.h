@@ -48,6 +48,15 @@ struct SearchFindings {
     if (!bounded || bounded->level_states.empty()) return std::nullopt;
     return static_cast<std::uint32_t>(bounded->level_states.size() - 1);
   }
+  // Whether a limit or an interrupt has ended the search. The two other causes are normal ends.
+  bool has_stopped_early() const {
+    const std::optional<sim::StopCause> cause = search.stopped_by;
+    return cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
+  }
+  // Whether some property was checked only in the runs with a limited number of delays.
+  bool has_bounded_verdict() const {
+    return contains(search.properties, sim::Verdict::bounded, &sim::PropertyResult::verdict);
+  }
   // Returns the ignored input, or else a server rule that a run has needed but the model omits.
   // Unless this is empty, no property can pass.
   const std::string& describe_unmodelled() const {

@@ -56,6 +56,20 @@ struct CheckTarget {
   const CheckTarget& after_pruning() const { return pruned ? *pruned : *this; }
 };
 
+// Whether a property, or its result, is about a state that some run should reach.
+inline constexpr auto is_goal = [](const auto& property) {
+  return property.modality == sim::Modality::sometimes;
+};
+
+// Returns the first step of any operator that sends a command which `matches`, or null.
+const oper::Step* find_command_step(const scenario::Scenario& scenario, const auto& matches) {
+  const auto sends = [&](const oper::Step& step) { return step.send && matches(*step.send); };
+  for (const scenario::OperatorSpec& op : scenario.operators) {
+    if (const oper::Step* step = find_first_if(op.steps, sends)) return step;
+  }
+  return nullptr;
+}
+
 bool is_listed_dialect(const scenario::Scenario& scenario, const std::string& dialect);
 // Whether the property at `index` lacks a violation that is expected only of another release. For
 // example, a scenario lists only Redis 7.0, and is checked with 8.0, which has the fix.

@@ -69,8 +69,7 @@ protocol::SlotRange* find_spare_range(scenario::Scenario& scenario,
 // A new master needs a slot in order to vote, so it takes an unused one from another master. If
 // there is none, it gets an anchor: a slot that the scenario does not mention.
 void add_masters(std::uint32_t wanted, scenario::Scenario& scenario) {
-  const auto is_master = [](const scenario::NodeSpec& node) { return !node.replica_of; };
-  auto count = static_cast<std::uint32_t>(std::ranges::count_if(scenario.nodes, is_master));
+  auto count = static_cast<std::uint32_t>(scenario.master_names().size());
   if (wanted < count)
     reject_option("--masters",
                   fmt::format("the scenario has {}; edit the file to remove one", count));
@@ -227,8 +226,7 @@ void validate_windows(const scenario::Scenario& scenario) {
 
 void drop_expectations(scenario::Scenario& scenario) {
   scenario.expects.clear();
-  std::erase_if(scenario.checks,
-                [](const auto& check) { return check.modality == sim::Modality::sometimes; });
+  std::erase_if(scenario.checks, is_goal);
   if (scenario.checks.empty()) scenario.checks = scenario::make_default_checks(scenario);
 }
 

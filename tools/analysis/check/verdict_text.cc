@@ -16,7 +16,7 @@ std::string format_event_depth(std::uint64_t events) {
 
 std::string describe_property_result(const sim::PropertyResult& property,
                                      const sim::ExploreResult& result) {
-  const bool sometimes = property.modality == sim::Modality::sometimes;  // a state to reach
+  const bool sometimes = is_goal(property);  // a state to reach
   const bool has_explanation = !property.explanation.empty();
   const std::string prefix = has_explanation ? property.explanation + " " : "";
   switch (property.verdict) {
@@ -99,11 +99,6 @@ std::string describe_severity_search(const CheckResult& result) {
   }
   if (parts.empty()) return "no search for a worse violation was completed";
   return fmt::format("no worse violation found {}", fmt::join(parts, " or "));
-}
-
-bool depends_on_bounded_search(const CheckResult& result) {
-  if (result.bounded && !result.search.complete) return true;
-  return contains(result.search.properties, sim::Verdict::bounded, &sim::PropertyResult::verdict);
 }
 
 bool is_shortest_run(const sim::PropertyResult& property) {

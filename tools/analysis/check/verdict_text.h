@@ -28,9 +28,6 @@ std::string format_counterexample(const CheckResult& result);
 // violation found with up to 1 delay".
 std::string describe_severity_search(const CheckResult& result);
 
-// Whether some verdict comes from the delay-bounded search instead of a complete exhaustive one.
-bool depends_on_bounded_search(const CheckResult& result);
-
 // Whether no shorter counterexample or witness exists. REQUIRES: property.run is set.
 bool is_shortest_run(const sim::PropertyResult& property);
 

@@ -97,7 +97,7 @@ WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked
   // There is one result for each property of the target, or only one for the selected property.
   for (std::size_t i = 0; i < walked.search.properties.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];
-    if (property.modality == sim::Modality::sometimes) continue;      // a goal; no run violates it
+    if (is_goal(property)) continue;                                  // a goal; no run violates it
     if (!walked.gaps[i].empty()) summary.unchecked = walked.gaps[i];  // this verdict is unsure
     if (!property.severity || !property.run) continue;                // no counterexample
     const std::size_t index_in_target = options.property.value_or(i);
@@ -126,7 +126,7 @@ std::string describe_untested_part(const CheckTarget& target, const CheckResult&
   if (options.property) return {};  // the goals were not searched
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     const sim::PropertyResult& goal = walked.search.properties[i];
-    if (goal.modality != sim::Modality::sometimes) continue;
+    if (!is_goal(goal)) continue;
     const sim::Verdict found = goal.run ? sim::Verdict::holds : sim::Verdict::violated;
     if (is_acceptable_verdict(target, i, found)) continue;
     return goal.run ? fmt::format("a run reaches '{}', which should be unreachable", goal.name)
@@ -286,7 +286,6 @@ FuzzResult make_generator_result(const std::string& dialect) {
 FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
                          const AnalysisContext& context) {
   SIM_ASSERT(target.scenario.has_value());
-  const auto is_goal = [](const auto& each) { return each.modality == sim::Modality::sometimes; };
   const bool has_only_goals = options.property ? is_goal(target.properties[*options.property])
                                                : std::ranges::all_of(target.properties, is_goal);
   if (has_only_goals) {

@@ -83,18 +83,15 @@ std::vector<GeneratedProcedure> generate_procedures(sim::Random& random,
 
 // Valkey starts and cancels an atomic migration at the source, Redis at the destination.
 oper::Plan make_atomic_plan(const GeneratedProcedure& procedure, const std::string& dialect) {
-  const oper::CommandArg slot = oper::slot_arg(kTaggedSlots[procedure.slot_index].number);
-  oper::Step start, cancel;
-  if (protocol::find_dialect(dialect)->descends_from(Release::valkey_9)) {
-    start = oper::make_command_step(procedure.from, {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot,
-                                                     slot, "NODE", oper::id_arg(procedure.to)});
-    cancel = oper::make_command_step(procedure.from, {"CLUSTER", "CANCELSLOTMIGRATIONS"});
-    cancel.error_policy.on_error = oper::OnError::proceed;  // it fails if the migration has ended
-  } else {
-    start = oper::make_command_step(procedure.to, {"CLUSTER", "MIGRATION", "IMPORT", slot, slot});
-    cancel = oper::make_command_step(procedure.to, {"CLUSTER", "MIGRATION", "CANCEL", "ALL"});
-  }
+  const protocol::Slot slot = kTaggedSlots[procedure.slot_index].number;
+  const std::string &from = procedure.from, &to = procedure.to;
+  const bool is_redis = !protocol::find_dialect(dialect)->descends_from(Release::valkey_9);
+  const oper::Step start = oper::make_atomic_start(is_redis, {{slot, slot}}, from, to);
   if (procedure.kind == ProcedureKind::atomic_migration) return {start};
+  if (is_redis)
+    return {start, oper::make_command_step(to, {"CLUSTER", "MIGRATION", "CANCEL", "ALL"})};
+  oper::Step cancel = oper::make_command_step(from, {"CLUSTER", "CANCELSLOTMIGRATIONS"});
+  cancel.error_policy.on_error = oper::OnError::proceed;  // it fails if the migration has ended
   return {start, cancel};
 }
 

@@ -50,7 +50,7 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
 std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
   for (std::size_t i = search.properties.size(); i-- > 0;) {
     const sim::PropertyResult& result = search.properties[i];
-    if (result.modality == sim::Modality::sometimes && result.run) return i;
+    if (is_goal(result) && result.run) return i;
   }
   return std::nullopt;
 }
@@ -74,9 +74,8 @@ sim::Verdict judge_absence_of_violation(const CheckResult& result) {
 std::string describe_absence_of_violation(const CheckResult& result, sim::Verdict verdict) {
   if (result.selected_property && verdict == sim::Verdict::holds) {
     const sim::PropertyResult& property = result.search.properties[*result.selected_property];
-    const bool is_goal = property.modality == sim::Modality::sometimes;
     const std::string label = to_lower(verdict_label(property.modality, property.verdict));
-    return fmt::format("'{}' is {}", property.name, is_goal ? label : "not violated");
+    return fmt::format("'{}' is {}", property.name, is_goal(property) ? label : "not violated");
   }
   const BriefAnswer brief = make_brief_answer(result);
   return fmt::format("{}: {}", answer_name(brief.answer), describe_answer(brief));

@@ -51,17 +51,11 @@ bool leaves_slots_unmoved(const properties::Violation& violation) {
   return violation.detected_by() == properties::kSlotsMoved;
 }
 
-// A goal is a property that some run should reach. All others must hold in every run.
-bool is_goal_property(const sim::PropertyResult& property) {
-  return property.modality == sim::Modality::sometimes;
-}
-
 std::string describe_unexpected_verdict(const CheckTarget& target, const CheckResult& result,
                                         std::size_t index) {
   const sim::PropertyResult& property = result.search.properties[index];
   std::string found = to_lower(verdict_label(property.modality, property.verdict));
-  if (property.verdict == sim::Verdict::holds && !is_goal_property(property))
-    found = "never violated";
+  if (property.verdict == sim::Verdict::holds && !is_goal(property)) found = "never violated";
   if (property.verdict == sim::Verdict::bounded) found = "not violated within the bound";
   if (property.severity) found = fmt::format("violated ({})", severity_name(*property.severity));
   return fmt::format("{} is {}; expected: {}", property.name, found,
@@ -74,12 +68,6 @@ std::string format_version(const CheckTarget& target, std::vector<std::string> d
   const std::string release = format_dialect(protocol::strip_switches(target.dialect));
   details.push_back(describe_modified_rules(target).empty() ? release : "modified " + release);
   return fmt::format(" ({})", fmt::join(details, ", "));
-}
-
-// Whether a limit or an interrupt has ended the search. The two other causes are normal ends.
-bool has_stopped_early(const CheckResult& result) {
-  const std::optional<sim::StopCause> cause = result.search.stopped_by;
-  return cause && cause != sim::StopCause::delays && cause != sim::StopCause::decided;
 }
 
 // Says how far the search went, and which option accepts that.
@@ -97,7 +85,7 @@ std::string describe_early_stop(const CheckResult& result) {
 std::vector<std::string> list_unmet_expectations(const CheckTarget& target,
                                                  const CheckResult& result) {
   // The default properties would each say only that the search has stopped.
-  if (lists_no_properties(target) && has_stopped_early(result)) return {};
+  if (has_default_checks(target) && result.has_stopped_early()) return {};
   std::vector<std::string> clauses;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
     if (meets_expectation(target, result, i)) continue;
@@ -105,7 +93,7 @@ std::vector<std::string> list_unmet_expectations(const CheckTarget& target,
     if (property.verdict != sim::Verdict::inconclusive) {
       clauses.push_back(describe_unexpected_verdict(target, result, i));
     } else if (!property.explanation.empty()) {
-      const std::string goal_name = is_goal_property(property) ? property.name + ": " : "";
+      const std::string goal_name = is_goal(property) ? property.name + ": " : "";
       clauses.push_back(goal_name + property.explanation);
     }
   }
@@ -119,7 +107,7 @@ std::string describe_uncertainty(const CheckTarget& target, const CheckResult& r
   if (result.stop) clauses.push_back(format_procedure_stop(*result.stop));  // a stuck operator
   append_range(clauses, list_unmet_expectations(target, result));
   const bool needs_longer_search =
-      has_stopped_early(result) && result.status == Status::inconclusive;
+      result.has_stopped_early() && result.status == Status::inconclusive;
   if (needs_longer_search) clauses.push_back(describe_early_stop(result));
   std::erase(clauses, "");
   std::vector<std::string> sentences;
@@ -175,7 +163,7 @@ std::string format_shown_run_table(const CheckTarget& target, const CheckResult&
 
 // Returns the subject of a sentence on all searched runs, such as "No run with up to 1 delay".
 std::string format_no_run(const CheckResult& result) {
-  if (!has_bounded_verdict(result)) return "No run";
+  if (!result.has_bounded_verdict()) return "No run";
   const std::string bound = sim::format_delay_bound(*result.bounded);
   if (result.bounded->walks == 0) return "No run " + bound;
   return fmt::format("No run {}, and none of {} with more,", bound,
@@ -229,11 +217,11 @@ std::string describe_default_pass(const CheckTarget& target, const CheckResult& 
 
 std::string describe_passed_properties(const CheckTarget& target, const CheckResult& result) {
   const std::string version = format_version(target);
-  if (std::ranges::all_of(result.search.properties, is_goal_property))
+  if (std::ranges::all_of(result.search.properties, is_goal))
     return fmt::format("No run reaches the goal, as expected{}.", version);
   std::string text = fmt::format("{} violates these properties{}.", format_no_run(result), version);
   for (const sim::PropertyResult& property : result.search.properties) {
-    if (is_goal_property(property)) continue;
+    if (is_goal(property)) continue;
     text += "\n" + property.name;
     const properties::PropertyInfo* const info = properties::find_property(property.name);
     if (!target.scenario || info == nullptr) continue;
@@ -270,17 +258,13 @@ std::string format_banners(const CheckTarget& target, const CheckResult& result,
         break;
       case Banner::pass:
         text +=
-            format_banner(has_bounded_verdict(result) ? "NO FAILURE FOUND" : "PASS", green,
-                          lists_no_properties(target) ? describe_default_pass(target, result, parts)
-                                                      : describe_passed_properties(target, result));
+            format_banner(result.has_bounded_verdict() ? "NO FAILURE FOUND" : "PASS", green,
+                          has_default_checks(target) ? describe_default_pass(target, result, parts)
+                                                     : describe_passed_properties(target, result));
         break;
     }
   }
   return text;
-}
-
-bool lists_no_properties(const CheckTarget& target) {
-  return target.scenario && scenario::has_default_checks(*target.scenario);
 }
 
 bool shows_violation(const CheckResult& result) {
@@ -290,14 +274,13 @@ bool shows_violation(const CheckResult& result) {
 
 bool shows_unexpected_violation(const CheckTarget& target, const CheckResult& result) {
   if (!shows_violation(result)) return false;
-  return !target.has_expectations || result.unexpected[*find_reported_property_or_witness(result)];
+  return is_unexpected_verdict(target, result, *find_reported_property_or_witness(result));
 }
 
 std::string list_unexpected_verdicts(const CheckTarget& target, const CheckResult& result) {
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < result.search.properties.size(); ++i) {
-    const bool is_violated = result.search.properties[i].verdict == sim::Verdict::violated;
-    if (target.has_expectations ? result.unexpected[i] : is_violated)
+    if (is_unexpected_verdict(target, result, i))
       lines.push_back(describe_unexpected_verdict(target, result, i));
   }
   return join_answer_parts(lines);
@@ -307,10 +290,6 @@ bool is_mentioned_in_banner(const CheckResult& result, const properties::Violati
   if (tolerated.is_documented_loss()) return true;
   // format_procedure_notes() names the unmoved slots, but an inconclusive check omits those notes.
   return leaves_slots_unmoved(tolerated) && result.status != Status::inconclusive;
-}
-
-bool has_bounded_verdict(const CheckResult& result) {
-  return contains(result.search.properties, sim::Verdict::bounded, &sim::PropertyResult::verdict);
 }
 
 std::string join_answer_parts(std::vector<std::string> parts) {

@@ -10,16 +10,12 @@ namespace slotlab::cli {
 std::string format_banners(const CheckTarget& target, const CheckResult& result,
                            const AnswerParts& parts);
 
-// Such a scenario has the default checks, which fail only on permanent damage.
-bool lists_no_properties(const CheckTarget& target);
 bool shows_violation(const CheckResult& result);
 // A scenario can state the verdict that it expects for each property. By default, all must hold.
 bool shows_unexpected_violation(const CheckTarget& target, const CheckResult& result);
 std::string list_unexpected_verdicts(const CheckTarget& target, const CheckResult& result);
 // `tolerated` is a violation too mild to fail the default checks. REQUIRES: !shows_violation().
 bool is_mentioned_in_banner(const CheckResult& result, const properties::Violation& tolerated);
-// Whether some property was checked only in the runs with a limited number of delays.
-bool has_bounded_verdict(const CheckResult& result);
 
 // Joins the parts that are not empty with newlines.
 std::string join_answer_parts(std::vector<std::string> parts);

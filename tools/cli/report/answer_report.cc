@@ -116,7 +116,7 @@ std::string format_checked_lines(const CheckTarget& target, const CheckResult& r
   if (result.varies_ids) varied.emplace_back("node IDs");
   if (!varied.empty()) limits += ", in every order of " + join_with_and(varied);
   std::string text;
-  if (result.search.complete && !has_bounded_verdict(result)) {
+  if (result.search.complete && !result.has_bounded_verdict()) {
     text = fmt::format("all runs {} ({})", limits, format_count(result.search.states, "state"));
   } else if (const auto delays = result.completed_delays()) {
     text = fmt::format("{}, {}\n{}", describe_bounded_search(*result.bounded), limits,
@@ -132,7 +132,7 @@ std::string format_labelled_lines(const CheckTarget& target, const CheckResult& 
   std::string text = shown ? format_run_origin(result, *shown) : "";
   text += format_answer_line("Fix:", join_answer_parts(parts.fixes));
   // The name of a default property is omitted, because the user did not choose that property.
-  if (shows_violation(result) && !lists_no_properties(target))
+  if (shows_violation(result) && !has_default_checks(target))
     text += format_answer_line("Violates:", result.search.properties[*shown].name);
   text += format_answer_line("Also:", list_other_results(target, result));
   text += format_answer_line(target.scenario ? "Scenario:" : "Model:", target.title);

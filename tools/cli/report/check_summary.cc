@@ -68,8 +68,8 @@ void add_property_finding(const CheckTarget& target, const CheckResult& result, 
                           Report& report) {
   const sim::PropertyResult& property = result.search.properties[index];
   // An unreached `sometimes` property is a violation for a scenario, but not a textbook model.
-  const bool is_violated = property.verdict == sim::Verdict::violated &&
-                           (!target.is_textbook() || property.modality != sim::Modality::sometimes);
+  const bool is_violated =
+      property.verdict == sim::Verdict::violated && (!target.is_textbook() || !is_goal(property));
   if (!is_violated && !result.unexpected[index]) return;
   const std::optional<ViolationSummary>& violation = result.violations[index];
   report.findings.push_back(

@@ -119,13 +119,12 @@ std::string describe_search(const VerificationResult& result) {
 
 std::string describe_verification(const repair::Repair& repair) {
   const VerificationResult& fault_free = repair.verification->fault_free;
-  const auto& nodes = fault_free.scenario.nodes;
-  const auto replicas = static_cast<std::size_t>(
-      std::ranges::count_if(nodes, [](const auto& node) { return node.replica_of.has_value(); }));
+  const std::size_t masters = fault_free.scenario.master_names().size();
+  const std::size_t replicas = fault_free.scenario.nodes.size() - masters;
   std::string text =
       fmt::format("on a model of {} and {}, with a stop at any step.\nWithout a further fault: {}.",
-                  format_count(nodes.size() - replicas, "master"),
-                  format_count(replicas, "replica"), describe_search(fault_free));
+                  format_count(masters, "master"), format_count(replicas, "replica"),
+                  describe_search(fault_free));
   if (const auto& crash = repair.verification->with_crash) {
     text += fmt::format("\nWith one crash{} and restart: {}.", replicas > 0 ? ", failover" : "",
                         describe_search(*crash));

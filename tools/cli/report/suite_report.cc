@@ -25,9 +25,7 @@ std::size_t count_cases(const std::vector<CaseReport>& reports, ExitStatus statu
 std::string describe_unexpected_result(const CheckTarget& target, const CheckResult& result) {
   const auto& properties = result.search.properties;
   for (std::size_t i = 0; i < properties.size(); ++i) {
-    const bool is_violated = properties[i].verdict == sim::Verdict::violated;
-    const bool is_unexpected = result.unexpected[i] || (is_violated && !target.has_expectations);
-    if (!is_unexpected) continue;
+    if (!is_unexpected_verdict(target, result, i)) continue;
     const bool names_severity =
         target.has_expectations && target.expected_severity[i] && properties[i].severity;
     std::string actual = to_lower(verdict_label(properties[i].modality, properties[i].verdict));
@@ -158,7 +156,7 @@ CaseReport make_case_report(const SuiteCase& test_case, const CheckTarget& targe
   if (parts.explanation) {
     report.result->details["explanation"] = explanation_to_json(target, *parts.explanation);
   }
-  if (depends_on_bounded_search(check)) {
+  if (check.has_bounded_verdict() || (check.bounded && !check.search.complete)) {
     const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
     report.statistics += ", " + extent;
     report.note = extent + "\n";
@@ -171,8 +169,8 @@ CaseReport make_case_report(const SuiteCase& test_case, const CheckTarget& targe
   if (passed) return report;
   report.summary = describe_unexpected_result(target, check);
   // The printed violation explains the failure only if the scenario does not expect it.
-  const bool reported_fails = reported && (!target.has_expectations || check.unexpected[*reported]);
-  if (reported_fails) summarize_failing_property(check, *reported, report);
+  if (reported && is_unexpected_verdict(target, check, *reported))
+    summarize_failing_property(check, *reported, report);
   return report;
 }
 

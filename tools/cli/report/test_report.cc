@@ -331,7 +331,7 @@ std::vector<std::string> list_unchecked(const ToolTestOptions& options,
         fmt::format("the effect of {} (not modelled; use --server)", fmt::join(names, " and ")));
   }
   for (const scenario::CheckSpec& check : options.scenario.checks) {
-    if (check.modality == sim::Modality::sometimes && check.name() != properties::kProcedureDone)
+    if (is_goal(check) && check.name() != properties::kProcedureDone)
       out.push_back("whether a run reaches " + check.name());
   }
   if (!options.goal) out.emplace_back("the intended result (--goal)");

@@ -29,7 +29,7 @@ std::string format_search_counts(const CheckResult& result) {
   if (search.rounds > 1) parts.push_back(fmt::format("{} search passes", search.rounds));
   if (search.stopped_by == sim::StopCause::decided) {
     parts.push_back("stopped because the answer is known");
-  } else if (search.stopped_by && search.stopped_by != sim::StopCause::delays) {
+  } else if (result.has_stopped_early()) {
     // The delay bound is left out, because the answer already states it.
     parts.push_back(fmt::format("INCOMPLETE ({})", format_stop_cause(*search.stopped_by)));
     if (search.frontier_size > 0) {

@@ -19,12 +19,8 @@ std::optional<properties::LocalView> query_view(RunContext& context, const std::
 
 oper::Step make_atomic_step(const RunContext& context, protocol::SlotRange slots,
                             const std::string& from, const std::string& to) {
-  const oper::CommandArg first = oper::slot_arg(slots.first), last = oper::slot_arg(slots.last);
-  if (context.cluster.binary(from).product == "valkey") {
-    return oper::make_command_step(
-        from, {"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", oper::id_arg(to)});
-  }
-  return oper::make_command_step(to, {"CLUSTER", "MIGRATION", "IMPORT", first, last});
+  const bool is_redis = context.cluster.binary(from).product != "valkey";
+  return oper::make_atomic_start(is_redis, {slots}, from, to);
 }
 
 // SOURCE: Redis documentation, CLUSTER SETSLOT, "Redis Cluster live resharding explained".

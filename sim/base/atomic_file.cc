@@ -64,4 +64,9 @@ std::optional<std::string> write_file_atomically(const std::string& path, std::s
   return reason;
 }
 
+bool path_exists(const std::string& path) {
+  std::error_code ignored;
+  return fs::exists(path, ignored);
+}
+
 }  // namespace slotlab::sim

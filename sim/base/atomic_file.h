@@ -23,4 +23,6 @@ std::optional<std::string> write_file_atomically(const std::string& path, std::s
 // it cannot, otherwise nullopt.
 std::optional<std::string> find_write_error(const std::string& path);
 
+bool path_exists(const std::string& path);  // false also if that cannot be determined
+
 }  // namespace slotlab::sim

@@ -64,11 +64,13 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
   }
 }
 
-std::string join_with_spaces(const std::vector<std::string>& tokens) {
+std::string join(const std::vector<std::string>& parts, std::string_view separator) {
   std::string out;
-  for (const std::string& token : tokens) (out += &token == tokens.data() ? "" : " ") += token;
+  for (const std::string& part : parts) (out += &part == parts.data() ? "" : separator) += part;
   return out;
 }
+
+std::string join_with_spaces(const std::vector<std::string>& tokens) { return join(tokens, " "); }
 
 std::vector<std::string_view> split_whitespace(std::string_view text) {
   constexpr std::string_view kWhitespace = " \t\r\n";

@@ -46,6 +46,7 @@ bool equals_ignore_case(std::string_view a, std::string_view b);
 
 // Splits at each separator and keeps empty parts, so n separators give n + 1 parts.
 std::vector<std::string_view> split(std::string_view text, char separator);
+std::string join(const std::vector<std::string>& parts, std::string_view separator);
 std::string join_with_spaces(const std::vector<std::string>& tokens);  // separated by single spaces
 // Splits at spaces, tabs, CR and LF, and drops empty parts.
 std::vector<std::string_view> split_whitespace(std::string_view text);

@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <filesystem>
 #include <ostream>
 
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
 #include "models/scenario/tree.h"
+#include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "tools/analysis/check/brief_answer.h"
@@ -127,8 +127,7 @@ Report make_report(const CheckTarget& target, const CheckResult& result) {
 
 Scenario Scenario::from_file(const std::string& path) {
   // Check this first, because read_file() would fall back to a built-in scenario of that name.
-  std::error_code ignored;
-  if (!std::filesystem::exists(path, ignored)) throw Error(path + ": file not found");
+  if (!sim::path_exists(path)) throw Error(path + ": file not found");
   return from_text(translate_errors([&] { return scenario::read_file(path); }), path);
 }
 

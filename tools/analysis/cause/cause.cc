@@ -2,8 +2,6 @@
 // "B gives up slot 7", or in the final views of the nodes. The first match wins.
 #include "tools/analysis/cause/cause.h"
 
-#include <fmt/ranges.h>
-
 #include "models/properties/names.h"
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
@@ -130,7 +128,7 @@ std::string list_last_changes(const History& history, const History::Node* node 
     if (!event.empty()) events.push_back(printable(event));
     if (events.size() > 3) events.erase(events.begin());
   }
-  return fmt::format("{}", fmt::join(events, "; "));
+  return join(events, "; ");
 }
 
 class MechanismFinder {

@@ -10,6 +10,7 @@
 
 #include "models/protocol/id_comparisons.h"
 #include "models/scenario/build.h"
+#include "sim/base/text.h"
 #include "sim/parallel/batch.h"
 #include "tools/analysis/check/continuation.h"
 #include "tools/analysis/check/epoch_orders.h"
@@ -136,7 +137,7 @@ std::string InitialOrders::describe(std::size_t index, const sim::Run& run) cons
   for (const IdPair pair : compared) ids.push_back(name(pair.smaller) + " < " + name(pair.greater));
   if (varies_epochs_) parts.push_back(fmt::format("config epochs {}", fmt::join(epochs, ", ")));
   if (!ids.empty()) parts.push_back(fmt::format("node IDs {}", fmt::join(ids, ", ")));
-  return fmt::format("{}", fmt::join(parts, "; "));
+  return join(parts, "; ");
 }
 
 void fix_initial_order(CheckTarget& target) {

@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "models/node/node.h"
 #include "models/properties/names.h"
 #include "models/scenario/involvement.h"

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "models/scenario/builtin.h"
+#include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/target.h"
@@ -70,9 +71,7 @@ Suite make_suite(const std::vector<std::string>& paths, const std::optional<std:
   std::vector<std::string> files;
   for (const std::string& path : paths) {
     if (!is_scenario_directory(path)) {
-      std::error_code ignored;
-      const bool on_disk = std::filesystem::exists(path, ignored);
-      if (!is_textbook(path) && !on_disk && !scenario::find_builtin(path)) {
+      if (!is_textbook(path) && !sim::path_exists(path) && !scenario::find_builtin(path)) {
         throw InputError(fmt::format("'{}' not found; expected a scenario file or a directory{}",
                                      path, scenario::suggest_builtin(path)));
       }

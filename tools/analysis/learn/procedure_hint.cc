@@ -1,7 +1,6 @@
 // Suggests one edit to a learner's procedure, such as "move line 4, `A> ...`, after line 5". The
 // candidates come from a diff with the level's solution, and the model checker rates each.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -107,7 +106,7 @@ ProcedureHint find_procedure_hint(const Level& level, const std::string& text) {
   };
   std::optional<ProcedureResult> best;
   for (std::size_t i = 0; i < std::min(edits.size(), kMaxCheckedEdits); ++i) {
-    const std::string procedure = fmt::format("{}", fmt::join(edits[i].rows, "\n"));
+    const std::string procedure = join(edits[i].rows, "\n");
     const auto result = try_procedure(level, procedure, Effort::quick);
     if (best && rank(result) <= rank(*best)) continue;
     best = result;

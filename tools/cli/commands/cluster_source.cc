@@ -5,11 +5,11 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <iostream>
 
 #include "models/protocol/dialect.h"
 #include "models/scenario/tree.h"
+#include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -35,8 +35,7 @@ std::string read_standard_input() {
 std::vector<scenario::NodesDump> read_files(const std::vector<std::string>& paths) {
   std::vector<scenario::NodesDump> files;
   for (const std::string& path : paths) {
-    std::error_code ignored;
-    if (repair::parse_address(path) && !std::filesystem::exists(path, ignored))
+    if (repair::parse_address(path) && !sim::path_exists(path))
       throw InputError(fmt::format("there is no file {0}; to query a node, use --from {0}", path));
     files.push_back({printable(path), path == "-" ? read_standard_input()
                                                   : scenario::read_file(path, kMaxSavedBytes)});

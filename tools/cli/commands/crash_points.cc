@@ -2,9 +2,8 @@
 // --permute-steps, for each order of its steps.
 #include <fmt/format.h>
 
-#include <filesystem>
-
 #include "models/protocol/dialect.h"
+#include "sim/base/atomic_file.h"
 #include "tools/analysis/crash_points/tools.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
@@ -35,8 +34,7 @@ struct CrashPointsOptions {
 
 // A file takes precedence over a tool of the same name.
 std::optional<scenario::Scenario> find_tool_scenario(const CrashPointsOptions& options) {
-  std::error_code ignored;
-  if (!options.file || std::filesystem::exists(*options.file, ignored)) return std::nullopt;
+  if (!options.file || sim::path_exists(*options.file)) return std::nullopt;
   const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
   require_dialect(dialect);
   return crash_points::make_tool_scenario(*options.file, dialect);

@@ -9,6 +9,7 @@
 
 #include "models/protocol/dialect.h"
 #include "models/scenario/load.h"
+#include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
@@ -65,9 +66,7 @@ fuzz::RunOptions make_fuzz_run_options(const FuzzOptions& options) {
 std::string find_unused_stem(const std::string& directory) {
   for (std::size_t number = 1;; ++number) {
     std::string stem = fmt::format("{}/violation-{}", directory, number);
-    std::error_code ignored;
-    if (!std::filesystem::exists(stem + ".yaml", ignored) &&
-        !std::filesystem::exists(stem + ".trace", ignored)) {
+    if (!sim::path_exists(stem + ".yaml") && !sim::path_exists(stem + ".trace")) {
       return stem;
     }
   }

@@ -9,6 +9,7 @@
 #include "models/scenario/load.h"
 #include "models/textbook/textbook.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/report/json_report.h"
@@ -168,7 +169,7 @@ std::string format_topics(const ListOptions& options) {
     if (options.includes(topic.name)) sections.push_back(format_items(topic.title, topic.items()));
   }
   if (!options.topic) sections.push_back(format_dialect_names());  // The matrix would be too long.
-  return fmt::format("{}", fmt::join(sections, "\n"));
+  return join(sections, "\n");
 }
 
 ExitStatus list(const ListOptions& options) {

@@ -1,9 +1,9 @@
 // `slotlab route`: shows which node serves each key and how the other nodes reply.
-#include <filesystem>
 
 #include "models/protocol/dialect.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
+#include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "tools/analysis/check/target.h"
@@ -31,8 +31,7 @@ bool has_cluster(const RouteOptions& options) {
 // An existing file takes precedence over a built-in scenario of the same name.
 bool names_scenario(const std::string& file) {
   if (file.ends_with(".yaml") || file.ends_with(".yml")) return true;
-  std::error_code ignored;
-  return scenario::find_builtin(file) && !std::filesystem::exists(file, ignored);
+  return scenario::find_builtin(file) && !sim::path_exists(file);
 }
 
 repair::RoutingResult compute_routes(const RouteOptions& options) {

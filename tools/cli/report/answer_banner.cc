@@ -10,7 +10,6 @@
 
 #include "models/properties/names.h"
 #include "models/properties/violation_text.h"
-#include "models/scenario/default_checks.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -125,7 +124,7 @@ std::string join_headline_and_cause(const std::string& headline, const std::stri
   }
   // The cause has a paragraph of its own, unless that makes the banner too long.
   const std::string apart = join_answer_parts({headline, cause});
-  const bool fits = std::ranges::count(format_banner("FAIL", red, apart), '\n') <= kMaxBannerLines;
+  const bool fits = std::ranges::count(format_banner(red("FAIL"), apart), '\n') <= kMaxBannerLines;
   return join_answer_parts({fits ? apart : headline + " " + cause, comparison.effect});
 }
 
@@ -239,26 +238,26 @@ std::string format_banners(const CheckTarget& target, const CheckResult& result,
   for (const Banner banner : choose_banners(target, result, parts)) {
     switch (banner) {
       case Banner::documented_loss:
-        text += format_banner("DOCUMENTED LOSS", yellow,
+        text += format_banner(yellow("DOCUMENTED LOSS"),
                               describe_tolerated_loss(target, result, parts));
         break;
       case Banner::inconclusive:
-        text += format_banner("INCONCLUSIVE", yellow, describe_uncertainty(target, result, parts));
+        text += format_banner(yellow("INCONCLUSIVE"), describe_uncertainty(target, result, parts));
         break;
       case Banner::unexpected_verdicts:
-        text += format_banner("FAIL", red, list_unexpected_verdicts(target, result));
+        text += format_banner(red("FAIL"), list_unexpected_verdicts(target, result));
         break;
       case Banner::violation:
-        text += format_banner("FAIL", red, describe_shown_violation(target, result, parts));
+        text += format_banner(red("FAIL"), describe_shown_violation(target, result, parts));
         text += format_shown_run_table(target, result);
         break;
       case Banner::goal:
-        text += format_banner("FOUND", green, describe_reached_goal(target, result));
+        text += format_banner(green("FOUND"), describe_reached_goal(target, result));
         text += format_shown_run_table(target, result);
         break;
       case Banner::pass:
         text +=
-            format_banner(result.has_bounded_verdict() ? "NO FAILURE FOUND" : "PASS", green,
+            format_banner(green(result.has_bounded_verdict() ? "NO FAILURE FOUND" : "PASS"),
                           has_default_checks(target) ? describe_default_pass(target, result, parts)
                                                      : describe_passed_properties(target, result));
         break;
@@ -294,7 +293,7 @@ bool is_mentioned_in_banner(const CheckResult& result, const properties::Violati
 
 std::string join_answer_parts(std::vector<std::string> parts) {
   std::erase(parts, "");
-  return fmt::format("{}", fmt::join(parts, "\n"));
+  return join(parts, "\n");
 }
 
 }  // namespace slotlab::cli

@@ -14,6 +14,7 @@
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/analysis/check/violation.h"
 #include "tools/cli/report/answer_banner.h"
+#include "tools/cli/report/colour.h"
 #include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/report/shell_quote.h"
@@ -147,10 +148,10 @@ std::string format_labelled_lines(const CheckTarget& target, const CheckResult& 
 
 }  // namespace
 
-std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
-                          const std::string& text) {
+std::string format_banner(const std::string& word, const std::string& text) {
   // Wrap with the plain word, as colour codes would count as columns, then swap in the colour.
-  return wrap_text(word + "  ", text).replace(0, word.size(), colour(word));
+  const std::string plain = strip_colours(word);
+  return wrap_text(plain + "  ", text).replace(0, plain.size(), word);
 }
 
 std::string format_answer(const CheckTarget& target, const CheckResult& result,

@@ -33,10 +33,9 @@ std::string format_answer(const CheckTarget& target, const CheckResult& result,
 
 std::string format_run_table(const RunTable& table);  // Returns "" for a table without rows.
 
-// Returns the first lines of a report: the verdict `word`, such as "PASS", and then `text`. Each
-// line of `text` becomes a paragraph, indented by the width of `word`.
-std::string format_banner(const std::string& word, std::string (*colour)(std::string_view),
-                          const std::string& text);
+// Returns the first lines of a report: the verdict `word`, such as green("PASS"), and then `text`.
+// Each line of `text` becomes a paragraph, indented by the width of `word`.
+std::string format_banner(const std::string& word, const std::string& text);
 
 // Returns a line for each rule in which the checked server differs from its release.
 std::string describe_modified_rules(const CheckTarget& target);

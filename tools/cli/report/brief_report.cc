@@ -8,9 +8,9 @@
 #include "sim/base/ranges.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/violation.h"
+#include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/table.h"
-#include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 
@@ -50,10 +50,10 @@ void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
   const auto unknown = std::ranges::count(answers, Status::inconclusive, &BriefAnswer::status);
   if (unknown > 0) text += fmt::format("\nNo answer for {} of them:", unknown);
   for (const std::string& reason : report.unchecked) text += "\n" + make_sentence(reason);
-  const std::string word = answer_name(worst.answer);  // Coloured last: codes would count as width.
+  const std::string word = answer_name(worst.answer);
   report.status = worst.status;
   report.details["answer"] = word;
-  report.text = wrap_text(word + "  ", text).replace(0, word.size(), colour_answer(worst, word));
+  report.text = format_banner(colour_answer(worst, word), text);
 }
 
 Report make_dialects_report(std::span<const std::string> dialects,

@@ -13,6 +13,7 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "tools/analysis/compare/suite.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
@@ -227,7 +228,7 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
   }
   if (unaccepted.empty()) return text;
   return text + fmt::format("\nTo pass without the rest of these runs, add: --accept {}\n",
-                            printable(shell_quote(fmt::to_string(fmt::join(unaccepted, ",")))));
+                            printable(shell_quote(join(unaccepted, ","))));
 }
 
 Json side_to_json(const compare::Side& side) {
@@ -291,7 +292,7 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
   }
   if (number > 0 && !result.stopped_early && !result.is_interrupted) {
     text += fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
-                        printable(fmt::to_string(fmt::join(list_unaccepted_changes(result), ","))));
+                        printable(join(list_unaccepted_changes(result), ",")));
   }
   if (number > 0 && result.has_two_binaries()) {
     text += wrap_text(

@@ -6,6 +6,7 @@
 
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/plan_report.h"
 #include "tools/cli/report/wrap.h"
@@ -89,7 +90,7 @@ std::string format_key_counts(const repair::Topology& topology, const Finding& f
     parts.push_back(fmt::format("{} on {}", format_number(count), node));
   if (const repair::Names nodes = list_uncounted_nodes(topology, finding); !nodes.empty())
     parts.push_back("unknown on " + format_names(nodes));
-  return parts.empty() ? "none found" : fmt::format("{}", fmt::join(parts, ", "));
+  return parts.empty() ? "none found" : join(parts, ", ");
 }
 
 std::string describe_data_at_risk(const Finding& finding) {

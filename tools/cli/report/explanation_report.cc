@@ -13,6 +13,7 @@
 
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "tools/analysis/check/event_clause.h"
 #include "tools/cli/report/wrap.h"
 
@@ -56,7 +57,7 @@ std::string format_fault_time(const ExplanationReport& report, sim::LabelId faul
     if (each.before == fault && each.after != sim::kNoLabel)
       limits.push_back(" before " + format_graph_event(report, each.after));
   }
-  return fmt::format("{}", fmt::join(limits, " and"));
+  return join(limits, " and");
 }
 
 // Formats the faults and orderings of a case: "B crashes after step 5 reaches A and before step 4

@@ -1,10 +1,11 @@
 #include "tools/cli/report/order_report.h"
 
-#include <fmt/ranges.h>
+#include <fmt/format.h>
 
 #include <map>
 
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/wrap.h"
@@ -33,7 +34,7 @@ std::string format_order_groups(const crash_points::OrderAnalysis& analysis) {
                                    describe_answer(order.check));
     if (order.omits_fault)
       answer += "  A fault cannot occur, because its two steps are reversed.\n";
-    groups[answer].push_back(fmt::format("{}", fmt::join(order.steps, " ")));
+    groups[answer].push_back(join(order.steps, " "));
   }
   std::string text;
   for (const auto& [answer, orders] : groups) {

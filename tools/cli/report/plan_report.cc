@@ -195,7 +195,7 @@ std::string format_actions(const PlanReport& report) {
     text += fmt::format("{:>3}. {}\n", ++number, action.format());
     if (!action.note.empty()) text += wrap_text("     ", action.note);
     if (!report.explain || action.checks.empty()) continue;
-    text += wrap_text("     Requires: ", fmt::format("{}", fmt::join(action.checks, "\n")));
+    text += wrap_text("     Requires: ", join(action.checks, "\n"));
   }
   return text;
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "sim/base/text.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/output.h"
@@ -15,15 +16,11 @@ void ReportOptions::check_files() const {
 }
 
 Report make_target_report(const CheckTarget& target, const char* format, Status status) {
-  Report report{.format = format, .status = status, .details = make_json_header(target, format)};
-  report.details.erase("format");  // report_to_json() writes this key itself.
-  return report;
+  return {.format = format, .status = status, .details = make_json_header(target, format)};
 }
 
 std::string join_assumptions(const std::vector<scenario::Assumption>& assumptions) {
-  std::string text;
-  for (const auto& assumption : assumptions) text += (text.empty() ? "" : "; ") + assumption.text;
-  return text;
+  return join(map_to_vector(assumptions, &scenario::Assumption::text), "; ");
 }
 
 std::string format_assumptions(const std::vector<scenario::Assumption>& assumptions) {
@@ -44,10 +41,10 @@ std::string format_sample_banner(Status status, const std::string& damage,
                                  const std::vector<std::string>& clauses) {
   std::string text = damage;
   for (const std::string& clause : clauses) text += (text.empty() ? "" : "\n") + clause;
-  if (status == Status::failed) return format_banner("FAIL", red, text);
-  if (!damage.empty()) return format_banner("DOCUMENTED LOSS", yellow, text);
-  if (status == Status::passed) return format_banner("NO FAILURE FOUND", green, text);
-  return format_banner("INCONCLUSIVE", yellow, text);
+  if (status == Status::failed) return format_banner(red("FAIL"), text);
+  if (!damage.empty()) return format_banner(yellow("DOCUMENTED LOSS"), text);
+  if (status == Status::passed) return format_banner(green("NO FAILURE FOUND"), text);
+  return format_banner(yellow("INCONCLUSIVE"), text);
 }
 
 std::string format_early_stop(std::optional<sim::StopCause> cause) {

@@ -48,7 +48,7 @@ struct ReportOptions {
   void check_files() const;
 };
 
-// Returns a report whose details are the keys target, title and dialect.
+// Returns a report whose details are the keys format, target, title and dialect.
 Report make_target_report(const CheckTarget& target, const char* format, Status status);
 
 std::string join_assumptions(const std::vector<scenario::Assumption>& assumptions);  // with "; "

@@ -43,7 +43,7 @@ std::string format_node_replies(const NodeReplies& node_replies) {
 std::string format_serving_nodes(const std::vector<NodeReplies>& replies) {
   const auto serving = filter_to_vector(replies, &NodeReplies::serves);
   const std::vector<std::string> nodes = map_to_vector(serving, &NodeReplies::node);
-  return nodes.empty() ? "no node" : fmt::format("{}", fmt::join(nodes, " or "));
+  return nodes.empty() ? "no node" : join(nodes, " or ");
 }
 
 }  // namespace

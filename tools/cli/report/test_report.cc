@@ -98,15 +98,15 @@ std::string format_outcome(const ToolTestOptions& options, const TestOutcome& ou
     std::string detail = format_test_violation(each);
     if (!each.excuse.empty()) detail += ", because " + format_excuse(each.excuse);
     const auto colour = each.severity >= options.fail_on ? red : yellow;
-    text += format_banner(to_upper(sim::severity_name(each.severity)), colour, detail);
+    text += format_banner(colour(to_upper(sim::severity_name(each.severity))), detail);
   }
   for (const std::string& reason : outcome.inconclusive)
-    text += format_banner("INCONCLUSIVE", yellow, reason);
+    text += format_banner(yellow("INCONCLUSIVE"), reason);
   if (outcome.timed_out) {
     std::string advice = fmt::format("the program made no progress for {} s; raise --timeout",
                                      options.timeout_seconds);
     if (!options.controller) advice += ", or use --controller if it never exits";
-    text += format_banner("TIMEOUT", yellow, advice);
+    text += format_banner(yellow("TIMEOUT"), advice);
   }
   return text;
 }

@@ -1,11 +1,12 @@
 #include "tools/cli/report/verbose_sections.h"
 
-#include <fmt/ranges.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/cli/report/wrap.h"
@@ -73,7 +74,7 @@ std::string format_run_section(const CheckResult& result) {
   if (!reported || !result.violations[*reported]) return events;
   const ViolationSummary& violation = *result.violations[*reported];
   const sim::Severity severity = *result.search.properties[*reported].severity;
-  const std::string delays = fmt::format("{}", fmt::join(violation.delays, ";\n"));
+  const std::string delays = join(violation.delays, ";\n");
   return events + "\n" +
          format_labelled_paragraph(
              "Outcome:", fmt::format("{} ({})", violation.outcome, severity_name(severity))) +

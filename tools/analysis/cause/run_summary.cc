@@ -61,7 +61,6 @@ class RunDescriber {
     RunSummary summary;
     if (!result_.is_violation) return summary;
     summary.is_violation = true;
-    summary.severity = result_.severity;
     summary.outcome = format_outcome(result_);
     summary.violation = result_.outcome;
     summary.decisive_event = result_.onset;  // the event at which the property last fails

@@ -16,7 +16,6 @@ void explain_violations(const CheckTarget& target, const sim::Budget& budget, Ch
 RunTable tabulate_witness(const CheckTarget& target, std::size_t property, const sim::Run& run);
 
 struct RunSummary : ViolationSummary {
-  sim::Severity severity = sim::Severity::permanent;
   bool is_violation = false;       // If false, the other members are not valid.
   std::size_t decisive_event = 0;  // 1-based; 0 for the initial state. May lie beyond the run.
 };

@@ -31,11 +31,6 @@ std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind ki
   return fmt::format("{} sends \"{}\" to {}", sender, label.description, label.to);
 }
 
-std::string format_event_clause_with_command(const sim::EventLabel& label, sim::ActionKind kind) {
-  const std::string text = format_event_clause(label, kind);
-  return label.step.empty() ? text : fmt::format("{} ({})", text, label.description);
-}
-
 std::string join_with_and(std::vector<std::string> parts) {
   const std::string last = std::move(parts.back());
   parts.pop_back();

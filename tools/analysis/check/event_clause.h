@@ -14,8 +14,6 @@ namespace slotlab {
 // REQUIRES: label.step is not empty.
 std::string format_operator_step(const sim::EventLabel& label);
 std::string format_event_clause(const sim::EventLabel& label, sim::ActionKind kind);
-// Appends the command of an operator step: "step 5 reaches A (CLUSTER SETSLOT 7 NODE B)".
-std::string format_event_clause_with_command(const sim::EventLabel& label, sim::ActionKind kind);
 
 // Returns "A, B and C". REQUIRES: `parts` is not empty.
 std::string join_with_and(std::vector<std::string> parts);

@@ -13,6 +13,9 @@
 namespace slotlab {
 namespace {
 
+// Default state limit. It is lower than that of a search, because the graph stores all transitions.
+constexpr std::uint64_t kDefaultMaxGraphStates = 200'000;
+
 std::vector<std::uint32_t> run_to_edges(const sim::EventGraph& graph, const sim::Run& run) {
   std::vector<std::uint32_t> edges;
   std::uint32_t state = 0;  // the initial state

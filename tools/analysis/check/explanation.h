@@ -11,9 +11,6 @@
 
 namespace slotlab {
 
-// Default state limit. It is lower than that of a search, because the graph stores all transitions.
-inline constexpr std::uint64_t kDefaultMaxGraphStates = 200'000;
-
 // Either `explanation` or `inconclusive_reason` is set, or neither if nothing is violated.
 struct ExplanationReport {
   std::optional<std::size_t> property;  // Its index; nullopt if none is selected or violated.

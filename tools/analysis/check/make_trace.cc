@@ -2,18 +2,13 @@
 
 namespace slotlab {
 
-sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver) {
+sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
+                      const Timeline& timeline) {
   sim::Trace trace;
   trace.scenario_path = target.name;
   trace.driver = driver;
   if (!target.dialect.empty()) trace.settings.emplace_back("dialect", target.dialect);
   trace.scenario_text = target.scenario_text;
-  return trace;
-}
-
-sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
-                      const Timeline& timeline) {
-  sim::Trace trace = make_empty_trace(target, driver);
   for (const TimelineEvent& event : timeline.events) {
     trace.events.push_back(sim::make_trace_event(event.label));
   }

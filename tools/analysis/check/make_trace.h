@@ -8,13 +8,10 @@
 
 namespace slotlab {
 
-// Returns a trace with the target's scenario and dialect, but no events. `driver` records what
-// has chosen the events, such as "exhaustive" or "random".
-sim::Trace make_empty_trace(const CheckTarget& target, const std::string& driver);
-
-// Returns a trace with the events of `timeline`, without timestamps.
+// Returns a trace with the target's scenario and dialect, and the events of `timeline` without
+// their times. `driver` records what has chosen the events, such as "exhaustive" or "random".
 sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
-                      const Timeline& timeline);
+                      const Timeline& timeline = {});
 
 // Returns the trace of the counterexample or witness of a property. REQUIRES: it has one.
 sim::Trace make_trace(const CheckTarget& target, const CheckResult& result, std::size_t index);

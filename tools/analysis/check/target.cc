@@ -6,7 +6,6 @@
 
 #include "models/properties/goal.h"
 #include "models/protocol/dialect.h"
-#include "models/scenario/build.h"
 #include "models/scenario/bystander_reduction.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/load.h"
@@ -90,14 +89,10 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
   CheckTarget target;
   const bool listed = !dialect || is_listed_dialect(scenario, *dialect);
   if (!listed) require_dialect(*dialect);  // The loader has validated the listed ones.
-  scenario::CompiledScenario compiled =
+  static_cast<scenario::CompiledScenario&>(target) =
       scenario::build(scenario, {.dialect = dialect.value_or("")});
   target.name = scenario.file;
   target.title = scenario.title;
-  target.dialect = compiled.dialect;
-  target.system = compiled.system;
-  target.properties = compiled.properties;
-  target.roles = compiled.roles;
   if (!scenario.expects.empty()) {
     if (!listed) target.expected_dialect = find_closest_release(scenario, *dialect);
     const bool uses_other_release = !target.expected_dialect.empty();
@@ -109,8 +104,7 @@ CheckTarget compile_target(const scenario::Scenario& scenario,
       target.expected_severity.push_back(expect.severity);
     }
   }
-  target.settings = compiled.settings;
-  target.assumptions = scenario::assumptions(scenario, compiled.dialect);
+  target.assumptions = scenario::assumptions(scenario, target.dialect);
   target.scenario = scenario;
   target.search = search.value_or(SearchKind::exact);
   target.settings.emplace_back("search", search_kind_name(target.search));

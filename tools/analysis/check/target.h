@@ -5,35 +5,28 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "models/properties/registry.h"
 #include "models/scenario/assumptions.h"
+#include "models/scenario/build.h"
 #include "sim/base/ranges.h"
 #include "sim/explorer.h"
-#include "sim/system/system.h"
 #include "tools/analysis/check/options.h"
 
 namespace slotlab {
 
-struct CheckTarget {
+// For a textbook model, the CompiledScenario has only its `settings`.
+struct CheckTarget : scenario::CompiledScenario {
   std::string name;  // The path or textbook:SPEC, as given.
   std::string title;
-  // Model settings in display order, such as {"heartbeats", "merged"}.
-  std::vector<std::pair<std::string, std::string>> settings;
   SearchKind search = SearchKind::exact;  // `exact` omits no-op messages, and `full` keeps them.
   // The states to explore. Its transitions are a cache, which is filled and freed on const targets.
   mutable std::unique_ptr<sim::Space> space;
   std::unique_ptr<sim::Space> full_space() const;  // Creates a space with all messages.
 
-  // The scenario and its compiled form. A textbook model leaves all members from here on empty.
+  // A textbook model leaves all members from here on empty.
   std::optional<scenario::Scenario> scenario;
-  std::string scenario_text;  // The YAML to embed in traces.
-  std::string dialect;
-  std::shared_ptr<const sim::System> system;
-  properties::ActorRolesPtr roles;  // Which actors of `system` are nodes, operators and clients.
-  std::vector<sim::Property> properties;
+  std::string scenario_text;             // The YAML to embed in traces.
   bool has_replaced_properties = false;  // Whether set_properties() has been called.
   std::vector<scenario::Assumption> assumptions;
 

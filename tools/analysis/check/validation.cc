@@ -46,7 +46,7 @@ class CounterexampleValidator {
   }
 
   // Whether the current state violates the invariant, or satisfies the `sometimes` property.
-  bool is_decided() const { return property_.holds(world_) == (is_goal(property_)); }
+  bool is_decided() const { return property_.holds(world_) == is_goal(property_); }
 
   void take(sim::Action action) {
     was_decided_ = was_decided_ || is_decided();

@@ -223,7 +223,7 @@ std::vector<std::size_t> ReplayedRun::list_commands_without_effect() const {
 
 std::string ReplayedRun::format_trace() const {
   if (scenario_.checks.empty()) return {};  // a script has no check, which `check` requires
-  sim::Trace trace = make_empty_trace(make_target(scenario_, dialect, SearchKind::full), "random");
+  sim::Trace trace = make_trace(make_target(scenario_, dialect, SearchKind::full), "random");
   sim::World world(system_);
   for (const sim::RunStep& step : sim::execute_actions(world, actions_)) {
     trace.events.push_back(sim::make_trace_event(step.event.label));

@@ -163,7 +163,7 @@ sim::Trace Session::export_trace() const {
         problem = "it does not allow the event " + sim::format_event_id(*disabled);
         continue;
       }
-      sim::Trace trace = make_empty_trace(target, "replay");
+      sim::Trace trace = make_trace(target, "replay");
       trace.events = std::move(events);
       return trace;
     } catch (const InputError& error) {

@@ -125,7 +125,7 @@ SelectedRun simulate_timed_run(const CheckTarget& target, std::uint64_t seed, st
   options.random_faults = true;
   options.quiescence_period = sim::seconds(5);
   const sim::RunResult run = sim::run_timed(world, options);
-  SelectedRun selected{.trace = make_empty_trace(target, "timed")};
+  SelectedRun selected{.trace = make_trace(target, "timed")};
   selected.trace.seed = seed;
   selected.trace.events = sim::trace_events(run);
   selected.origin = fmt::format("a run in virtual time, seed {}, ended after {}: {}", seed,

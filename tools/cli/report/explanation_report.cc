@@ -30,8 +30,9 @@ std::string format_graph_event(const ExplanationReport& report, sim::LabelId lab
 // Formats the event on an edge of the graph, with the command if it is an operator step.
 std::string format_graph_edge(const ExplanationReport& report, std::uint32_t edge) {
   const sim::LabelId label = report.graph.label[edge];
-  return format_event_clause_with_command(report.graph.event_labels[label],
-                                          report.graph.kind[label]);
+  const sim::EventLabel& event = report.graph.event_labels[label];
+  const std::string text = format_graph_event(report, label);
+  return event.step.empty() ? text : fmt::format("{} ({})", text, event.description);
 }
 
 // For example "step 5 reaches A before step 4 reaches B".

@@ -360,7 +360,7 @@ Json selected_run_to_page_json(const CheckTarget& target, const show::SelectedRu
   json["violation"] =
       run.violation.empty() ? fmt::format("'{}' is violated", run.trace.property) : run.violation;
   json["cause"] = summary->cause;
-  if (summary->is_violation) json["severity"] = severity_name(summary->severity);
+  if (summary->is_violation) json["severity"] = severity_name(summary->violation.severity);
   return json;
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
+#include "tools/cluster/process/log_reader.h"
 
 namespace slotlab::compare {
 namespace {
@@ -204,11 +205,7 @@ std::vector<std::string> list_log_messages(const Mismatch& mismatch, const Recor
   for (const Observation& log : record.logs) {
     const bool is_startup = log.event == 0;
     if (is_startup || log.event > mismatch.event || log.node != mismatch.node) continue;
-    for (const std::string_view line : split(log.value, '\n')) {
-      // In "1:M 14 Nov 2023 22:13:22.000 * text", the log level is * (notice) or # (warning).
-      const std::size_t level = std::min(line.find(" * "), line.find(" # "));
-      if (level != line.npos) messages.emplace_back(line.substr(level + 3));
-    }
+    append_range(messages, cluster::parse_log_messages(log.value));
   }
   return messages;
 }

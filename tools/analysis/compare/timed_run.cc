@@ -171,7 +171,11 @@ class StepRecorder {
 class ServerRun {
  public:
   ServerRun(cluster::ProcessCluster& servers, StepRecorder& recorder)
-      : servers_(servers), recorder_(recorder) {}
+      : servers_(servers), recorder_(recorder) {
+    for (const cluster::Endpoint& node : servers.endpoints())
+      logs_.emplace_back(node.name,
+                         cluster::LogReader(servers.simulation(), servers.host(node.name)));
+  }
 
   void run(const Transcript& transcript, const RunOptions& options) {
     const StepExecutor execute = make_step_executor(transcript, servers_, names_);
@@ -235,13 +239,10 @@ class ServerRun {
   }
 
   void record_logs() {
-    for (const cluster::Endpoint& node : servers_.endpoints()) {
-      const std::string& log = servers_.log(node.name);
-      const std::size_t known = std::exchange(log_sizes_[node.name], log.size());
-      if (known >= log.size()) continue;
-      const std::string text = names_.normalize(log.substr(known));
-      recorder_.record.logs.push_back(
-          {.event = recorder_.event(), .node = node.name, .value = text});
+    for (auto& [node, log] : logs_) {
+      if (log.unread().empty()) continue;
+      const std::string text = names_.normalize(log.take_all());
+      recorder_.record.logs.push_back({.event = recorder_.event(), .node = node, .value = text});
     }
   }
 
@@ -268,7 +269,7 @@ class ServerRun {
   StepRecorder& recorder_;
   NameMap names_;
   std::size_t seen_failures_ = 0;
-  std::map<std::string, std::size_t> log_sizes_;  // by node: the bytes that are recorded
+  std::vector<std::pair<std::string, cluster::LogReader>> logs_;  // each with its node
 };
 
 // Starting servers is slow, so runs with the same cluster restore one snapshot, `entry.start`.

@@ -379,10 +379,9 @@ void ReplayObserver::finish(ReplayResult& result) {
 
 void ReplayObserver::read_server_output(std::size_t event) {
   for (const ActorId node : model_.nodes()) {
-    const std::string& log = servers_.log(node);
-    const std::size_t known = std::exchange(output_sizes_[node], log.size());
-    if (known >= log.size()) continue;
-    std::string text = protocol::replace_ids(servers_.to_model_ids(log.substr(known)),
+    cluster::LogReader& log = logs_.try_emplace(node, servers_.open_log(node)).first->second;
+    if (log.unread().empty()) continue;
+    std::string text = protocol::replace_ids(servers_.to_model_ids(log.take_all()),
                                              model_.settings().directory.identities);
     server_output_.push_back(
         {event, model_.name(node), {FieldKind::other, "log"}, std::move(text)});

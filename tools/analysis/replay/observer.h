@@ -70,7 +70,7 @@ class ReplayObserver {
   ObservationLog observations_;
   std::vector<Observation> server_output_;
   std::vector<Intervention> interventions_;
-  std::map<ActorId, std::size_t> output_sizes_;  // the bytes that read_server_output() has seen
+  std::map<ActorId, cluster::LogReader> logs_;  // opened on first use, when the servers exist
   // The last text read, by node and by whether it is the version that survives a power loss.
   std::map<std::pair<ActorId, bool>, std::string> nodes_confs_;
   std::map<std::string, std::size_t> replication_id_numbers_;

@@ -48,7 +48,7 @@ class Replayer {
     } catch (const Divergence& found) {
       result_.status = ReplayStatus::diverged;
       result_.difference = {model_.name(found.node), found.field, found.model, found.server};
-      result_.log = servers_.log(found.node);
+      result_.log = servers_.open_log(found.node).take_all();
     } catch (const UnsupportedEvent& unsupported) {
       result_.reason = unsupported.reason;
     } catch (const protocol::ProtocolError& error) {

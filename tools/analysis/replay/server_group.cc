@@ -138,7 +138,8 @@ void ServerGroup::start(ActorId node) {
   simulation_.start(server.host, cluster::make_server_program(binary, server.setup));
   if (is_first_start && simulation_.status(server.host) != sim::Status::up) {
     throw InputError(fmt::format("{} does not start as node {}; check the scenario's options:\n{}",
-                                 binary.path, model_.name(node), printable_lines(log(node))));
+                                 binary.path, model_.name(node),
+                                 printable_lines(open_log(node).unread())));
   }
   tick_until(node, [&] {  // some versions sleep before they listen
     close(server.control);

@@ -8,6 +8,7 @@
 #include "sim/process/simulation.h"
 #include "tools/analysis/replay/model_run.h"
 #include "tools/analysis/replay/replay.h"
+#include "tools/cluster/process/log_reader.h"
 #include "tools/cluster/process/server_setup.h"
 
 namespace slotlab::replay {
@@ -66,7 +67,7 @@ class ServerGroup {
   void start_all();  // call this first
   void start(ActorId node);
   void crash(ActorId node, sim::CrashKind kind);
-  const std::string& log(ActorId node) const { return simulation_.output(at(node).host); }
+  cluster::LogReader open_log(ActorId node) const { return {simulation_, at(node).host}; }
   // With `is_synced`, returns what a power loss would leave of the file. A missing file is empty.
   std::string read_nodes_conf(ActorId node, bool is_synced) const;
   std::vector<DebugTarget> list_debug_targets() const;

@@ -16,16 +16,13 @@ protocol::Epoch read_logged_epoch(std::string_view text) {
       .value_or(0);
 }
 
-// A line is "PID:ROLE DATE TIME LEVEL MESSAGE". LEVEL is '*' for a notice and '#' for a warning.
 // SOURCE: Redis 6.2.6 to 8.8.0 and Valkey 9.1.0, clusterHandleSlaveFailover,
 // clusterSendFailoverAuthIfNeeded, clusterCommand, replicationSetMaster and finishShutdown.
-void parse_log_line(const std::string& node, std::string_view line, std::vector<NodeEvent>& out) {
+void append_log_events(const std::string& node, std::string_view text,
+                       std::vector<NodeEvent>& out) {
   using Kind = NodeEvent::Kind;
   constexpr std::size_t kIdLength = 40;
   constexpr std::string_view kVote = "Failover auth granted to ";
-  const std::size_t level = std::min(line.find(" * "), line.find(" # "));
-  if (level == std::string_view::npos) return;
-  const std::string_view text = line.substr(level + 3);
   if (text.starts_with("Ready to accept connections")) {
     out.push_back({Kind::start, node});
   } else if (text.starts_with("Connecting to MASTER") ||
@@ -48,23 +45,22 @@ void parse_log_line(const std::string& node, std::string_view line, std::vector<
 
 }  // namespace
 
+LogReader ProcessCluster::follow_log(const std::string& node) const {
+  return {simulation_, host(node), simulation_.output_bytes(host(node))};
+}
+
 void ProcessCluster::set_listener(ClusterListener* listener) {
   listener_ = listener;
-  reported_logs_.clear();
+  listener_logs_.clear();
   if (listener == nullptr) return;
-  for (const Endpoint& node : endpoints()) {
-    reported_logs_.emplace_back(host(node.name), simulation_.output_bytes(host(node.name)));
-  }
+  for (const Endpoint& node : endpoints()) listener_logs_.push_back(follow_log(node.name));
 }
 
 void ProcessCluster::report_log_events() {
   std::vector<NodeEvent> events;
-  for (std::size_t i = 0; i < reported_logs_.size(); ++i) {
-    auto& [node_host, reported_bytes] = reported_logs_[i];
-    std::string_view rest = simulation_.output_since(node_host, reported_bytes);
-    for (std::size_t end = 0; (end = rest.find('\n')) != rest.npos; rest.remove_prefix(end + 1))
-      parse_log_line(endpoints()[i].name, rest.substr(0, end), events);
-    reported_bytes = simulation_.output_bytes(node_host) - rest.size();  // a partial line is left
+  for (std::size_t i = 0; i < listener_logs_.size(); ++i) {
+    for (const std::string& message : listener_logs_[i].take_messages())
+      append_log_events(endpoints()[i].name, message, events);
   }
   for (const NodeEvent& event : events) listener_->on_event(event);
 }

@@ -12,6 +12,7 @@
 #include "models/scenario/scenario.h"
 #include "sim/process/simulation.h"
 #include "tools/cluster/cluster.h"
+#include "tools/cluster/process/log_reader.h"
 #include "tools/cluster/process/server_binary.h"
 #include "tools/cluster/process/server_setup.h"
 
@@ -97,6 +98,7 @@ class ProcessCluster final : public Cluster {
   const std::string& initial_id(const std::string& node) const override;
   const ServerBinary& binary(const std::string& node) const;  // of the latest start
   const std::string& log(const std::string& node) const;      // across restarts; untrusted
+  LogReader follow_log(const std::string& node) const;        // from its present end
   const std::vector<ServerFailure>& failures() override;
 
   // Gives access to raw client connections, clocks, files, process IDs, reseeding
@@ -134,8 +136,7 @@ class ProcessCluster final : public Cluster {
   sim::process::Simulation simulation_;
   std::unique_ptr<State> state_;
   ClusterListener* listener_ = nullptr;
-  // The host of each node, and the length of its log that the listener has seen.
-  std::vector<std::pair<sim::process::HostId, std::size_t>> reported_logs_;
+  std::vector<LogReader> listener_logs_;  // of each node, if there is a listener
 };
 
 }  // namespace slotlab::cluster

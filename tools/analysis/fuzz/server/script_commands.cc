@@ -187,39 +187,36 @@ struct LogPart {
   const scenario::LogAction& action;
   std::string node;
   RunContext& context = step.context;
-  std::size_t first_byte = step.script.log_positions.at(action.since).at(node);
-  std::size_t next_unread_byte = first_byte;
+  cluster::LogReader start = step.script.log_positions.at(action.since).at(node);
+  cluster::LogReader log = start;
 
   // Reads complete lines until one has the assertion's text ('*' is a wildcard), and returns it.
-  std::optional<std::string> read_until_match(const std::string& log) {
+  std::optional<std::string> read_until_match() {
     const Patterns patterns = list_patterns(step, action.assertion.text);
-    for (std::size_t end; (end = log.find('\n', next_unread_byte)) != log.npos;) {
-      const std::string line = log.substr(next_unread_byte, end - next_unread_byte);
-      next_unread_byte = end + 1;
+    for (std::string line = log.take_line(); !line.empty(); line = log.take_line()) {
+      line.pop_back();  // its LF
       if (std::ranges::any_of(patterns, std::bind_front(contains_pattern, line))) return line;
     }
     return std::nullopt;
   }
 
   void search() {
-    const std::string& log = context.cluster.log(node);
-    if (log.size() >= kMaxLogBytes)
+    if (context.cluster.log(node).size() >= kMaxLogBytes)
       return step.trace_and_fail("the log of " + node + " exceeds 4 MiB");
-    const std::optional<std::string> match = read_until_match(log);
+    const std::optional<std::string> match = read_until_match();
     const std::string assertion = "log: " + oper::format_condition(action.assertion);
     if (action.assertion.test == Test::lacks) {  // it cannot have `within`
       if (!match) return step.succeed();
       return fail_assertion(step, assertion, node + " logged " + context.summarize(*match));
     }
     if (match) {
-      step.script.log_positions[step.number()][node] = next_unread_byte;  // for a later `since`
+      step.script.log_positions[step.number()].at(node) = log;  // for a later `since`
       step.trace(fmt::format("finds in the log of {}: {}", node, context.summarize(*match)));
       return step.succeed();
     }
     if (context.cluster.now() < step.start + action.within)
       return context.loop.schedule(kLogPollInterval, [*this]() mutable { search(); });
-    const std::string searched =
-        context.binding.replace_ids_with_names(log.substr(std::min(first_byte, log.size())));
+    const std::string searched = context.binding.replace_ids_with_names(start.unread());
     const auto similar = find_excerpt(searched, use_node_names(step, action.assertion));
     const std::string hint = similar ? "; the most similar is " + context.summarize(*similar) : "";
     fail_assertion(step, assertion, node + " logged no such line" + hint);

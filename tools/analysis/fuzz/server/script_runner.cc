@@ -44,7 +44,7 @@ void ScriptRunner::start_step(std::size_t index) {
 
 void ScriptRunner::save_log_positions(std::size_t step_number) {
   for (const cluster::Endpoint& node : context_.cluster.endpoints())
-    state_.log_positions[step_number][node.name] = context_.cluster.log(node.name).size();
+    state_.log_positions[step_number].emplace(node.name, context_.cluster.follow_log(node.name));
 }
 
 void ScriptRunner::end_step(const Step& step) {

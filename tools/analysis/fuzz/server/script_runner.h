@@ -13,9 +13,9 @@ namespace slotlab::fuzz::server {
 // What the steps of a script leave for each other.
 struct ScriptState {
   ScriptEffects effects;  // those that accepted commands must have by the end of the run
-  // Where a `log` step with `since: N` starts to search, by N and node: the length of the log at
+  // Where a `log` step with `since: N` starts to search, by N and node: the end of the log at
   // the start of step N or, if that step found a line itself, the end of that line.
-  std::map<std::size_t, std::map<std::string, std::size_t>> log_positions = {};
+  std::map<std::size_t, std::map<std::string, cluster::LogReader>> log_positions = {};
   oper::ReportedEpochs epochs = {};      // from earlier replies, for assertions about epochs
   std::list<ActorGroup> operators = {};  // execute the `migrate` steps
   // These three hold the names of steps.

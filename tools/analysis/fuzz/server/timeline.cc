@@ -32,7 +32,7 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
     Node& node = nodes_.emplace_back(Node{.name = name, .shard = make_group_id()});
     merges_.place_node(name, spec.joined);
     servers_.push_back({.host = cluster.host(name),
-                        .log_offset = cluster.log(name).size(),
+                        .log = cluster.follow_log(name),
                         .address = cluster.endpoint(name).address()});
     if (const cause::SharedView view = read_view(node)) History::set_view(node, view);
     names_by_id_[cluster.initial_id(name)] = name;
@@ -93,7 +93,9 @@ void Timeline::update(Node& node) {
   server.update_time = cluster_.now();
   // Handling a log line can query the server, which may then log more. Read until no line is left,
   // so that the log is not behind the nodes.conf that is read next.
-  while (read_log(node)) {
+  for (auto lines = server.log.take_messages(); !lines.empty();
+       lines = server.log.take_messages()) {
+    for (const std::string& line : lines) read_log_line(node, line);
   }
   record_view_changes(node);
 }
@@ -156,23 +158,6 @@ void Timeline::record_tool_end(const std::string& tool, const std::string& subco
   if (subcommand != "fix") return;
   for (Node& node : nodes_) update(node);  // during `fix`, update() may have skipped some
   --running_fixes_;
-}
-
-bool Timeline::read_log(Node& node) {
-  Server& server = get_server(node);
-  const std::string_view log = cluster_.simulation().output(server.host);
-  server.log_offset = std::min(server.log_offset, log.size());  // the simulation cuts a huge log
-  const std::string_view unread = log.substr(server.log_offset);
-  const std::size_t last_newline = unread.rfind('\n');
-  if (last_newline == unread.npos) return false;
-  const std::string lines(unread.substr(0, last_newline + 1));  // a copy, as the log may grow
-  server.log_offset += lines.size();
-  for (const std::string_view line : split(lines, '\n')) {
-    // The message follows the log level, as in "1:M 01 Jan 2026 00:00:00.000 * Ready to accept".
-    const std::size_t level = std::min(line.find(" * "), line.find(" # "));
-    if (level != std::string_view::npos) read_log_line(node, line.substr(level + 3));
-  }
-  return true;
 }
 
 // This is the only place where a log line becomes a change, or the reason for the next one.

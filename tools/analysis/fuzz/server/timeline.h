@@ -62,7 +62,7 @@ class Timeline : public cause::History {
     sim::process::HostId host = 0;
     std::uint64_t activations = 0;  // how often the process had run at the last update
     sim::Instant update_time = {};
-    std::size_t log_offset = 0;
+    cluster::LogReader log;
     std::string config = {}, address = {};  // its nodes.conf and address when last read
     // What its log says about the reason for the next change of its view, such as a collision.
     cause::Evidence evidence = {};
@@ -77,7 +77,6 @@ class Timeline : public cause::History {
 
   Server& get_server(const Node& node);
   void update(Node& node);
-  bool read_log(Node& node);  // false if it has no new line
   void read_log_line(Node& node, std::string_view line);
   cause::SharedView read_view(Node& node);  // null if it is unchanged or cannot be parsed
   void record_view_changes(Node& node, bool is_edit = false);  // from its nodes.conf

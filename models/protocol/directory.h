@@ -26,8 +26,11 @@ struct Identity {
   std::string id = {};                 // 40 lower-case hexadecimal digits
   sim::ActorId actor = sim::kNoActor;  // the process that has this identity
   std::string ip = "127.0.0.1";
-  std::uint16_t port = 0;     // bus port is port + 10000
+  std::uint16_t port = 0;
   std::string hostname = {};  // announced host name, if any
+
+  std::string address() const { return ip + ":" + std::to_string(port); }
+  std::uint16_t bus_port() const { return static_cast<std::uint16_t>(port + 10000); }
 };
 
 class IdComparisons;

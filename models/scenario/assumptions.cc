@@ -184,8 +184,7 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
   }
   add_limits_of_checks(scenario, list);
-  if (std::ranges::any_of(scenario.nodes, &NodeSpec::joined) &&
-      !std::ranges::all_of(scenario.nodes, &NodeSpec::joined)) {
+  if (!scenario.list_outside_nodes().empty()) {
     list.push_back({"other-cluster", "the slots of a node are not checked until it joins"});
   }
   if (!settings.blacklist_ttl) list.push_back({"permanent-forget", "FORGET never expires"});

@@ -136,6 +136,21 @@ bool Scenario::has_check(std::string_view property) const {
   });
 }
 
+std::vector<std::string> NodeSpec::key_names() const {
+  std::vector<std::string> names;
+  for (const KeysInSlot& slot : keys)
+    append_range(names, map_to_vector(slot.names, &Sourced<std::string>::value));
+  return names;
+}
+
+std::set<std::string> Scenario::list_outside_nodes() const {
+  std::set<std::string> names;
+  for (const NodeSpec& each : nodes) {
+    if (!each.joined) names.insert(each.name.value);
+  }
+  return names.size() == nodes.size() ? std::set<std::string>() : names;
+}
+
 std::vector<std::string> Scenario::node_names() const {
   return map_to_vector(nodes, [](const NodeSpec& node) { return node.name.value; });
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -63,8 +64,9 @@ struct NodeSpec {
   std::optional<protocol::Slot> anchor_slot;
   std::optional<std::uint16_t> port;
   // Settings for real server binaries.
-  Sourced<std::string> binary = {};        // a name that the caller binds; empty: the default
-  std::vector<ServerOption> options = {};  // override ServerSpec::options
+  Sourced<std::string> binary = {};            // a name that the caller binds; empty: the default
+  std::vector<ServerOption> options = {};      // override ServerSpec::options
+  std::vector<std::string> key_names() const;  // of all slots, in file order
   bool operator==(const NodeSpec&) const = default;
 };
 
@@ -236,7 +238,10 @@ struct Scenario {
   bool has_replicas() const;                              // in the initial state
   bool has_check(std::string_view property) const;        // on either side of a leads-to
   std::vector<std::string> node_names() const;
-  std::vector<std::string> master_names() const;                    // in the initial state
+  std::vector<std::string> master_names() const;  // in the initial state
+  // Returns the nodes that start outside the cluster. There are none if no node has joined, because
+  // all of them then count as the cluster that a run is about to form.
+  std::set<std::string> list_outside_nodes() const;
   const OperatorSpec& get_operator(const std::string& name) const;  // REQUIRES: it exists
   // Returns the expected verdict of `check` in `dialect`.
   // REQUIRES: both belong to this scenario.

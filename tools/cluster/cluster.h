@@ -19,14 +19,8 @@
 
 namespace slotlab::cluster {
 
-// The address at which clients and other nodes reach a node.
-struct Endpoint {
-  std::string name;
-  std::string ip;
-  std::uint16_t port = 0;
-
-  std::string address() const { return ip + ":" + std::to_string(port); }
-};
+// A node with its present address, and the ID with which it has started.
+using Endpoint = protocol::Identity;
 
 // A fault is impossible in the current state, or the backend does not support it.
 struct FaultError : InputError {
@@ -111,8 +105,6 @@ class Cluster {
   virtual sim::Instant now() const = 0;
   // Returns the time of the next event, or nullopt if none is scheduled.
   virtual std::optional<sim::Instant> next_due() const = 0;
-  // Returns the node ID (40 hex digits) with which a node started. REQUIRES: `node` exists.
-  virtual const std::string& initial_id(const std::string& node) const = 0;
   // Returns the failures so far, oldest first. Model nodes have none. The call is cheap.
   virtual const std::vector<ServerFailure>& failures();
 
@@ -175,6 +167,7 @@ class Cluster {
   // Returns the position of a node in endpoints(). ERRORS: throws FaultError if there is none.
   std::size_t node_index(const std::string& node) const;
   const Endpoint& endpoint(const std::string& node) const { return endpoints()[node_index(node)]; }
+  const std::string& initial_id(const std::string& node) const { return endpoint(node).id; }
 };
 
 // Returns a server's setting, or nullopt for a model node or if the server does not reply.

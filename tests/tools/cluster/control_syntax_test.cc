@@ -6,7 +6,8 @@
 namespace slotlab::serve {
 namespace control_syntax_test {
 
-const std::vector<cluster::Endpoint> kNodes = {{"A", "127.0.0.1", 7000}, {"B", "127.0.0.1", 7001}};
+const std::vector<cluster::Endpoint> kNodes = {{.name = "A", .port = 7000},
+                                               {.name = "B", .port = 7001}};
 
 TEST(ControlSyntax, ParsesFaultsAndResolvesAddresses) {
   const sim::Fault heal{

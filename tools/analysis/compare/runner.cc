@@ -39,7 +39,7 @@ class TranscriptRunner {
   TranscriptRunner(const Transcript& transcript, cluster::Cluster& cluster, NameMap& names)
       : transcript_(transcript), cluster_(cluster), names_(names) {
     for (const cluster::Endpoint& node : cluster.endpoints()) {
-      names_.add(node.name, transcript.cluster.node(node.name)->id->value, node.port);
+      names_.add(node.name, node.id, node.port);
     }
     if (auto* model = dynamic_cast<cluster::SimulatedCluster*>(&cluster)) {
       model_steps_.emplace(*model, names_);
@@ -119,7 +119,7 @@ class TranscriptRunner {
   std::vector<replay::BusPacket> exchange_packets(const std::string& node,
                                                   const std::string& packet) try {
     sim::process::Simulation& simulation = require_servers().simulation();
-    const auto port = static_cast<std::uint16_t>(cluster_.endpoint(node).port + 10000);
+    const std::uint16_t port = cluster_.endpoint(node).bus_port();
     const sim::process::StreamId link = simulation.connect(port, /*immediate=*/true);
     simulation.write(link, packet);
     std::string replies = simulation.read(link);

@@ -186,14 +186,12 @@ std::vector<std::string> describe_cluster(const TestRun& run) {
   std::vector<std::string> lines;
   const auto anchors = scenario::anchor_slots(scenario);  // added so that each master has a slot
   for (const scenario::NodeSpec& node : scenario.nodes) {
-    std::vector<std::string> slots, keys;
+    std::vector<std::string> slots;
     for (const auto& range : node.slots) slots.push_back(protocol::format_slot_range(range.value));
     for (const auto& [owner, slot] : anchors) {
       if (owner == node.name.value) slots.push_back(std::to_string(slot));
     }
-    for (const scenario::KeysInSlot& slot : node.keys) {
-      for (const auto& key : slot.names) keys.push_back(key.value);
-    }
+    const std::vector<std::string> keys = node.key_names();
     const std::string owned = slots.empty() ? "no slots" : join_with_spaces(slots);
     std::vector<std::string> parts = {node.replica_of ? "replica of " + node.replica_of->value
                                                       : "master of " + owned};

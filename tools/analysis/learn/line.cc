@@ -77,7 +77,7 @@ Request parse_control(const protocol::Args& args, const std::vector<std::string>
   }
   // The other commands are those of `slotlab serve`, whose parser needs only the nodes' names.
   std::vector<cluster::Endpoint> endpoints;
-  for (const std::string& name : nodes) endpoints.push_back({name, "", 0});
+  for (const std::string& name : nodes) endpoints.push_back({.name = name});
   const auto action = std::get<serve::Action>(serve::parse_control_request(args, endpoints));
   if (const auto* step = std::get_if<serve::StepOperator>(&action)) return *step;
   if (const auto* advance = std::get_if<serve::Advance>(&action)) return *advance;

@@ -68,8 +68,8 @@ std::shared_ptr<StartedServers> find_started_servers(const std::vector<ReplayedS
   std::string key = std::to_string(options.seed);
   for (const ReplayedServer& server : servers) {
     const cluster::ServerSetup& setup = server.setup;
-    const sim::process::Program program =
-        cluster::make_server_program(cluster::find_binary(binaries, setup.binary), setup);
+    const sim::process::Program program = cluster::make_server_program(
+        cluster::find_binary(binaries, setup.binary), setup.endpoint, setup.config);
     key += fmt::format("\n{} {} {}", program.path, program.input, setup.upgrade);
     for (const auto& [path, contents] : setup.files) key += path + contents;
     for (const Args& command : setup.commands) key += protocol::format_quoted(command);
@@ -123,8 +123,8 @@ void ServerGroup::start_all() {
 }
 
 std::uint16_t ServerGroup::port_number(ActorId node, Port port) const {
-  const int offset = port == Port::bus ? cluster::kBusPortOffset : 0;
-  return static_cast<std::uint16_t>(at(node).setup.endpoint.port + offset);
+  const cluster::Endpoint& endpoint = at(node).setup.endpoint;
+  return port == Port::bus ? endpoint.bus_port() : endpoint.port;
 }
 
 void ServerGroup::start(ActorId node) {
@@ -135,7 +135,8 @@ void ServerGroup::start(ActorId node) {
   // An upgraded node restarts on the default binary, whose name is "".
   if (!is_first_start && server.setup.upgrade) server.setup.binary.clear();
   const cluster::ServerBinary& binary = cluster::find_binary(binaries_, server.setup.binary);
-  simulation_.start(server.host, cluster::make_server_program(binary, server.setup));
+  simulation_.start(server.host, cluster::make_server_program(binary, server.setup.endpoint,
+                                                              server.setup.config));
   if (is_first_start && simulation_.status(server.host) != sim::Status::up) {
     throw InputError(fmt::format("{} does not start as node {}; check the scenario's options:\n{}",
                                  binary.path, model_.name(node),

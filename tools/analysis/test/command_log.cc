@@ -65,27 +65,22 @@ std::optional<protocol::Slot> find_command_slot(const protocol::Args& args) {
   return std::nullopt;
 }
 
-CommandLog::CommandLog(serve::ClusterServer& server)
-    : server_(server), identities_(server.list_identities()) {}
-
 std::string CommandLog::substitute_names(std::string text) const {
   using Form = protocol::AddressForm;
   if (text.size() < kMinAddressBytes) return text;
   for (const auto form : {Form::with_bus, Form::client, Form::arguments}) {  // IP:PORT@BUS first
-    text = protocol::replace_addresses(std::move(text), identities_, form);
+    text = protocol::replace_addresses(std::move(text), server_.endpoints(), form);
   }
-  return protocol::replace_ids(std::move(text), identities_);
+  return protocol::replace_ids(std::move(text), server_.endpoints());
 }
 
-std::optional<std::size_t> CommandLog::find_node(const std::string& host,
-                                                 const std::string& port) const {
+const cluster::Endpoint* CommandLog::find_node(const std::string& host,
+                                               const std::string& port) const {
   const auto number = read_number<std::uint16_t>(port);
-  for (std::size_t i = 0; number && i < server_.node_count(); ++i) {
-    const cluster::Endpoint& node = server_.cluster().endpoints()[i];
-    const bool is_hostname = !host.empty() && host == server_.scenario().nodes[i].hostname;
-    if (node.port == *number && (host == node.ip || host == "localhost" || is_hostname)) return i;
-  }
-  return std::nullopt;
+  return find_first_if(server_.endpoints(), [&](const cluster::Endpoint& node) {
+    const bool is_hostname = !host.empty() && host == node.hostname;
+    return node.port == number && (host == node.ip || host == "localhost" || is_hostname);
+  });
 }
 
 const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& args) {
@@ -96,8 +91,8 @@ const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& ar
       command.is_truncated = true;
       break;
     }
-    const auto peer = i + 1 < args.size() ? find_node(args[i], args[i + 1]) : std::nullopt;
-    command.args.push_back(peer ? server_.name(*peer) : substitute_names(args[i]));
+    const auto* peer = i + 1 < args.size() ? find_node(args[i], args[i + 1]) : nullptr;
+    command.args.push_back(peer ? peer->name : substitute_names(args[i]));
     if (peer) i += is_call_of(args, "CLUSTER MEET") ? 2U : 1U;  // skip the port and MEET's bus port
   }
   return commands_.emplace_back(std::move(command));

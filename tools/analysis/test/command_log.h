@@ -18,7 +18,7 @@ std::optional<protocol::Slot> find_command_slot(const protocol::Args& args);
 
 class CommandLog {
  public:
-  explicit CommandLog(serve::ClusterServer& server);
+  explicit CommandLog(serve::ClusterServer& server) : server_(server) {}
 
   // Call for each command, before the server logs it.
   const ToolCommand& append(std::size_t node, const protocol::Args& args);
@@ -29,11 +29,10 @@ class CommandLog {
   std::string substitute_names(std::string text) const;  // for node IDs and addresses
 
  private:
-  std::optional<std::size_t> find_node(const std::string& host, const std::string& port) const;
+  const cluster::Endpoint* find_node(const std::string& host, const std::string& port) const;
   void update_stored_keys(const std::string& node, const std::vector<std::string>& keys);
 
   serve::ClusterServer& server_;
-  std::vector<protocol::Identity> identities_;
   std::vector<ToolCommand> commands_;
   std::map<serve::ConnectionId, protocol::Args> operands_;  // of the writes of a transaction
   std::set<std::string> stored_keys_;

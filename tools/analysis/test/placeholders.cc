@@ -17,29 +17,18 @@ using PlaceholderValues = std::map<std::string, std::string>;
 
 // Makes the hash tag of each key expand to itself, so that "{b}1" is not an unknown placeholder.
 void add_hash_tags(const scenario::NodeSpec& node, PlaceholderValues& values) {
-  for (const scenario::KeysInSlot& keys : node.keys) {
-    for (const auto& key : keys.names) {
-      const std::string tag(protocol::hash_tag(key.value));
-      if (tag != key.value) values.emplace(tag, "{" + tag + "}");
-    }
+  for (const std::string& key : node.key_names()) {
+    const std::string tag(protocol::hash_tag(key));
+    if (tag != key) values.emplace(tag, "{" + tag + "}");
   }
 }
 
 PlaceholderValues list_placeholders(serve::ClusterServer& server, const std::string& directory) {
-  PlaceholderValues values = protocol::list_node_placeholders(server.list_identities());
+  PlaceholderValues values = protocol::list_node_placeholders(server.endpoints());
   values["directory"] = directory;
-  std::vector<std::string> seeds;
-  for (std::size_t i = 0; i < server.node_count(); ++i) {
-    const cluster::Endpoint& node = server.cluster().endpoints()[i];
-    values[node.name] = node.address();
-    const auto& specs = server.scenario().nodes;
-    // {seeds} lists the masters, except those that have not joined an existing cluster.
-    const bool is_spare =
-        !specs[i].joined && std::ranges::any_of(specs, &scenario::NodeSpec::joined);
-    if (!specs[i].replica_of && !is_spare) seeds.push_back(node.address());
-    add_hash_tags(specs[i], values);
-  }
-  values["seeds"] = fmt::format("{}", fmt::join(seeds, ","));
+  for (const cluster::Endpoint& node : server.endpoints()) values[node.name] = node.address();
+  for (const scenario::NodeSpec& node : server.scenario().nodes) add_hash_tags(node, values);
+  values["seeds"] = fmt::format("{}", fmt::join(server.list_seeds(), ","));
   return values;
 }
 

@@ -38,9 +38,8 @@ Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
       client_(loop_, [this, &monitor](const auto& each) { report(monitor.record_reply(each)); }),
       position_(position),
       outcome_(outcome) {
-  for (const scenario::NodeSpec& node : options.scenario.nodes) {  // redirections may use hostnames
-    const cluster::Endpoint& endpoint = cluster.endpoint(node.name.value);
-    client_.add_address(fmt::format("{}:{}", node.hostname, endpoint.port), endpoint.name);
+  for (const cluster::Endpoint& node : cluster.endpoints()) {  // redirections may use hostnames
+    client_.add_address(fmt::format("{}:{}", node.hostname, node.port), node.name);
   }
   if (options.traffic) add_default_client();
   for (const scenario::SessionSpec& session : options.scenario.clients.sessions) {

@@ -34,16 +34,9 @@ struct ServeOptions {
 // all addresses and the dialect.
 std::string format_startup_info(const serve::SocketFrontend& frontend,
                                 const serve::ClusterServerOptions& options) {
-  std::vector<std::string> seeds;
+  const std::vector<std::string> seeds = frontend.server().list_seeds();
   serve::Json nodes = serve::Json::object();
-  const auto& specs = options.scenario.nodes;
-  const bool has_members = std::ranges::any_of(specs, &scenario::NodeSpec::joined);
-  for (std::size_t i = 0; i < specs.size(); ++i) {
-    const std::string node_address = frontend.server().cluster().endpoints()[i].address();
-    nodes[specs[i].name.value] = node_address;
-    const bool is_outside = has_members && !specs[i].joined;  // It is not part of the cluster yet.
-    if (!specs[i].replica_of && !is_outside) seeds.push_back(node_address);
-  }
+  for (const auto& node : frontend.server().endpoints()) nodes[node.name] = node.address();
   serve::Json info = {{"format", "slotlab-serve/2"},
                       {"seeds", seeds},
                       {"nodes", std::move(nodes)},

@@ -32,7 +32,7 @@ struct TestOptions {
 // Parses an --inject argument such as "5 crash B".
 test::TestFault parse_injected_fault(const std::string& arg, const scenario::Scenario& scenario) {
   std::vector<cluster::Endpoint> nodes;  // The parser needs only their names.
-  for (const std::string& name : scenario.node_names()) nodes.push_back({.name = name, .ip = {}});
+  for (const std::string& name : scenario.node_names()) nodes.push_back({.name = name});
   try {
     return {.text = printable(arg), .triggers = {serve::parse_trigger(arg, nodes)}};
   } catch (const InputError& error) {

@@ -37,7 +37,7 @@ protocol::NodeLine make_node_line(const node::DurableState& config, protocol::No
   if (!record.no_addr) {
     line.ip = identity.ip;
     line.port = identity.port;
-    line.bus_port = static_cast<std::uint16_t>(identity.port + 10000);
+    line.bus_port = identity.bus_port();
   }
   line.myself = id == config.me;
   line.master = !record.replica && !record.handshake;

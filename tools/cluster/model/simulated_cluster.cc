@@ -127,10 +127,8 @@ SimulatedCluster::SimulatedCluster(const scenario::Scenario& scenario,
                                  .latency_max = sim::milliseconds(1),
                                  .max_events = UINT64_MAX,
                                  .auto_recover = false});
-  for (const sim::ActorId actor : nodes()) {
-    const protocol::Identity& identity = roles_->directory[get_node(*world_, actor).me()];
-    endpoints_.push_back({world_->system().name(actor), identity.ip, identity.port});
-  }
+  for (const sim::ActorId actor : nodes())
+    endpoints_.push_back(roles_->directory[get_node(*world_, actor).me()]);
   if (options.settle) wait_until_stable(kStartupTimeout);
 }
 

@@ -88,9 +88,6 @@ class SimulatedCluster final : public Cluster {
 
   sim::Instant now() const override { return driver_->now(); }
   std::optional<sim::Instant> next_due() const override { return driver_->next_due(); }
-  const std::string& initial_id(const std::string& node) const override {
-    return roles_->directory[roles_->directory.by_name(node)].id;
-  }
 
   // Makes the operator send its next command. Returns false if it is blocked or has ended.
   bool step_operator(sim::ActorId oper);

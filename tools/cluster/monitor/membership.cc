@@ -19,14 +19,6 @@ bool is_member(const std::string& name, const ClusterSnapshot& members) {
   return contains(members.nodes, name, &NodeSnapshot::name);
 }
 
-Membership::Membership(const scenario::Scenario& scenario) {
-  // If no node has joined yet, all of them count as the cluster that the run is about to form.
-  if (std::ranges::none_of(scenario.nodes, &scenario::NodeSpec::joined)) return;
-  for (const scenario::NodeSpec& node : scenario.nodes) {
-    if (!node.joined) unjoined_.insert(node.name.value);
-  }
-}
-
 bool Membership::is_core(const NodeSnapshot& node) const {
   return !unjoined_.contains(node.name) && !removed_.contains(node.name);
 }

@@ -22,7 +22,8 @@ bool is_member(const std::string& name, const ClusterSnapshot& members);
 class Membership {
  public:
   Membership() = default;  // all nodes are core nodes
-  explicit Membership(const scenario::Scenario& scenario);
+  explicit Membership(const scenario::Scenario& scenario)
+      : unjoined_(scenario.list_outside_nodes()) {}
 
   void record_removal(const std::string& node) { removed_.insert(node); }
   // Records that a command, such as CLUSTER MEET, has promised to join these nodes to each other.

@@ -38,11 +38,9 @@ NodeObserver::NodeObserver(Cluster& cluster, const scenario::Scenario& scenario)
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     ObservedNode& node = nodes_[spec.name.value];
     node.is_master = !spec.replica_of;
-    for (const scenario::KeysInSlot& slot : spec.keys) {
-      for (const auto& key : slot.names) {
-        node.keys[key.value] = {KeyContent(kKeyExists), KeyContent(client::kInitialValue)};
-        add_key({"GET", key.value});
-      }
+    for (const std::string& key : spec.key_names()) {
+      node.keys[key] = {KeyContent(kKeyExists), KeyContent(client::kInitialValue)};
+      add_key({"GET", key});
     }
   }
 }

@@ -47,9 +47,7 @@ std::optional<bool> has_copy(const std::string& key, const properties::ClusterSn
 
 Values::Values(const scenario::Scenario& scenario, History& history) : history_(history) {
   for (const scenario::NodeSpec& node : scenario.nodes) {
-    for (const scenario::KeysInSlot& slot : node.keys) {
-      for (const auto& key : slot.names) registers.try_emplace(key.value, client::kInitialValue);
-    }
+    for (const auto& key : node.key_names()) registers.try_emplace(key, client::kInitialValue);
   }
 }
 

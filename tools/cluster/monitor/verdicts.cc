@@ -99,18 +99,16 @@ SnapshotResult Verdicts::find_lost_key(const ClusterSnapshot& members) const {
   bool is_known = true;
   for (const scenario::NodeSpec& node : scenario_.nodes) {
     if (!node.joined && !is_member(node.name.value, members)) continue;
-    for (const scenario::KeysInSlot& slot : node.keys) {
-      for (const auto& key : slot.names) {
-        const std::optional<bool> exists = has_copy(key.value, members);
-        if (!exists.has_value()) is_known = false;
-        if (exists.value_or(true)) continue;
-        Violation lost{.property = properties::kNoKeyLoss,
-                       .kind = Violation::Kind::unlisted_key,  // "no node lists the key k"
-                       .key = key.value};
-        lost.set_rating(history_.rate_loss(key.value, kKeyExists, do_down_nodes_stay_down()));
-        if (lost.excuse.empty()) return {sim::Verdict::violated, lost};
-        if (is_satisfied(worst)) worst = {sim::Verdict::violated, lost};
-      }
+    for (const std::string& key : node.key_names()) {
+      const std::optional<bool> exists = has_copy(key, members);
+      if (!exists.has_value()) is_known = false;
+      if (exists.value_or(true)) continue;
+      Violation lost{.property = properties::kNoKeyLoss,
+                     .kind = Violation::Kind::unlisted_key,  // "no node lists the key k"
+                     .key = key};
+      lost.set_rating(history_.rate_loss(key, kKeyExists, do_down_nodes_stay_down()));
+      if (lost.excuse.empty()) return {sim::Verdict::violated, lost};
+      if (is_satisfied(worst)) worst = {sim::Verdict::violated, lost};
     }
   }
   return is_known ? worst : SnapshotResult{.unknown = kUnknownKeys};

@@ -30,7 +30,7 @@ struct ProcessCluster::Member {
 };
 
 struct ProcessCluster::State {
-  std::vector<Endpoint> endpoints, initial_endpoints;
+  std::vector<Endpoint> endpoints;
   unsigned new_addresses = 0;  // how many new addresses move_node() has allocated
   std::map<std::string, Member> members;
   std::map<ConnectionKey, ClientConnection> connections;

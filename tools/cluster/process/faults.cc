@@ -136,7 +136,7 @@ const std::vector<ProcessCluster::Injector> ProcessCluster::Injector::kTable = {
     {sim::FaultKind::drop_reply,
      [](ProcessCluster& cluster, const sim::Fault& fault) {
        const HostId caller = find_ends(cluster, fault).second;
-       const std::uint16_t port = cluster.find_setup(fault.actor).endpoint.port;
+       const std::uint16_t port = cluster.endpoint(fault.actor).port;
        cluster.network().drop_next_reply({cluster.find_member(fault.actor).ip, port}, caller);
      }},
     {sim::FaultKind::reset,

@@ -35,10 +35,6 @@ sim::Status ProcessCluster::status(const std::string& node_or_tool) const {
   return simulation_.status(host(node_or_tool));
 }
 
-const std::string& ProcessCluster::initial_id(const std::string& node) const {
-  return find_setup(node).id;
-}
-
 const ServerBinary& ProcessCluster::binary(const std::string& node) const {
   return find_binary(options_.binaries, find_member(node).binary);
 }
@@ -48,7 +44,7 @@ const std::string& ProcessCluster::log(const std::string& node) const {
 }
 
 sim::process::StreamId ProcessCluster::connect(const std::string& node, bool immediate) {
-  return simulation_.connect(find_setup(node).endpoint.port, immediate, find_member(node).ip);
+  return simulation_.connect(endpoint(node).port, immediate, find_member(node).ip);
 }
 
 void ProcessCluster::open_connection(const std::string& node, ClientConnection& connection,

@@ -18,8 +18,6 @@
 
 namespace slotlab::cluster {
 
-inline constexpr std::uint16_t kBusPortOffset = 10000;
-
 struct ProcessClusterOptions {
   ServerBinaries binaries;
   sim::process::SimulationOptions simulation = {};
@@ -95,7 +93,6 @@ class ProcessCluster final : public Cluster {
   ToolStatus tool_status(const std::string& name) const;
 
   sim::Status status(const std::string& node_or_tool) const override;
-  const std::string& initial_id(const std::string& node) const override;
   const ServerBinary& binary(const std::string& node) const;  // of the latest start
   const std::string& log(const std::string& node) const;      // across restarts; untrusted
   LogReader follow_log(const std::string& node) const;        // from its present end

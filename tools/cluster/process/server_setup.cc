@@ -73,10 +73,7 @@ std::string encode_rdb(const std::vector<std::string>& keys) {
 }
 
 std::vector<std::string> list_initial_keys(const scenario::NodeSpec& node) {
-  std::vector<std::string> keys;
-  for (const scenario::KeysInSlot& slot : node.keys) {
-    for (const auto& name : slot.names) keys.push_back(name.value);
-  }
+  std::vector<std::string> keys = node.key_names();
   std::ranges::sort(keys);
   return keys;
 }
@@ -161,10 +158,7 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
   for (const scenario::NodeSpec& spec : scenario.nodes) {
     const auto& actor = *compiled.system->spec().actors[setups.size()];  // the model of this node
     node::DurableState state = dynamic_cast<const node::Node&>(actor).state().config;
-    const protocol::Identity& identity = settings.directory[state.me];
-    ServerSetup setup{{identity.name, identity.ip, identity.port},
-                      identity.id,
-                      make_server_config(scenario, spec, overrides)};
+    ServerSetup setup{settings.directory[state.me], make_server_config(scenario, spec, overrides)};
     setup.binary = spec.binary.value;
     setup.upgrade = spec.upgrade;
     add_key_file(scenario, spec, setup);
@@ -195,9 +189,10 @@ bool starts_empty(const scenario::Scenario& scenario) {
   });
 }
 
-sim::process::Program make_server_program(const ServerBinary& binary, const ServerSetup& setup) {
-  ServerConfig defaults = {{"port", std::to_string(setup.endpoint.port)},
-                           {"bind", setup.endpoint.ip},
+sim::process::Program make_server_program(const ServerBinary& binary, const Endpoint& node,
+                                          ServerConfig config) {
+  ServerConfig defaults = {{"port", std::to_string(node.port)},
+                           {"bind", node.ip},
                            {"cluster-enabled", "yes"},
                            {"maxclients", "800"}};  // below the simulated limit on open files
   if (binary.is_at_least(6, 0)) defaults["jemalloc-bg-thread"] = "no";
@@ -207,7 +202,6 @@ sim::process::Program make_server_program(const ServerBinary& binary, const Serv
   } else {
     defaults["rename-command"] = "MODULE \"\"";  // later versions disable it by default
   }
-  ServerConfig config = setup.config;
   config.merge(defaults);  // adds only the missing directives
   // The argument "-" reads the configuration from standard input.
   sim::process::Program program{.path = binary.path, .args = {binary.product + "-server", "-"}};

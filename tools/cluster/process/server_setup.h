@@ -15,8 +15,7 @@ namespace slotlab::cluster {
 using ServerConfig = std::map<std::string, std::string>;  // redis.conf directives
 
 struct ServerSetup {
-  Endpoint endpoint;
-  std::string id;
+  Endpoint endpoint;  // at the first start
   ServerConfig config = {};
   std::map<std::string, std::string> files = {};  // nodes.conf and the keys, by path
   std::vector<protocol::Args> commands = {};      // to execute right after the first start
@@ -40,6 +39,7 @@ void require_bound_binaries(const scenario::Scenario& scenario, const ServerBina
 
 // Returns the server's command line, with the settings that its version needs in a simulation. The
 // server logs to standard output.
-sim::process::Program make_server_program(const ServerBinary& binary, const ServerSetup& setup);
+sim::process::Program make_server_program(const ServerBinary& binary, const Endpoint& node,
+                                          ServerConfig config);
 
 }  // namespace slotlab::cluster

@@ -37,10 +37,6 @@ bool is_changed_by_gossip(const scenario::Scenario& scenario) {
   });
 }
 
-std::uint16_t get_bus_port(const Endpoint& node) {
-  return static_cast<std::uint16_t>(node.port + kBusPortOffset);
-}
-
 // REQUIRES: `text` is a valid IPv4 address.
 sim::process::IpAddress parse_ip_address(const std::string& text) {
   sim::process::IpAddress ip = 0;
@@ -93,7 +89,7 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
   // If gossip would change the initial state, bus traffic is held back until finish_setup(). A long
   // node timeout keeps the nodes from suspecting each other meanwhile.
   const bool blocks_gossip = !options_.starts_without_files && is_changed_by_gossip(scenario);
-  for (const Endpoint& node : endpoints()) network().hold_port(get_bus_port(node), blocks_gossip);
+  for (const Endpoint& node : endpoints()) network().hold_port(node.bus_port(), blocks_gossip);
   sim::Random random = sim::Random(options_.simulation.seed).stream("startup");
   // Start masters first: a replica that cannot reach its master waits a second before retrying.
   // Random gaps give the servers' timers different phases.
@@ -138,18 +134,16 @@ void ProcessCluster::finish_setup(bool blocks_gossip) {
     if (!blocks_gossip) continue;
     const std::string option = "cluster-node-timeout";
     run_setup_command(*this, node.name, {"CONFIG", "SET", option, config.at(option)});
-    network().hold_port(get_bus_port(node), false);
+    network().hold_port(node.bus_port(), false);
   }
 }
 
 void ProcessCluster::register_node(const ServerSetup& setup) {
   const Endpoint& endpoint = setup.endpoint;
   const sim::process::IpAddress ip = parse_ip_address(endpoint.ip);
-  const sim::process::HostId added =
-      simulation_.add_host({endpoint.port, get_bus_port(endpoint)}, ip);
+  const sim::process::HostId added = simulation_.add_host({endpoint.port, endpoint.bus_port()}, ip);
   for (const auto& [path, contents] : setup.files) simulation_.write_file(added, path, contents);
   state_->endpoints.push_back(endpoint);
-  state_->initial_endpoints.push_back(endpoint);
   state_->members[endpoint.name] = {added, std::make_shared<ServerSetup>(setup), setup.binary};
   find_member(endpoint.name).ip = ip;
 }
@@ -157,21 +151,21 @@ void ProcessCluster::register_node(const ServerSetup& setup) {
 void ProcessCluster::set_address(const std::string& node, const std::string& ip,
                                  std::uint16_t port) {
   Member& member = find_member(node);
-  const auto setup = std::make_shared<ServerSetup>(*member.setup);  // save() shares the old one
-  setup->endpoint = state_->endpoints[node_index(node)] = Endpoint{node, ip, port};
-  member.setup = setup;
+  Endpoint& moved = state_->endpoints[node_index(node)];
+  moved.ip = ip;
+  moved.port = port;
   member.ip = parse_ip_address(ip);
-  simulation_.set_address(member.host, {port, get_bus_port(setup->endpoint)}, member.ip);
+  simulation_.set_address(member.host, {port, moved.bus_port()}, member.ip);
 }
 
 void ProcessCluster::move_node(const std::string& node, const std::string& former_holder) {
-  const std::uint16_t port = find_setup(node).endpoint.port;
+  const std::uint16_t port = endpoint(node).port;
   if (status(node) != sim::Status::down) throw FaultError(node + " is running");
   if (former_holder.empty()) {  // take the next unused address, starting at 127.1.0.1
     const unsigned number = state_->new_addresses++;
     return set_address(node, fmt::format("127.1.{}.{}", number / 250, number % 250 + 1), port);
   }
-  const Endpoint target = state_->initial_endpoints[node_index(former_holder)];
+  const Endpoint& target = find_setup(former_holder).endpoint;
   const std::string holder = find_name(target.address());
   if (!holder.empty() && holder != node) move_node(holder);  // frees the address
   set_address(node, target.ip, target.port);
@@ -181,7 +175,8 @@ void ProcessCluster::start_node(const std::string& node) {
   failures();  // classifies the previous exit now, before `log_start` moves past its messages
   Member& member = find_member(node);
   member.log_start = simulation_.output_bytes(member.host);
-  simulation_.start(member.host, make_server_program(binary(node), find_setup(node)));
+  simulation_.start(member.host,
+                    make_server_program(binary(node), endpoint(node), find_setup(node).config));
 }
 
 void ProcessCluster::start_new_node(const std::string& node) {
@@ -199,9 +194,8 @@ void ProcessCluster::start_new_node(const std::string& node) {
                     protocol::Reply::integer(static_cast<std::int64_t>(setup.key_count)));
   // A server that started without a nodes.conf has chosen its own ID, which must be recorded.
   if (setup.files.contains("nodes.conf")) return;
-  const auto identified = std::make_shared<ServerSetup>(setup);
-  if (const auto reply = query(node, {"CLUSTER", "MYID"})) identified->id = printable(reply->text);
-  find_member(node).setup = identified;
+  if (const auto reply = query(node, {"CLUSTER", "MYID"}))
+    state_->endpoints[node_index(node)].id = printable(reply->text);
 }
 
 }  // namespace slotlab::cluster

@@ -169,8 +169,7 @@ class BinaryBackend final : public NodeBackend {
   void write_hosts_files() {
     std::string hosts = "127.0.0.1 localhost\n";
     for (const cluster::Endpoint& node : cluster_->endpoints()) {
-      const std::string& hostname = scenario_.node(node.name)->hostname;
-      if (!hostname.empty()) hosts += node.ip + " " + hostname + "\n";
+      if (!node.hostname.empty()) hosts += node.ip + " " + node.hostname + "\n";
     }
     for (const cluster::Endpoint& node : cluster_->endpoints())
       simulation().write_file(cluster_->host(node.name), ".hosts", hosts);  // its /etc/hosts

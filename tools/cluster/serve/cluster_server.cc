@@ -83,11 +83,13 @@ void ClusterServer::start(sim::Instant session_time) {
   clock_ = {.start = session_time, .node_start = cluster_->now()};
 }
 
-std::vector<protocol::Identity> ClusterServer::list_identities() const {
-  return map_to_vector(cluster_->endpoints(), [&](const cluster::Endpoint& node) {
-    const std::string& id = cluster_->initial_id(node.name);
-    return protocol::Identity{.name = node.name, .id = id, .ip = node.ip, .port = node.port};
-  });
+std::vector<std::string> ClusterServer::list_seeds() const {
+  std::vector<std::string> seeds;
+  for (const std::string& master : scenario().master_names()) {
+    if (!scenario().list_outside_nodes().contains(master))
+      seeds.push_back(cluster_->endpoint(master).address());
+  }
+  return seeds;
 }
 
 bool ClusterServer::session_truncated() const { return session_bytes_ > kMaxSessionBytes; }

@@ -115,7 +115,8 @@ class ClusterServer {
   std::size_t node_count() const { return options_.scenario.nodes.size(); }
   const std::string& name(std::size_t node) const { return scenario().nodes[node].name.value; }
   sim::Status status(std::size_t node) const { return cluster_->status(name(node)); }
-  std::vector<protocol::Identity> list_identities() const;  // with the initial IDs
+  const std::vector<cluster::Endpoint>& endpoints() const { return cluster_->endpoints(); }
+  std::vector<std::string> list_seeds() const;  // the addresses of the initial cluster's masters
   NodeBackend& nodes() const { return *nodes_; }
   cluster::Cluster& cluster() const { return *cluster_; }  // valid until the next reset()
   bool has_model_nodes() const { return options_.binaries.empty(); }

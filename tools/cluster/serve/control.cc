@@ -47,13 +47,13 @@ Json view_to_json(const properties::LocalView& view, const NamesById& names) {
 Json nodes_to_json(const ClusterServer& server) {
   const std::vector<properties::NodeSnapshot> nodes = server.cluster().snapshot().nodes;
   NamesById names;  // has both the initial and the current ID of each node
-  for (const protocol::Identity& node : server.list_identities()) names[node.id] = node.name;
+  for (const cluster::Endpoint& node : server.endpoints()) names[node.id] = node.name;
   for (const properties::NodeSnapshot& node : nodes) {
     if (node.view) names[node.view->myself().id] = node.name;
   }
   Json out = Json::object();
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    Json entry = {{"address", server.cluster().endpoints()[i].address()},
+    Json entry = {{"address", server.endpoints()[i].address()},
                   {"status", cluster::format_status(server.status(i))}};
     if (nodes[i].view) {
       entry.update(view_to_json(*nodes[i].view, names));
@@ -124,7 +124,7 @@ Json execute_control(ClusterServer& server, std::uint64_t request_id, const Cont
     const Args args = line != nullptr ? split_control_line(*line) : std::get<Args>(input);
     if (args.empty()) return nullptr;
     server.record_event({.kind = sim::EventKind::control, .args = args});
-    const ControlRequest request = parse_control_request(args, server.cluster().endpoints());
+    const ControlRequest request = parse_control_request(args, server.endpoints());
     return run_control_request(server, request_id, request);
   } catch (const sim::process::SimulationError&) {
     throw;  // Not an error of the request: the simulated cluster is no longer usable.

@@ -57,11 +57,10 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
   // A foreign node has at some time been outside the cluster. is_member() tells if it still is.
-  const bool has_cluster = std::ranges::any_of(scenario.nodes, &scenario::NodeSpec::joined);
+  loop.foreign_nodes = scenario.list_outside_nodes();
   for (const scenario::NodeSpec& node : scenario.nodes) {
     const std::string& name = node.name.value;
     binding.nodes.identities[index(binding.nodes.by_name(name))].id = cluster.initial_id(name);
-    if (has_cluster && !node.joined) loop.foreign_nodes.insert(name);
     for (const auto& option : node.options) update_node_timeout(option.name.value, option.value);
   }
   for (const auto& option : scenario.servers.options) {

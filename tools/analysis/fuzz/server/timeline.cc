@@ -8,6 +8,7 @@
 
 #include <utility>
 
+#include "models/scenario/involvement.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/key_reads.h"
@@ -37,14 +38,10 @@ Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& s
     if (const cause::SharedView view = read_view(node)) History::set_view(node, view);
     names_by_id_[cluster.initial_id(name)] = name;
   }
-  for (const scenario::NodeSpec& spec : scenario.nodes) {
-    const scenario::NodeSpec& master =
-        spec.replica_of ? *scenario.node(spec.replica_of->value) : spec;
-    Node& node = *find_mutable_node(spec.name.value);
-    node.shard = find_node(master.name.value)->shard;  // a replica shares its shard and keys
-    for (const scenario::KeysInSlot& slot : master.keys) {
-      for (const auto& key : slot.names) node.keys.insert(key.value);
-    }
+  for (Node& node : nodes_) {  // A replica shares the shard and the keys of its master.
+    const std::string master = scenario::find_initial_shard(scenario, node.name);
+    node.shard = find_node(master)->shard;
+    for (const std::string& key : scenario.node(master)->key_names()) node.keys.insert(key);
   }
 }
 

@@ -26,6 +26,7 @@ struct LocalView {
   const protocol::NodeLine& myself() const;
   const protocol::NodeLine* find_node(std::string_view id) const;   // null if not in the table
   const protocol::NodeLine* find_owner(protocol::Slot slot) const;  // null if unassigned
+  bool claims(protocol::Slot slot) const { return find_owner(slot) == &myself(); }
   // Derives `config_epoch` from the node table, for sources that do not report it.
   protocol::Epoch compute_config_epoch() const;
 };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sim/base/input_error.h"
+#include "sim/base/ranges.h"
 #include "sim/base/text.h"
 
 namespace slotlab::protocol {
@@ -133,6 +134,12 @@ ParseError read_vars(const std::vector<std::string_view>& fields, NodesText& out
 bool is_host(std::string_view text) {
   return text.size() <= 255 && !text.starts_with('-') &&
          to_lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.:-_%") == text.npos;
+}
+
+std::vector<OpenSlot> NodeLine::open_slots() const {
+  std::vector<OpenSlot> open = migrating;
+  append_range(open, importing);
+  return open;
 }
 
 NodesText parse_nodes_text(std::string_view text, const std::string& file) {

@@ -37,6 +37,9 @@ struct NodeLine {
   bool connected = false;
   std::vector<SlotRange> slots;  // in input order
   std::vector<OpenSlot> migrating, importing;
+
+  std::string address() const { return ip + ":" + std::to_string(port); }
+  std::vector<OpenSlot> open_slots() const;  // `migrating`, then `importing`
 };
 
 struct NodesText {

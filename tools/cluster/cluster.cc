@@ -32,6 +32,16 @@ std::optional<std::string> query_setting(Cluster& cluster, const std::string& no
   return reply->items[1].text;
 }
 
+std::optional<std::size_t> query_key_count(Cluster& cluster, const std::string& node) {
+  const auto reply = cluster.query(node, {"DBSIZE"});
+  return reply ? std::optional(static_cast<std::size_t>(reply->number)) : std::nullopt;
+}
+
+const Endpoint* find_meet_peer(const Cluster& cluster, const protocol::Args& args) {
+  if (!is_call_of(args, "CLUSTER MEET", /*min_operands=*/2)) return nullptr;
+  return find_by(cluster.endpoints(), &Endpoint::address, args[2] + ":" + args[3]);
+}
+
 bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line) {
   return std::ranges::any_of(cluster.endpoints(), [&](const Endpoint& node) {
     return node.port == line.port && node.ip == line.ip &&

@@ -174,6 +174,11 @@ class Cluster {
 std::optional<std::string> query_setting(Cluster& cluster, const std::string& node,
                                          const std::string& name);
 
+// Likewise, returns the reply to DBSIZE.
+std::optional<std::size_t> query_key_count(Cluster& cluster, const std::string& node);
+// Returns the node at the address in a CLUSTER MEET. Null if there is none, or for other commands.
+const Endpoint* find_meet_peer(const Cluster& cluster, const protocol::Args& args);
+
 // Whether the node at the address in this line of CLUSTER NODES is down or paused.
 bool is_unavailable_peer(const Cluster& cluster, const protocol::NodeLine& line);
 

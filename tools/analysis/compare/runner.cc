@@ -158,7 +158,7 @@ class TranscriptRunner {
         simulation.remove_file(host, path);
     }
     if (step.kind == HostStep::Kind::edit) {
-      std::string text = simulation.read_file(host, "nodes.conf").value_or("");
+      std::string text = servers.read_nodes_conf(step.node);
       replace_all(text, step.old_text, step.new_text);
       simulation.write_file(host, "nodes.conf", text);
     }

@@ -183,7 +183,7 @@ class ServerRun {
     record_failures();
     while (const Step* step = recorder_.next_step()) {
       if (options.on_stop && recorder_.event() == options.last_event)
-        options.on_stop(recorder_.record.events.back().text, list_debug_targets());
+        options.on_stop(recorder_.record.events.back().text, servers_.list_debug_targets());
       const StepResult result = execute(*step);
       recorder_.add_result(step->action, result);
       const bool is_view = std::holds_alternative<ViewStep>(step->action);
@@ -197,16 +197,6 @@ class ServerRun {
   }
 
  private:
-  std::vector<replay::DebugTarget> list_debug_targets() {
-    std::vector<replay::DebugTarget> targets;
-    for (const cluster::Endpoint& node : servers_.endpoints()) {
-      if (servers_.status(node.name) >= sim::Status::down) continue;  // or permanently_down
-      targets.push_back(
-          {node.name, servers_.simulation().debugger_command(servers_.host(node.name))});
-    }
-    return targets;
-  }
-
   // Sends a pipeline on a new connection. No time passes, and a missing reply is nil.
   std::vector<protocol::Reply> query_all(const std::string& node,
                                          const std::vector<protocol::Args>& commands) {
@@ -228,11 +218,11 @@ class ServerRun {
     const auto name_of = [&](const auto& id) {
       return names_.has_id(id) ? names_.find_name(id) : id;
     };
-    const auto file = servers_.simulation().read_file(servers_.host(node), "nodes.conf");
-    const auto synced =
-        servers_.simulation().read_file(servers_.host(node), "nodes.conf", /*synced=*/true);
-    auto fields = replay::describe_nodes_conf(file.value_or(""), /*is_synced=*/false, name_of);
-    fields.merge(replay::describe_nodes_conf(synced.value_or(""), /*is_synced=*/true, name_of));
+    replay::Fields fields;
+    for (const bool is_synced : {false, true}) {
+      const std::string text = servers_.read_nodes_conf(node, is_synced);
+      fields.merge(replay::describe_nodes_conf(text, is_synced, name_of));
+    }
     if (is_up)
       fields.merge(replay::inspect_server({.query = query, .name_of = name_of, .keys = keys}));
     recorder_.observations.update(recorder_.event(), node, "inspection", std::move(fields));

@@ -18,7 +18,7 @@
 #include "models/scenario/scenario.h"
 #include "sim/system/system.h"
 #include "tools/analysis/replay/field.h"
-#include "tools/cluster/process/server_binary.h"
+#include "tools/cluster/process/process_cluster.h"
 
 namespace slotlab::replay {
 
@@ -73,10 +73,7 @@ struct ReplayResult {
   std::vector<Intervention> interventions = {};
 };
 
-struct DebugTarget {
-  std::string node;
-  std::vector<std::string> command;  // attaches gdb to the node's process
-};
+using cluster::DebugTarget;
 
 // Maps the path of each binary to a snapshot of the servers last started from it, because starting
 // takes longer than most replays. Only the thread that created the cache may use it.

@@ -51,7 +51,7 @@ Violation restate_missed_key(const Violation& read, const ClusterSnapshot& membe
 
 const NodeSnapshot* find_claimant(const ClusterSnapshot& snapshot, protocol::Slot slot) {
   return find_first_if(snapshot.nodes, [&](const NodeSnapshot& node) {
-    return node.view && node.view->find_owner(slot) == &node.view->myself();
+    return node.view && node.view->claims(slot);
   });
 }
 

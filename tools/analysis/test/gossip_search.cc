@@ -40,8 +40,7 @@ ClusterSnapshot remove_replicas(ClusterSnapshot members) {
   for (const NodeSnapshot& node : members.nodes) {
     for (const protocol::NodeLine& line : node.view->nodes) {
       kept.insert(line.replica ? line.master_id : line.id);
-      for (const protocol::OpenSlot& open : line.migrating) kept.insert(open.id);
-      for (const protocol::OpenSlot& open : line.importing) kept.insert(open.id);
+      for (const protocol::OpenSlot& open : line.open_slots()) kept.insert(open.id);
     }
   }
   const auto is_removed = [&](const protocol::NodeLine& line) { return !kept.contains(line.id); };

@@ -85,7 +85,7 @@ std::optional<LossFacts> Failovers::explain_lost_write(const std::string& node,
 
 void Failovers::update_staleness(const std::string& stale_master) {
   ReplacedMaster& master = replaced_.at(stale_master);
-  master.is_stale = observer_.node(stale_master).claims(master.slot);
+  master.is_stale = observer_.node(stale_master).view->claims(master.slot);
 }
 
 // A1 has replaced its master A, which is still stale. If A1 now becomes a replica again and sees

@@ -63,8 +63,7 @@ Judgement check_replica(Cluster& cluster, const NodeSnapshot& replica, const Nod
     return {.unchecked = {Unchecked{properties::kReplicasAgree, "DEBUG DIGEST failed"}}};
   if (copy->text == original->text) return {};
   const auto count_keys = [&](const NodeSnapshot& node) {
-    const auto reply = cluster.query(node.name, {"DBSIZE"});
-    return format_count(reply ? static_cast<std::uint64_t>(reply->number) : 0, "key");
+    return format_count(query_key_count(cluster, node.name).value_or(0), "key");
   };
   return {.violations = {{.property = properties::kReplicasAgree,
                           .nodes = {replica.name, master.name},

@@ -20,7 +20,7 @@ bool ObservedNode::holds(const std::string& key, const KeyContent& content) cons
 }
 
 bool ObservedNode::owns(const std::string& key) const {
-  return is_master && view && claims(protocol::key_slot(key));
+  return is_master && view && view->claims(protocol::key_slot(key));
 }
 
 bool ObservedNode::owns_or_imports(const std::string& key) const {

@@ -25,7 +25,6 @@ struct ObservedNode {
   std::set<std::string> unreadable = {};  // keys whose entry in `keys` may be outdated
 
   bool holds(const std::string& key, const KeyContent& content) const;
-  bool claims(protocol::Slot slot) const { return view->find_owner(slot) == &view->myself(); }
   bool owns(const std::string& key) const;
   bool owns_or_imports(const std::string& key) const;
   // Returns what would be lost with this node. If it does not serve the key, clients already cannot

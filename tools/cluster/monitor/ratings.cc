@@ -38,8 +38,8 @@ SlotRanges list_open_ranges(const ClusterSnapshot& members) {
   SlotRanges slots;
   for (const NodeSnapshot& node : members.nodes) {
     if (!node.view || is_down(node)) continue;
-    for (const auto& open : node.view->myself().migrating) slots.push_back({open.slot, open.slot});
-    for (const auto& open : node.view->myself().importing) slots.push_back({open.slot, open.slot});
+    for (const auto& open : node.view->myself().open_slots())
+      slots.push_back({open.slot, open.slot});
   }
   return slots;
 }

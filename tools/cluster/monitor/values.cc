@@ -17,7 +17,7 @@ bool is_slot_unserved(protocol::Slot slot, const properties::ClusterSnapshot& me
   for (const properties::NodeSnapshot& node : members.nodes) {
     if (node.status != sim::Status::up || !node.view) continue;
     if (!node.view->state_ok) return true;
-    if (node.view->find_owner(slot) == &node.view->myself()) has_running_owner = true;
+    if (node.view->claims(slot)) has_running_owner = true;
   }
   const auto open =
       properties::evaluate_property(properties::kNoOpenSlots, members, {{slot, slot}});

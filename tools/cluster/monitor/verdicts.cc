@@ -13,7 +13,7 @@ SnapshotResult find_orphaned_key(const ClusterSnapshot& members, const SlotRange
     if (!node.view || !node.error.empty()) result = {.unknown = kUnknownKeys};
     if (!node.view || !node.view->myself().master) continue;
     for (const auto& [slot, keys] : node.keys) {
-      if (keys.empty() || node.view->find_owner(slot) == &node.view->myself()) continue;
+      if (keys.empty() || node.view->claims(slot)) continue;
       if (contains_slot(ignored, slot)) continue;
       return {sim::Verdict::violated,
               {.property = properties::kNoOrphanedKeys,

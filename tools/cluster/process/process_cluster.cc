@@ -43,6 +43,19 @@ const std::string& ProcessCluster::log(const std::string& node) const {
   return simulation_.output(host(node));
 }
 
+std::string ProcessCluster::read_nodes_conf(const std::string& node, bool is_synced) const {
+  return simulation_.read_file(host(node), "nodes.conf", is_synced).value_or("");
+}
+
+std::vector<DebugTarget> ProcessCluster::list_debug_targets() const {
+  std::vector<DebugTarget> targets;
+  for (const Endpoint& node : endpoints()) {
+    if (status(node.name) == sim::Status::down) continue;
+    targets.push_back({node.name, simulation_.debugger_command(host(node.name))});
+  }
+  return targets;
+}
+
 sim::process::StreamId ProcessCluster::connect(const std::string& node, bool immediate) {
   return simulation_.connect(endpoint(node).port, immediate, find_member(node).ip);
 }

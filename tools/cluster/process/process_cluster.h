@@ -34,6 +34,14 @@ struct ToolStatus {
   std::string output = {};
 };
 
+struct DebugTarget {
+  std::string node;
+  std::vector<std::string> command;  // attaches gdb to the node's process
+};
+
+// Parses CLUSTER NODES or nodes.conf, in their order. ERRORS: throws InputError, naming `source`.
+properties::LocalView parse_local_view(const std::string& text, const std::string& source);
+
 class ProcessCluster final : public Cluster {
  public:
   // Starts the servers in the scenario's initial state, and runs until they accept commands and
@@ -78,6 +86,8 @@ class ProcessCluster final : public Cluster {
   // ignores network faults, and each write runs the server until it blocks.
   sim::process::StreamId connect(const std::string& node, bool immediate);
 
+  // Advances time until a started node replies or exits. Valkey 9.1 sleeps before it listens.
+  void await_start(const std::string& node, sim::Duration limit);
   // Sends SIGTERM. The node is down once it has exited. ERRORS: throws FaultError if it is down.
   void terminate(const std::string& node);
   // Moves a node to the initial address of the node `former_holder`, or to an unused address if
@@ -96,6 +106,9 @@ class ProcessCluster final : public Cluster {
   const ServerBinary& binary(const std::string& node) const;  // of the latest start
   const std::string& log(const std::string& node) const;      // across restarts; untrusted
   LogReader follow_log(const std::string& node) const;        // from its present end
+  // With `is_synced`, returns what a power loss would leave of the file. A missing file is empty.
+  std::string read_nodes_conf(const std::string& node, bool is_synced = false) const;
+  std::vector<DebugTarget> list_debug_targets() const;  // the nodes that are up or paused
   const std::vector<ServerFailure>& failures() override;
 
   // Gives access to raw client connections, clocks, files, process IDs, reseeding

@@ -28,15 +28,6 @@ std::uint64_t parse_info_number(std::string_view info, const std::string& key) {
   return *number;
 }
 
-properties::LocalView parse_local_view(const std::string& text, const std::string& source) {
-  protocol::NodesText table = protocol::parse_nodes_text(text, source);
-  if (std::ranges::count(table.nodes, true, &protocol::NodeLine::myself) != 1) {
-    throw InputError(source + ": expected exactly one 'myself' entry");
-  }
-  std::ranges::sort(table.nodes, {}, &protocol::NodeLine::id);
-  return {.nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)};
-}
-
 properties::LocalView query_local_view(Cluster& cluster, const std::string& node) {
   const std::string nodes = query_checked(cluster, node, {"CLUSTER", "NODES"}).text;
   const std::string info = query_checked(cluster, node, {"CLUSTER", "INFO"}).text;
@@ -65,7 +56,7 @@ std::optional<bool> query_in_sync(Cluster& cluster, const std::string& node,
   if (!view.myself().replica) return false;
   const protocol::NodeLine* const line = view.find_node(view.myself().master_id);
   if (line == nullptr) return std::nullopt;
-  const std::string master = cluster.find_name(fmt::format("{}:{}", line->ip, line->port));
+  const std::string master = cluster.find_name(line->address());
   if (master.empty()) return std::nullopt;
   try {
     // Read the master's offset first, so that a synchronized replica is never behind.
@@ -127,6 +118,14 @@ std::optional<std::string> encode_views(const Cluster& cluster,
 
 }  // namespace
 
+properties::LocalView parse_local_view(const std::string& text, const std::string& source) {
+  protocol::NodesText table = protocol::parse_nodes_text(text, source);
+  if (std::ranges::count(table.nodes, true, &protocol::NodeLine::myself) != 1) {
+    throw InputError(source + ": expected exactly one 'myself' entry");
+  }
+  return {.nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)};
+}
+
 properties::NodeSnapshot ProcessCluster::snapshot_node(
     const std::string& node, const std::vector<protocol::Slot>& key_slots) {
   properties::NodeSnapshot result{.name = node, .status = status(node)};
@@ -135,8 +134,7 @@ properties::NodeSnapshot ProcessCluster::snapshot_node(
       result.error = "the server is paused";
     } else if (result.status == sim::Status::down) {
       result.in_sync = false;
-      const std::string nodes_conf = simulation_.read_file(host(node), "nodes.conf").value_or("");
-      result.view = parse_local_view(nodes_conf, "nodes.conf");
+      result.view = parse_local_view(read_nodes_conf(node), "nodes.conf");
       result.view->config_epoch = result.view->compute_config_epoch();  // there is no CLUSTER INFO
     } else {
       for (const protocol::Slot slot : key_slots) result.keys[slot] = query_keys(*this, node, slot);
@@ -146,6 +144,7 @@ properties::NodeSnapshot ProcessCluster::snapshot_node(
   } catch (const InputError& error) {
     result.error = error.what();
   }
+  if (result.view) std::ranges::sort(result.view->nodes, {}, &protocol::NodeLine::id);
   return result;
 }
 

@@ -182,6 +182,11 @@ void require_bound_binaries(const scenario::Scenario& scenario, const ServerBina
   }
 }
 
+void keep_full_coverage(scenario::ServerSpec& servers) {
+  const scenario::ServerOption option{{"cluster-require-full-coverage"}, "yes"};
+  if (servers.require_full_coverage) servers.options.insert(servers.options.begin(), option);
+}
+
 bool starts_empty(const scenario::Scenario& scenario) {
   return std::ranges::all_of(scenario.nodes, [](const scenario::NodeSpec& node) {
     return !node.joined && !node.id && (!node.epoch || node.epoch->value == 0) && !node.anchor &&

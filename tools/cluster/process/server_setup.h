@@ -31,6 +31,10 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& scenario,
                                             const ServerBinaries& binaries,
                                             const ServerConfig& overrides = {});
 
+// make_server_setups() turns cluster-require-full-coverage off unless all slots are assigned. This
+// keeps it on if `servers` requires it.
+void keep_full_coverage(scenario::ServerSpec& servers);
+
 // Returns true if no node knows another, or has an ID, an epoch, slots or keys.
 bool starts_empty(const scenario::Scenario& scenario);
 

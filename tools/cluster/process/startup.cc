@@ -179,10 +179,13 @@ void ProcessCluster::start_node(const std::string& node) {
                     make_server_program(binary(node), endpoint(node), find_setup(node).config));
 }
 
+void ProcessCluster::await_start(const std::string& node, sim::Duration limit) {
+  advance(limit, [&] { return status(node) != sim::Status::up || query(node, {"PING"}); });
+}
+
 void ProcessCluster::start_new_node(const std::string& node) {
   start_node(node);
-  // Valkey 9.1 sleeps before it listens, to calibrate its clock.
-  advance(kWritableDelay, [&] { return status(node) != sim::Status::up || query(node, {"PING"}); });
+  await_start(node, kWritableDelay);
   for (const ServerFailure& failure : failures()) {
     if (failure.node != node || failure.kind != ServerFailure::Kind::exit) continue;
     throw InputError(fmt::format("{} does not start as node {}: {}; check the server options",

@@ -32,11 +32,7 @@ cluster::ProcessClusterOptions make_process_options(const ClusterServerOptions& 
 scenario::Scenario make_binary_scenario(const ClusterServerOptions& options) {
   scenario::Scenario scenario = options.scenario;
   for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
-  // Set the option explicitly: ProcessCluster turns it off unless the scenario assigns all slots.
-  if (scenario.servers.require_full_coverage) {
-    scenario.servers.options.insert(scenario.servers.options.begin(),
-                                    {{"cluster-require-full-coverage"}, "yes"});
-  }
+  cluster::keep_full_coverage(scenario.servers);
   return scenario;
 }
 
@@ -63,8 +59,7 @@ class BinaryBackend final : public NodeBackend {
   std::size_t count_keys(std::size_t node) override {
     // PING lets the server execute the commands that have already arrived, before it gets DBSIZE.
     cluster_->query(name(node), {"PING"});
-    if (const auto reply = cluster_->query(name(node), {"DBSIZE"}))
-      session_.key_counts[node] = static_cast<std::size_t>(reply->number);
+    if (const auto keys = query_key_count(*cluster_, name(node))) session_.key_counts[node] = *keys;
     return session_.key_counts[node];
   }
 
@@ -73,11 +68,7 @@ class BinaryBackend final : public NodeBackend {
     const std::size_t node = cluster_->node_index(fault.actor);
     const bool is_restart = fault.kind == sim::FaultKind::crash && fault.recovery;
     if (is_restart) {
-      // Wait until the restarted server replies. Valkey 9.1 sleeps before it listens.
-      cluster_->advance(kUsualSetupTime, [&] {
-        return cluster_->status(fault.actor) != sim::Status::up ||
-               cluster_->query(fault.actor, {"PING"});
-      });
+      cluster_->await_start(fault.actor, kUsualSetupTime);
     } else if (fault.kind == sim::FaultKind::crash) {
       for (const auto& [id, stream] : std::map(session_.streams)) {  // a copy: close() erases
         if (session_.clients.at(stream).node == node) close(id);

@@ -8,6 +8,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/cluster/cluster.h"
 
 namespace slotlab::serve {
 namespace {
@@ -15,9 +16,7 @@ namespace {
 constexpr std::string_view kSecretSettings[] = {"requirepass", "masterauth", "primaryauth",
                                                 "tls-key-file-pass", "tls-client-key-file-pass"};
 
-bool has_word(const protocol::Args& args, std::size_t i, std::string_view word) {
-  return i < args.size() && equals_ignore_case(args[i], word);
-}
+using cluster::is_call_of;
 
 std::string hash_password(const std::string& password) {  // as ACL does
   std::vector<unsigned char> hash(SHA256_DIGEST_LENGTH);
@@ -38,7 +37,9 @@ std::string Redactor::redact_password(const std::string& password) {
 
 protocol::Args Redactor::redact_command(protocol::Args args) {
   SIM_ASSERT(!args.empty());
-  const auto is = [&](std::size_t i, std::string_view word) { return has_word(args, i, word); };
+  const auto is = [&](std::size_t i, std::string_view word) {
+    return equals_ignore_case(args[i], word);
+  };
   const auto redact = [&](std::size_t i) {
     if (i < args.size()) args[i] = redact_password(args[i]);
   };
@@ -56,11 +57,11 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
       i += is(i, "AUTH") ? 1U : 2U;  // AUTH password, or AUTH2 username password
       redact(i);
     }
-  } else if (is(0, "CONFIG") && is(1, "SET")) {
+  } else if (is_call_of(args, "CONFIG SET")) {
     for (std::size_t i = 2; i < args.size(); i += 2) {
       if (contains(kSecretSettings, to_lower(args[i]))) redact(i + 1);
     }
-  } else if (is(0, "ACL") && is(1, "SETUSER")) {  // ACL SETUSER name [>secret | <secret | #hash]...
+  } else if (is_call_of(args, "ACL SETUSER")) {  // ACL SETUSER name [>secret | <secret | #hash]...
     for (std::size_t i = 3; i < args.size(); ++i) {
       if (args[i].find_first_of("><#!") != 0) continue;  // these add or remove a password or a hash
       const char sign = args[i][0];
@@ -74,11 +75,10 @@ protocol::Args Redactor::redact_command(protocol::Args args) {
 }
 
 bool may_reveal_secret(const protocol::Args& args, const std::string& reply) {
-  if (has_word(args, 0, "ACL")) {
-    return has_word(args, 1, "GENPASS") || has_word(args, 1, "GETUSER") ||
-           has_word(args, 1, "LIST");
+  for (const char* name : {"ACL GENPASS", "ACL GETUSER", "ACL LIST"}) {
+    if (is_call_of(args, name)) return true;
   }
-  if (!has_word(args, 0, "CONFIG") || !has_word(args, 1, "GET")) return false;
+  if (!is_call_of(args, "CONFIG GET")) return false;
   return std::ranges::any_of(kSecretSettings, [text = to_lower(reply)](std::string_view name) {
     return text.find(name) != std::string::npos;
   });

@@ -22,14 +22,9 @@ bool forms_cluster(const scenario::Scenario& scenario) {
   return scenario.script && cluster::starts_empty(scenario);
 }
 
-// ProcessCluster turns cluster-require-full-coverage off if slots are unassigned. This keeps it on
-// if the script forms the cluster, since the script will assign the slots.
 scenario::Scenario make_initial_state(scenario::Scenario scenario) {
-  auto& options = scenario.servers.options;
-  if (forms_cluster(scenario) && scenario.servers.require_full_coverage) {
-    options.insert(options.begin(),
-                   scenario::ServerOption{{"cluster-require-full-coverage"}, "yes"});
-  }
+  // The script will assign the slots.
+  if (forms_cluster(scenario)) cluster::keep_full_coverage(scenario.servers);
   return remove_script_and_faults(std::move(scenario));
 }
 

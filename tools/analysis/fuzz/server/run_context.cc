@@ -35,11 +35,6 @@ std::string describe_injection(const sim::Fault& fault) {
   return fault.power_loss ? text + " (power loss)" : text;
 }
 
-std::int64_t count_keys(cluster::Cluster& cluster, const std::string& node) {
-  const auto reply = cluster.query(node, {"DBSIZE"});
-  return reply ? reply->number : 0;
-}
-
 }  // namespace
 
 RunContext::RunContext(const scenario::Scenario& run_scenario,
@@ -135,7 +130,7 @@ RunContext::NodeBefore RunContext::before_send(const std::string& node,
                                                const protocol::Args& args) {
   NodeBefore before{.keys = direct_writes.record_request(node, args), .was_up = is_up(node)};
   if (scenario::may_write_keys(args[0]) && loop.foreign_nodes.contains(node))
-    before.key_count = count_keys(cluster, node);
+    before.key_count = query_key_count(cluster, node).value_or(0);
   monitor.record_command(node, args);
   timeline.record_request(node, args);
   if (is_call_of(args, "CLUSTER SETSLOT", /*min_operands=*/1)) {
@@ -152,10 +147,8 @@ void RunContext::track_admin_command(const cluster::Exchange& exchange, const No
   }
   if (!is_refused && is_call_of(args, "CLUSTER RESET")) update_id(node);
   // Only in a scenario with a script does the monitor require that a MEET joins the two nodes.
-  if (!is_refused && scenario.script && is_call_of(args, "CLUSTER MEET", 2)) {
-    const std::string peer = cluster.find_name(args[2] + ":" + args[3]);
-    if (!peer.empty()) monitor.record_join({node, peer});
-  }
+  const cluster::Endpoint* const peer = find_meet_peer(cluster, args);
+  if (peer && !is_refused && scenario.script) monitor.record_join({node, peer->name});
   const bool has_shut_down = is_call_of(args, "SHUTDOWN") && before.was_up && !reply;
   if (has_shut_down) monitor.history().record_shutdown(node);
   timeline.record_reply(node, args, is_refused);
@@ -175,7 +168,7 @@ void RunContext::track_writes(const cluster::Exchange& exchange, std::uint32_t c
   }
   // Outside the tested cluster, it only matters whether writes have left any keys on the node.
   direct_writes.forget_request(before.keys);
-  const std::int64_t key_count = count_keys(cluster, node);
+  const std::size_t key_count = query_key_count(cluster, node).value_or(0);
   if (key_count > before.key_count) nodes_with_untracked_keys_.insert(node);
   if (exchange.reply && key_count == 0) nodes_with_untracked_keys_.erase(node);
 }
@@ -289,12 +282,7 @@ void RunContext::trace(sim::EventId id, const std::string& label) {
   outcome.events.push_back({cluster.now(), std::move(id), printable(label)});
   if (!request.breakpoint || request.breakpoint->event != outcome.events.size()) return;
   // The user has asked to stop at this event, in order to attach a debugger to the servers.
-  std::vector<replay::DebugTarget> targets;
-  for (const std::string& node : scenario.node_names()) {
-    if (cluster.status(node) >= sim::Status::down) continue;  // down or permanently_down
-    targets.push_back({node, cluster.simulation().debugger_command(cluster.host(node))});
-  }
-  request.breakpoint->on_stop(printable(label), targets);
+  request.breakpoint->on_stop(printable(label), cluster.list_debug_targets());
 }
 
 void RunContext::add_violation(RunViolation violation) {

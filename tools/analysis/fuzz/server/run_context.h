@@ -107,7 +107,7 @@ class RunContext {
  private:
   struct NodeBefore {  // the receiver of a command, at the time when that is sent
     DirectWrites::KeysBefore keys;
-    std::int64_t key_count = 0;  // only if it may be outside the tested cluster
+    std::size_t key_count = 0;  // only if it may be outside the tested cluster
     bool was_up = false;
   };
 

@@ -51,10 +51,6 @@ oper::Plan make_documented_plan(const RunContext& context, const scenario::Migra
   return plan;
 }
 
-bool is_slot_open(const protocol::NodeLine& node, protocol::Slot slot) {
-  return contains_slot(node.migrating, slot) || contains_slot(node.importing, slot);
-}
-
 // Returns the commands, or the reason why the migration cannot start. Changes nothing.
 oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction& migrate) {
   std::string to = migrate.to;
@@ -76,7 +72,7 @@ oper::ToolPlan plan_migration(RunContext& context, const scenario::MigrateAction
     if (!context.is_up(from)) return {{}, "the source is unavailable"};
     for (const std::string& name : context.scenario.node_names()) {
       const std::optional<properties::LocalView> other = query_view(context, name);
-      if (other && is_slot_open(other->myself(), migrate.slots.first))
+      if (other && contains_slot(other->myself().open_slots(), migrate.slots.first))
         return {{}, "the slot is open on " + name};
     }
     plan = make_documented_plan(context, migrate, *view, from, to);

@@ -152,16 +152,15 @@ void execute(Step& step, const scenario::FaultAction& action) {
 
 void execute(Step& step, const scenario::EditAction& edit) {
   if (!step.context.is_down(edit.node)) return step.trace_and_fail(edit.node + " is running");
-  sim::process::Simulation& simulation = step.context.cluster.simulation();
-  const sim::process::HostId host = step.context.cluster.host(edit.node);
-  std::string text = simulation.read_file(host, "nodes.conf").value_or("");
+  cluster::ProcessCluster& servers = step.context.cluster;
+  std::string text = servers.read_nodes_conf(edit.node);
   const std::string old_text = step.expand_placeholders(edit.old_text);
   if (old_text.empty() || text.find(old_text) == std::string::npos) {
     return step.trace_and_fail(
         fmt::format("the nodes.conf of {} lacks '{}'", edit.node, edit.old_text));
   }
   replace_all(text, old_text, step.expand_placeholders(edit.new_text));
-  simulation.write_file(host, "nodes.conf", text);
+  servers.simulation().write_file(servers.host(edit.node), "nodes.conf", text);
   step.count_operation("edit");
   step.trace("edits nodes.conf of " + edit.node);
   step.context.timeline.record_edit(edit.node);

@@ -24,9 +24,8 @@ std::vector<std::pair<std::string, protocol::Slot>> list_open_slots(cluster::Clu
   std::vector<std::pair<std::string, protocol::Slot>> slots;
   for (const properties::NodeSnapshot& node : cluster.snapshot().nodes) {
     if (!node.view || !node.view->myself().master) continue;
-    for (const auto* list : {&node.view->myself().migrating, &node.view->myself().importing}) {
-      for (const protocol::OpenSlot& open : *list) slots.emplace_back(node.name, open.slot);
-    }
+    for (const auto& open : node.view->myself().open_slots())
+      slots.emplace_back(node.name, open.slot);
   }
   return slots;
 }
@@ -71,9 +70,8 @@ struct ToolRun {
   // The replies to a `call` are not visible, so its command is assumed to be accepted.
   void expect_effect_on_all_nodes(const protocol::Args& command) {
     step.script.effects.expect_effect_of(step, /*node=*/std::nullopt, command);
-    if (!is_call_of(command, "CLUSTER MEET", /*min_operands=*/2)) return;
-    const std::string peer = context.cluster.find_name(command[2] + ":" + command[3]);
-    if (!peer.empty()) named_nodes.push_back(peer);
+    if (const auto* peer = find_meet_peer(context.cluster, command))
+      named_nodes.push_back(peer->name);
   }
 
   void await_exit() const {

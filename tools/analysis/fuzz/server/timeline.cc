@@ -14,13 +14,6 @@
 #include "tools/analysis/fuzz/server/key_reads.h"
 
 namespace slotlab::fuzz::server {
-namespace {
-
-std::string format_line_address(const protocol::NodeLine& line) {
-  return line.ip + ":" + std::to_string(line.port);
-}
-
-}  // namespace
 
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
                    const std::vector<std::string>& keys)
@@ -54,14 +47,14 @@ bool Timeline::is_running(const Node& node) const {
 }
 
 bool Timeline::has_address(const Node& node, const protocol::NodeLine& line) const {
-  return format_line_address(line) == cluster_.endpoint(node.name).address();
+  return line.address() == cluster_.endpoint(node.name).address();
 }
 
 bool Timeline::has_met(const std::string& node, const protocol::Args& meet,
                        sim::Instant since) const {
   const std::string address = meet[2] + ":" + meet[3];
   const cause::SharedView& view = find_node(node)->view;  // nodes.conf omits pending handshakes
-  if (view && contains(view->nodes, address, format_line_address)) return true;
+  if (view && contains(view->nodes, address, &protocol::NodeLine::address)) return true;
   if (cluster_.find_name(address) == node) return true;  // a MEET with itself
   return find_or_default(known_until_, std::pair(node, address)) > since;
 }
@@ -128,10 +121,8 @@ void Timeline::record_other_databases(const std::string& key) {
 
 void Timeline::record_request(const std::string& name, const protocol::Args& args) {
   History::record_request(name, args);
-  if (!is_call_of(args, "CLUSTER MEET", /*min_operands=*/2)) return;
-  if (const Node* const peer = find_node(cluster_.find_name(args[2] + ":" + args[3]))) {
+  if (const cluster::Endpoint* peer = find_meet_peer(cluster_, args))
     merges_.begin_request(name + " " + join_with_spaces(args), {name, peer->name});
-  }
 }
 
 void Timeline::record_reply(const std::string& name, const protocol::Args& args, bool is_error) {
@@ -228,10 +219,8 @@ cause::SharedView Timeline::read_view(Node& node) {
   if (!config || *config == server.config) return nullptr;
   server.config = std::move(*config);
   try {
-    protocol::NodesText table = protocol::parse_nodes_text(server.config, "nodes.conf");
-    if (std::ranges::count(table.nodes, true, &protocol::NodeLine::myself) != 1) return nullptr;
-    return std::make_shared<const properties::LocalView>(properties::LocalView{
-        .nodes = std::move(table.nodes), .current_epoch = table.current_epoch.value_or(0)});
+    return std::make_shared<properties::LocalView>(
+        cluster::parse_local_view(server.config, "nodes.conf"));
   } catch (const InputError&) {
     return nullptr;  // a fork of Redis may use another format; no causes are found then
   }
@@ -242,8 +231,7 @@ void Timeline::record_view_changes(Node& node, bool is_edit) {
   if (!view) return;
   const cause::SharedView before = History::set_view(node, view);
   if (!before) return;  // this is the node's first view
-  for (const auto& line : before->nodes)
-    known_until_[{node.name, format_line_address(line)}] = now();
+  for (const auto& line : before->nodes) known_until_[{node.name, line.address()}] = now();
   if (before->myself().id != view->myself().id) {
     merges_.record_reset(node);
     return History::record_new_id(node, before, cluster::name_old_identity(node.name));

@@ -84,19 +84,6 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
   return links;
 }
 
-// A window is a range of completed-step counts: "after step i" starts at i + 1, and "before step j"
-// ends at j.
-sim::Window make_window(const SystemLayout& layout, const WindowSpec& spec) {
-  const oper::Plan& steps = layout.scenario->get_operator(spec.operator_name).steps;
-  const auto number = [&](const Sourced<std::string>& label) {
-    return static_cast<std::uint32_t>(find_index(steps, label, &oper::Step::label).value());
-  };
-  sim::Window window{.actor = layout.actors.at(spec.operator_name)};
-  if (spec.after) window.first = number(*spec.after) + 1;
-  if (spec.before) window.last = number(*spec.before);
-  return window;
-}
-
 sim::FaultRule make_fault(const SystemLayout& layout, const properties::ActorRoles& roles,
                           const FaultSpec& fault) {
   sim::FaultRule rule;
@@ -106,7 +93,9 @@ sim::FaultRule make_fault(const SystemLayout& layout, const properties::ActorRol
   rule.recovers = fault.recovers;
   rule.crash = fault.power_loss ? sim::CrashKind::power_loss : sim::CrashKind::process_kill;
   rule.max_count = fault.max_count;
-  if (fault.window) rule.window = make_window(layout, *fault.window);
+  if (fault.window)
+    rule.window =
+        make_window(*layout.scenario, *fault.window, layout.actors.at(fault.window->operator_name));
   const FaultSyntax& syntax = fault_syntax(fault.kind);
   std::vector<sim::ActorId> actors;
   for (const auto& name : fault.actors) actors.push_back(layout.actors.at(name.value));
@@ -366,6 +355,17 @@ protocol::Epoch find_greatest_joined_epoch(const std::vector<NodeSpec>& nodes) {
     if (nodes[i].joined) greatest = std::max(greatest, epochs[i]);
   }
   return greatest;
+}
+
+sim::Window make_window(const Scenario& scenario, const WindowSpec& spec, sim::ActorId actor) {
+  const oper::Plan& steps = scenario.get_operator(spec.operator_name).steps;
+  const auto number = [&](const Sourced<std::string>& label) {
+    return static_cast<std::uint32_t>(find_index(steps, label, &oper::Step::label).value());
+  };
+  sim::Window window{.actor = actor};
+  if (spec.after) window.first = number(*spec.after) + 1;
+  if (spec.before) window.last = number(*spec.before);
+  return window;
 }
 
 CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {

@@ -57,6 +57,10 @@ struct CompiledScenario {
 // ERRORS: throws InputError if `options.dialect` is unknown.
 CompiledScenario build(const Scenario& scenario, const BuildOptions& options = {});
 
+// Returns a range of the number of steps that the operator, `actor`, has completed: "after step i"
+// starts at i + 1, and "before step j" ends at j.
+sim::Window make_window(const Scenario& scenario, const WindowSpec& spec, sim::ActorId actor);
+
 // Returns the initial config epoch of each node. Unless it is stated, a replica has 0, and the nth
 // master has the least epoch from n on that no other master has.
 std::vector<protocol::Epoch> list_initial_epochs(const std::vector<NodeSpec>& nodes);

@@ -18,8 +18,7 @@ namespace {
 constexpr std::size_t kRunsPerWorker = 64;  // between two progress reports
 constexpr double kMaxWorkersPerThread = 16, kMaxWorkers = 64;
 
-// Empty if the run was interrupted. MPI ranks cannot exchange a std::optional of such a type.
-using OptionalRun = std::vector<TestRun>;
+using OptionalRun = std::optional<TestRun>;  // nullopt if the run was interrupted
 
 std::vector<scenario::Assumption> list_assumptions(const ToolTestOptions& options) {
   std::vector<scenario::Assumption> list;
@@ -97,15 +96,15 @@ class Campaign {
         has_faults ? &result_.baselines[request.seed - options_.seed] : nullptr;
     OptionalRun result;
     try {
-      result.push_back(runner.run(request, baseline));
+      result = runner.run(request, baseline);
     } catch (const os::Interrupted&) {
       return {};
     }
     if (options_.is_interrupted()) return {};  // the signal may have ended this run
     // A run with the maximum number of faults is not used to plan more, so free its largest parts.
     if (has_faults && options_.requested.empty() && request.faults.size() == options_.max_faults) {
-      result.front().commands = std::vector<ToolCommand>();
-      result.front().resolved = std::vector<TestViolation>();
+      result->commands = std::vector<ToolCommand>();
+      result->resolved = std::vector<TestViolation>();
     }
     return result;
   }
@@ -121,9 +120,9 @@ class Campaign {
         });
     sim::share_results(context_.communicator, results);
     OptionalRun& run = results.front();
-    if (run.empty()) throw sim::BudgetExceeded{sim::StopCause::interrupt};
-    run.front().request.seed = seed;  // ranks do not exchange the request
-    return std::move(run.front());
+    if (!run) throw sim::BudgetExceeded{sim::StopCause::interrupt};
+    run->request.seed = seed;  // ranks do not exchange the request
+    return std::move(*run);
   }
 
   // Executes one fault-free run per seed, until these runs have used a quarter of the budget.
@@ -167,11 +166,11 @@ class Campaign {
       const auto batch = std::span(plan.runs).subspan(first, std::min(size, count - first));
       std::vector<OptionalRun> results = run_batch(batch);
       for (std::size_t i = 0; i < batch.size(); ++i) {
-        if (results[i].empty()) {
+        if (!results[i]) {
           ++result_.missing;
           continue;
         }
-        result_.runs.push_back(std::move(results[i].front()));
+        result_.runs.push_back(std::move(*results[i]));
         result_.runs.back().request = batch[i].request;  // ranks do not exchange the request
         groups.insert(batch[i].group);
       }

@@ -120,9 +120,6 @@ ServerBinary identify_server(const std::string& program) {
     throw InputError(fmt::format("{}: not a Redis or Valkey server (--version printed {})", program,
                                  protocol::format_quoted(protocol::Args{line})));
   }
-  for (const std::string_view token : split_whitespace(output)) {
-    if (token.starts_with("build=")) binary.build = printable(token.substr(6));
-  }
   if (binary.major == 255) infer_release(binary);  // a development branch
   binary.cli_path = find_cli(binary);
   // Fall back to the Redis dialect of the same version, since Valkey 7.2 is Redis 7.2 renamed.

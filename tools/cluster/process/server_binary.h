@@ -12,7 +12,6 @@ struct ServerBinary {
   std::string cli_path = {};  // valkey-cli or redis-cli in the same directory; empty if absent
   std::string product = {};   // "redis" or "valkey"
   int major = 0, minor = 0, patch = 0;
-  std::string build = {};    // the build ID that --version prints
   std::string dialect = {};  // for protocol::find_dialect(), such as "redis-7.0.15"
 
   std::string version() const;      // "7.0.15"

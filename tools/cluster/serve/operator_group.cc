@@ -29,20 +29,9 @@ OperatorGroup::OperatorGroup(const scenario::Scenario& scenario, const std::stri
 bool OperatorGroup::step(std::size_t position) {
   driver_->schedule_enabled_steps();  // fills `next_commands_` through schedule_step()
   const std::function<void()> send_next_command = std::exchange(next_commands_[ids_[position]], {});
-  const std::size_t calls_before = calls_.size();
+  const std::size_t calls_before = loop_.pending_calls();
   if (send_next_command) send_next_command();
-  return calls_.size() > calls_before;
-}
-
-void OperatorGroup::deliver_replies() {
-  for (auto it = calls_.begin(); it != calls_.end();) {
-    const auto call = it++;  // advances first, since the entry may be erased
-    const cluster::CallResult result = cluster_.poll(call->first);
-    if (!result.complete) continue;
-    const cluster::ReplyHandler on_reply = std::move(call->second);
-    calls_.erase(call);
-    on_reply(result.reply);
-  }
+  return loop_.pending_calls() > calls_before;
 }
 
 // Stores the step that sends the operator's next command, for step() to take. Ignores other steps.
@@ -55,7 +44,7 @@ void OperatorGroup::send_command(sim::ActorId actor, sim::ActorId node,
                                  const protocol::Command& command, cluster::ReplyHandler on_reply) {
   const auto connection = static_cast<std::uint32_t>(index(actor));  // one per operator
   const std::string& name = cluster_.endpoints()[index(node)].name;
-  calls_[cluster_.send_async(name, command.args, connection)] = std::move(on_reply);
+  loop_.call(name, command.args, connection, /*timeout=*/std::nullopt, std::move(on_reply));
 }
 
 bool OperatorGroup::is_reachable(sim::ActorId, sim::ActorId node) const {

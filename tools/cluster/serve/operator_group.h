@@ -5,9 +5,9 @@
 #include <memory>
 #include <vector>
 
-#include "tools/cluster/actor_driver.h"
 #include "tools/cluster/process/process_cluster.h"
 #include "tools/cluster/serve/node_backend.h"
+#include "tools/cluster/workload/event_loop.h"
 
 namespace slotlab::serve {
 
@@ -20,7 +20,7 @@ class OperatorGroup final : private cluster::ActorHost {
   const std::vector<NamedOperator>& operators() const { return operators_; }
   // Makes operators()[position] send its next command. Returns false if it is blocked or has ended.
   bool step(std::size_t position);
-  void deliver_replies();  // passes the replies that have arrived to their operators
+  void deliver_replies() { loop_.deliver_replies(); }  // those that have arrived
 
  private:
   void schedule_step(sim::ActorId actor, const sim::EnabledStep& step,
@@ -35,7 +35,7 @@ class OperatorGroup final : private cluster::ActorHost {
   std::vector<NamedOperator> operators_;
   std::optional<cluster::ActorDriver> driver_;  // unset if the scenario has no operators
   std::map<sim::ActorId, std::function<void()>> next_commands_;  // each waits for step()
-  std::map<cluster::CallId, cluster::ReplyHandler> calls_;       // commands that await a reply
+  cluster::EventLoop loop_{cluster_};  // only for its calls; the caller advances time
 };
 
 }  // namespace slotlab::serve

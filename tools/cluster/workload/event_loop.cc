@@ -11,10 +11,11 @@ void EventLoop::schedule(sim::Duration delay, std::function<void()> task) {
 }
 
 void EventLoop::call(const std::string& node, protocol::Args args, std::uint32_t connection,
-                     sim::Duration timeout, ReplyHandler on_reply) {
+                     std::optional<sim::Duration> timeout, ReplyHandler on_reply) {
   const CallId id = cluster_.send_async(node, std::move(args), connection);
   calls_.push_back({id, std::move(on_reply)});
-  schedule(timeout, [this, id, node, connection] {
+  if (!timeout) return;
+  schedule(*timeout, [this, id, node, connection] {
     if (contains(calls_, id, &PendingCall::id)) cluster_.disconnect(node, connection);
   });
 }

@@ -13,7 +13,7 @@
 
 namespace slotlab::cluster {
 
-// Callbacks run only within run(), in a deterministic order if the cluster has virtual time.
+// Callbacks run only within run() and deliver_replies(), in a deterministic order.
 class EventLoop {
  public:
   explicit EventLoop(Cluster& cluster, std::uint32_t first_connection = 65536)
@@ -27,7 +27,9 @@ class EventLoop {
   // Sends a command. If `timeout` elapses first, the connection is closed and the call fails.
   // REQUIRES: as for Cluster::send_async().
   void call(const std::string& node, protocol::Args args, std::uint32_t connection,
-            sim::Duration timeout, ReplyHandler on_reply);
+            std::optional<sim::Duration> timeout, ReplyHandler on_reply);
+  std::size_t pending_calls() const { return calls_.size(); }
+  void deliver_replies();  // of the complete calls; run() does this itself
 
   // Advances the cluster by `time`. Stops early and returns true once `until` holds, which is
   // evaluated after every event and should be cheap.
@@ -43,7 +45,6 @@ class EventLoop {
   };
 
   bool has_complete_call() const;
-  void deliver_replies();
 
   Cluster& cluster_;
   std::multimap<sim::Instant, std::function<void()>> timers_;

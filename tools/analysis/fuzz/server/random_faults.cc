@@ -19,14 +19,10 @@ std::uint64_t estimate_step_count(const scenario::Scenario& scenario) {
 }
 
 sim::Window resolve_window(const scenario::Scenario& scenario, const scenario::WindowSpec& spec) {
-  const Sourced<std::string> name{spec.operator_name};
-  const oper::Plan& steps = find_by(scenario.operators, &scenario::OperatorSpec::name, name)->steps;
-  const auto find_step = [&](const Sourced<std::string>& label) {
-    return static_cast<std::uint32_t>(std::ranges::find(steps, label, &oper::Step::label) -
-                                      steps.begin());
-  };
-  return {.first = spec.after ? find_step(*spec.after) + 1 : 0,
-          .last = spec.before ? find_step(*spec.before) : static_cast<std::uint32_t>(steps.size())};
+  sim::Window window = scenario::make_window(scenario, spec, sim::kNoActor);
+  const std::size_t steps = scenario.get_operator(spec.operator_name).steps.size();
+  if (!spec.before) window.last = static_cast<std::uint32_t>(steps);
+  return window;
 }
 
 std::vector<std::string> list_targets(const scenario::Scenario& scenario,

@@ -182,7 +182,7 @@ TEST(Binaries, StartLikeACreatedCluster) {
   }
   created.start_tool("cli", args);
   created.advance(seconds(40));
-  ASSERT_EQ(created.tool_status("cli").exit_status, 0) << created.log("cli");
+  ASSERT_EQ(created.exit_status("cli"), 0) << created.log("cli");
 
   std::string text =
       "script: []\ncluster:\n  A: {slots: [0-5460]}\n  B: {slots: [5461-10922]}\n"
@@ -433,7 +433,7 @@ TEST(Binaries, AreManagedByTheirOwnTool) {
   const auto run_tool = [&](const Args& args) {
     cluster.start_tool("cli", args, "yes\n");
     cluster.advance(seconds(30), [&] { return cluster.status("cli") == sim::Status::down; });
-    EXPECT_EQ(cluster.tool_status("cli").exit_status, 0) << cluster.log("cli");
+    EXPECT_EQ(cluster.exit_status("cli"), 0) << cluster.log("cli");
     EXPECT_TRUE(cluster.wait_until_stable(seconds(30)));
   };
   const std::string seed = cluster.endpoints()[0].address();

@@ -2,8 +2,6 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include <algorithm>
-
 #include "models/scenario/load.h"
 #include "models/scenario/requests.h"
 #include "models/scenario/tree.h"

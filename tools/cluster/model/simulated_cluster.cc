@@ -78,7 +78,6 @@ scenario::CompiledScenario compile_cluster(scenario::Scenario scenario,
                                            std::shared_ptr<const sim::Actor> external_client,
                                            std::function<sim::Instant()> clock) {
   prepare_for_timed_runs(scenario);
-  for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
   scenario::LiveOptions live{.slots = options.slots,
                              .extra_actors = {{"client", std::move(external_client)}}};
   if (options.unix_time_ms) {

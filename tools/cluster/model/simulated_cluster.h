@@ -27,7 +27,6 @@ struct ClusterOptions {
   std::string dialect = {};                     // default: the scenario's first dialect
   std::uint64_t seed = 1;                       // for latencies and timers
   std::vector<protocol::SlotRange> slots = {};  // additional slots to model individually
-  std::vector<std::uint16_t> ports = {};        // one per node; empty for default ports
   bool settle = true;               // run until the cluster is stable; otherwise start at time 0
   sim::StepObserver observer = {};  // optional; called for each event while time advances
   // Set if real programs connect: the Unix time, in ms, at time 0. See node::ServedSettings.

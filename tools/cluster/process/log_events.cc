@@ -1,5 +1,4 @@
 // Derives the events of a ClusterListener from the servers' logs.
-#include <algorithm>
 
 #include "sim/base/text.h"
 #include "tools/cluster/process/cluster_state.h"

@@ -208,14 +208,13 @@ void ProcessCluster::start_tool(const std::string& name, const std::vector<std::
   simulation_.start(host(name), program);
 }
 
-ToolStatus ProcessCluster::tool_status(const std::string& name) const {
+std::optional<int> ProcessCluster::exit_status(const std::string& name) const {
   using Kind = sim::process::Termination::Kind;
-  ToolStatus result{.output = log(name)};
-  if (status(name) != sim::Status::down) return result;
-  result.exit_status = 128 + SIGKILL;  // unless the tool has ended by itself
+  if (status(name) != sim::Status::down) return std::nullopt;
+  int result = 128 + SIGKILL;  // unless the tool has ended by itself
   for (const sim::process::Termination& end : simulation_.terminations()) {
     if (end.host != host(name) || end.is_child || end.kind == Kind::hang) continue;
-    result.exit_status = end.kind == Kind::exit ? end.code : 128 + end.code;
+    result = end.kind == Kind::exit ? end.code : 128 + end.code;
   }
   return result;
 }

@@ -28,12 +28,6 @@ struct ProcessClusterOptions {
   bool starts_without_files = false;
 };
 
-// The state of a redis-cli or valkey-cli process.
-struct ToolStatus {
-  std::optional<int> exit_status = {};  // nullopt while it runs; 128 + the signal if it was killed
-  std::string output = {};
-};
-
 struct DebugTarget {
   std::string node;
   std::vector<std::string> command;  // attaches gdb to the node's process
@@ -100,7 +94,8 @@ class ProcessCluster final : public Cluster {
   // ERRORS: throws InputError if the name is in use or there is no such program.
   void start_tool(const std::string& name, const std::vector<std::string>& args,
                   const std::string& input = {});
-  ToolStatus tool_status(const std::string& name) const;
+  // Returns nullopt while the tool runs, and 128 + the signal if it was killed. See also log().
+  std::optional<int> exit_status(const std::string& name) const;
 
   sim::Status status(const std::string& node_or_tool) const override;
   const ServerBinary& binary(const std::string& node) const;  // of the latest start

@@ -29,17 +29,12 @@ cluster::ProcessClusterOptions make_process_options(const ClusterServerOptions& 
   return result;
 }
 
-scenario::Scenario make_binary_scenario(const ClusterServerOptions& options) {
-  scenario::Scenario scenario = options.scenario;
-  for (std::size_t i = 0; i < options.ports.size(); ++i) scenario.nodes[i].port = options.ports[i];
-  cluster::keep_full_coverage(scenario.servers);
-  return scenario;
-}
-
 class BinaryBackend final : public NodeBackend {
  public:
   explicit BinaryBackend(const ClusterServerOptions& options)
-      : options_(options), scenario_(make_binary_scenario(options)) {}
+      : options_(options), scenario_(options.scenario) {
+    cluster::keep_full_coverage(scenario_.servers);
+  }
 
   void reset(std::optional<std::uint64_t> unix_time_ms) override {
     if (unix_time_ms && !options_.manual_clock) {
@@ -204,7 +199,7 @@ class BinaryBackend final : public NodeBackend {
   }
 
   const ClusterServerOptions& options_;
-  const scenario::Scenario scenario_;
+  scenario::Scenario scenario_;
   std::unique_ptr<cluster::ProcessCluster> cluster_;
   std::shared_ptr<const cluster::ProcessCluster::SavedState> snapshot_;
   std::uint64_t start_ms_ = 0, snapshot_ms_ = 0;  // Unix times on the servers' clock

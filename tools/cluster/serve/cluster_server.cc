@@ -67,6 +67,8 @@ scenario::Scenario prepare_for_serving(scenario::Scenario scenario) {
 
 ClusterServer::ClusterServer(ClusterServerOptions options, Transport& transport)
     : options_(std::move(options)), transport_(transport) {
+  for (std::size_t i = 0; i < options_.ports.size(); ++i)
+    options_.scenario.nodes[i].port = options_.ports[i];
   // The scenario's password must get the first placeholder, as it does in make_session_trace().
   redactor_.redact_password(options_.scenario.servers.password);
   nodes_ = has_model_nodes() ? make_model_backend(options_) : make_binary_backend(options_);

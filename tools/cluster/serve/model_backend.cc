@@ -15,7 +15,6 @@ class ModelBackend final : public NodeBackend {
     cluster::ClusterOptions options{
         .dialect = options_.dialect,
         .seed = options_.seed,
-        .ports = options_.ports,
         .settle = false,
         .unix_time_ms = unix_time_ms.value_or(sim::process::kStartUnixSeconds * 1000)};
     // Each slot is modelled individually, because clients may use any.

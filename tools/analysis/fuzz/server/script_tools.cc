@@ -83,35 +83,34 @@ struct ToolRun {
   }
 
   void finish(bool has_timed_out) const {
-    const cluster::ToolStatus status = context.cluster.tool_status(step.name);
-    const int code = status.exit_status.value_or(-1);
-    const std::string last_line =
-        has_timed_out ? "" : context.summarize(find_last_line(status.output));
+    const std::string output = context.cluster.log(step.name);
+    const int code = context.cluster.exit_status(step.name).value_or(-1);
+    const std::string last_line = has_timed_out ? "" : context.summarize(find_last_line(output));
     const std::string outcome =
         has_timed_out ? "the tool timed out"
                       : fmt::format("the tool exited with status {}: {}", code, last_line);
     step.trace("ends, " + outcome);
     if (context.request.records)  // this run keeps its events and logs
-      context.outcome.logs[fmt::format("step.{}", step.number())] = status.output;
-    record_membership(status);
+      context.outcome.logs[fmt::format("step.{}", step.number())] = output;
+    record_membership(code, output);
     if (moves_slots) end_slot_moves(/*reports_success=*/code == 0, last_line);
     // SOURCE: valkey-cli 9.1.0 exits with status 0 after this message. That status still makes it
     // responsible for open slots, but the step has not done its work.
-    if (code == 0 && !contains_any(status.output, {"slot migration failed"})) return step.succeed();
+    if (code == 0 && !contains_any(output, {"slot migration failed"})) return step.succeed();
     step.fail(outcome, last_line);
   }
 
-  void record_membership(const cluster::ToolStatus& status) const {
-    const bool has_given_up = status.exit_status == 1;  // as opposed to success or being killed
+  void record_membership(int code, const std::string& output) const {
+    const bool has_given_up = code == 1;  // as opposed to success or being killed
     // The tool announces each MEET and FORGET. If it gives up before that, it has changed nothing.
-    const bool may_have_sent_meet = !has_given_up || contains_any(status.output, {"CLUSTER MEET"});
-    const bool may_have_sent_forget = !has_given_up || contains_any(status.output, {"FORGET"});
+    const bool may_have_sent_meet = !has_given_up || contains_any(output, {"CLUSTER MEET"});
+    const bool may_have_sent_forget = !has_given_up || contains_any(output, {"FORGET"});
     context.timeline.record_tool_end(step.name, subcommand, may_have_sent_meet);
     if (subcommand == "del-node" && may_have_sent_forget)
       context.monitor.record_removal(removed_node);
     // The named nodes must now be in one cluster. For a `call`, that matters only after a MEET.
     const bool joins = subcommand == "create" || subcommand == "add-node" || subcommand == "call";
-    if (joins && status.exit_status == 0) context.monitor.record_join(named_nodes);
+    if (joins && code == 0) context.monitor.record_join(named_nodes);
   }
 
   void begin_slot_moves() {

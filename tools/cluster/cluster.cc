@@ -5,6 +5,14 @@
 
 namespace slotlab::cluster {
 
+std::optional<protocol::Reply> Cluster::send(const std::string& node, protocol::Args args,
+                                             std::uint32_t connection) {
+  const CallId call = send_async(node, std::move(args), connection);
+  const auto is_complete = [&] { return poll(call).complete; };
+  if (!is_complete() && !advance(kCommandTimeout, is_complete)) disconnect(node, connection);
+  return poll(call).reply;
+}
+
 properties::ClusterSnapshot Cluster::snapshot(const std::vector<protocol::Slot>& key_slots) {
   const auto take = [&](const Endpoint& node) { return snapshot_node(node.name, key_slots); };
   return {.nodes = map_to_vector(endpoints(), take)};

@@ -110,10 +110,10 @@ class Cluster {
 
   // Sends a command and waits for its reply. Commands with the same node and `connection` share
   // connection state such as ASKING and MULTI. Returns nullopt if the node is unreachable, exits or
-  // exceeds kCommandTimeout; the command may still have been executed.
+  // exceeds kCommandTimeout, which closes the connection. The command may still have been executed.
   // REQUIRES: `node` exists.
-  virtual std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
-                                              std::uint32_t connection = 0) = 0;
+  std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
+                                      std::uint32_t connection = 0);
 
   // Sends a command without waiting. The call has no timeout; disconnect() abandons it.
   // REQUIRES: `node` exists, and the previous call on this connection is complete.

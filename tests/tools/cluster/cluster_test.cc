@@ -107,6 +107,11 @@ TEST_P(ClusterInterface, SendsWithoutWaiting) {
   EXPECT_EQ(await(blocked), std::nullopt);
 }
 
+TEST_P(ClusterInterface, DiscardsAReplyAfterTheTimeout) {
+  EXPECT_EQ(cluster_->send("A", {"BLPOP", "b", "75"}), std::nullopt);
+  EXPECT_EQ(cluster_->send("A", {"PING"}), protocol::Reply::status("PONG"));
+}
+
 const std::string kBackends[] = {
     "simulated",
 #ifdef SLOTLAB_SIMULATES_PROCESSES

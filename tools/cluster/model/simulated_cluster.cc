@@ -175,14 +175,6 @@ void SimulatedCluster::disconnect(const std::string& node, std::uint32_t connect
   post(find_actor(node), std::move(closed));
 }
 
-std::optional<protocol::Reply> SimulatedCluster::send(const std::string& node,
-                                                      std::vector<std::string> args,
-                                                      std::uint32_t connection) {
-  const CallId call = send_async(node, std::move(args), connection);
-  if (!poll(call).complete) advance(kCommandTimeout, [&] { return poll(call).complete; });
-  return poll(call).reply;
-}
-
 void SimulatedCluster::post(sim::ActorId node, sim::MessagePtr message) {
   driver_->call(external_client_, node, std::move(message));
 }

@@ -60,8 +60,6 @@ class SimulatedCluster final : public Cluster {
   SimulatedCluster(SimulatedCluster&&) = delete;  // the nodes refer to its clock
 
   const std::vector<Endpoint>& endpoints() const override { return endpoints_; }
-  std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
-                                      std::uint32_t connection = 0) override;
   CallId send_async(const std::string& node, protocol::Args args,
                     std::uint32_t connection = 0) override;
   CallResult poll(CallId call) override;

@@ -133,13 +133,6 @@ void ProcessCluster::disconnect(const std::string& node, std::uint32_t connectio
   state_->calls.complete_all(entry.key(), std::nullopt);
 }
 
-std::optional<protocol::Reply> ProcessCluster::send(const std::string& node, protocol::Args args,
-                                                    std::uint32_t connection) {
-  const CallId call = send_async(node, std::move(args), connection);
-  if (!advance(kCommandTimeout, [&] { return poll(call).complete; })) disconnect(node, connection);
-  return poll(call).reply;
-}
-
 std::optional<protocol::Reply> ProcessCluster::query(const std::string& node,
                                                      const protocol::Args& args) {
   if (status(node) != sim::Status::up) return std::nullopt;

@@ -48,8 +48,6 @@ class ProcessCluster final : public Cluster {
   const std::vector<Endpoint>& endpoints() const override;
   sim::Instant now() const override { return simulation_.now(); }
   std::optional<sim::Instant> next_due() const override { return simulation_.next_due(); }
-  std::optional<protocol::Reply> send(const std::string& node, protocol::Args args,
-                                      std::uint32_t connection = 0) override;
   // Calls on one connection may be pipelined.
   CallId send_async(const std::string& node, protocol::Args args,
                     std::uint32_t connection = 0) override;

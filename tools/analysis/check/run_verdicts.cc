@@ -1,6 +1,7 @@
 #include "tools/analysis/check/run_verdicts.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "sim/search/run_path.h"
 #include "sim/system/world.h"
@@ -9,8 +10,8 @@ namespace slotlab {
 namespace {
 
 // Records whether P `holds` in the state after `events` events. explain() describes that state.
-void observe_run_state(const sim::Run& run, std::size_t events, bool holds, const auto& explain,
-                       RunVerdict& verdict) {
+void observe_run_state(const sim::Run& run, std::size_t events, bool holds,
+                       const std::function<std::string()>& explain, RunVerdict& verdict) {
   using enum sim::Modality;
   verdict.holds_at_end = holds;
   if (verdict.modality == eventually_always && !holds) {

@@ -9,6 +9,7 @@
 #include "models/scenario/involvement.h"
 #include "sim/statespace/concretize.h"
 #include "sim/statespace/system_space.h"
+#include "tools/analysis/check/classifier.h"
 #include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/violation.h"
 

@@ -97,7 +97,7 @@ WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked
   // There is one result for each property of the target, or only one for the selected property.
   for (std::size_t i = 0; i < walked.search.properties.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];
-    if (is_goal(property)) continue;                                  // a goal; no run violates it
+    if (is_goal(property)) continue;                                  // no run violates it
     if (!walked.gaps[i].empty()) summary.unchecked = walked.gaps[i];  // this verdict is unsure
     if (!property.severity || !property.run) continue;                // no counterexample
     const std::size_t index_in_target = options.property.value_or(i);

@@ -226,7 +226,7 @@ std::string Repl::format_properties() const {
   const sim::World& world = session_.driver().world();
   for (const sim::Property& property : session_.driver().model().properties) {
     const bool holds = property.holds(world);
-    const bool explains = !holds && !is_goal(property);
+    const bool explains = !holds && property.modality != sim::Modality::sometimes;
     rows.push_back({property.name, holds ? "true" : "false"});
     if (explains) rows.back().back() += ": " + property.explain(world);
   }

@@ -1,5 +1,4 @@
 // `slotlab route`: shows which node serves each key and how the other nodes reply.
-
 #include "models/protocol/dialect.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"

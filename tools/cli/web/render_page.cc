@@ -1,5 +1,7 @@
 #include "tools/cli/web/render_page.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "models/protocol/dialect.h"
@@ -17,7 +19,7 @@ namespace {
 std::string fill_template(const Json& data, std::string_view engine) {
   std::string json = data.dump(-1, ' ', false, Json::error_handler_t::replace);
   // Escape each '<', so that untrusted text cannot close the script element.
-  replace_all(json, "<", "\\u003c");
+  json = fmt::format("{}", fmt::join(split(json, '<'), "\\u003c"));
   std::string page(page_template());
   replace_all(page, "SLOTLAB_ENGINE", engine);
   replace_all(page, "SLOTLAB_DATA", json);  // This comes last: the data can contain a placeholder.

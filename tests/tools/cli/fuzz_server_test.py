@@ -296,3 +296,12 @@ def test_invalid_use(slotlab, live_options, script):
     path = script("{sleep: 1s}")
     slotlab.expect_error("only on server binaries", "check", path)
     slotlab.expect_error("excludes", "fuzz", "--server", live_options.server, "--count", 1)
+
+
+def test_sampled_violation_needs_no_final_state(fuzz, write_file):
+    commands = ["CLUSTER DELSLOTS 7", "CLUSTER ADDSLOTS 7", "CLIENT PAUSE 10000000"]
+    steps = ", ".join(f"{{to: A, send: {command}}}" for command in commands)
+    path = write_file(f"{CLUSTER}script: [{steps}]\n")
+    fuzz(path, "--runs", 1, status=3)
+    (finding,) = fuzz(path, "--runs", 1, "--fail-on", "transient", status=1)["findings"]
+    assert finding["property"] == "slot-has-owner"

@@ -72,11 +72,12 @@ RunSummary run_seed(const CampaignOptions& options, Runner& runner, std::uint64_
   RunSummary summary;
   summary.seed = seed;
   summary.duration = outcome.duration;
+  summary.has_verdict = outcome.is_complete;
   for (const RunViolation& violation : outcome.violations) {
+    if (violation.severity >= options.fail_on) summary.has_verdict = true;
     summary.failures.push_back({seed, violation, make_signature(options, violation, outcome)});
   }
   summary.operations = outcome.operations;
-  summary.has_verdict = outcome.is_complete || !outcome.violations.empty();
   if (options.is_from_file()) {  // the steps of a generated scenario need not succeed
     summary.errors.assign(outcome.errors.begin(), outcome.errors.end());
     summary.ignored_errors = outcome.ignored_errors;

@@ -93,7 +93,7 @@ struct CampaignResult {
   // A sentence on the replay of the model's counterexample (counterexample.h), or "". Untrusted.
   std::string counterexample;
   std::uint64_t runs = 0;
-  std::uint64_t runs_without_verdict = 0;  // neither complete nor with a violation
+  std::uint64_t runs_without_verdict = 0;  // incomplete, with at most tolerated violations
   std::set<Goal> achieved;                 // by any run
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind

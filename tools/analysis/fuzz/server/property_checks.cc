@@ -181,6 +181,9 @@ void check_end_state(RunContext& context, const cluster::Participants& participa
       state == cluster::Quiescence::changing && context.monitor.is_healthy();
   if (state == cluster::Quiescence::unknown || would_pass_too_early) {
     context.outcome.unchecked.insert("the final state: the cluster did not become quiescent");
+    // A sampled violation is at least transient, whether or not the cluster would recover.
+    if (context.request.seeks_transient_violations && !sampled.empty())
+      context.add_violation({*std::ranges::max_element(sampled, {}, rank_violation)});
     return;
   }
   sample_sometimes_properties(context);

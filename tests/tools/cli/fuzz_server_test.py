@@ -305,3 +305,13 @@ def test_sampled_violation_needs_no_final_state(fuzz, write_file):
     fuzz(path, "--runs", 1, status=3)
     (finding,) = fuzz(path, "--runs", 1, "--fail-on", "transient", status=1)["findings"]
     assert finding["property"] == "slot-has-owner"
+
+
+def test_state_in_which_no_binary_can_start(slotlab, live_options, write_file):
+    path = write_file("""title: t
+cluster: {A: {slots: [anchor], keys: {3300: [b]}}, B: {slots: [3300, anchor]}}
+views: {A: {migrating: {3300: B}}}
+script: [{to: A, send: PING}]
+""")
+    result = slotlab.run("fuzz", path, "--server", live_options.server, "--runs", 1)
+    assert result.returncode == 2 and "keys in a migrating slot" in result.stderr

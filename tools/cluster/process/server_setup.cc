@@ -97,16 +97,21 @@ void add_key_file(const scenario::Scenario& scenario, const scenario::NodeSpec& 
 // A server that starts with keys in a slot that it neither owns nor imports will claim, import or
 // empty that slot. To prevent this, nodes.conf marks the slot as importing, and SETSLOT STABLE then
 // removes the mark. SOURCE: Redis 7.0.15, verifyClusterConfigWithData in src/cluster.c.
-void protect_orphaned_keys(const scenario::NodeSpec& node, const protocol::SlotClasses& slots,
-                           node::DurableState& state, ServerSetup& setup) {
+void protect_orphaned_keys(const std::string& file, const scenario::NodeSpec& node,
+                           const protocol::SlotClasses& slots, node::DurableState& state,
+                           ServerSetup& setup) {
   for (const scenario::KeysInSlot& keys : node.keys) {
     const std::size_t slot = *slots.find_class(keys.slot.value);
     if (node.replica_of || keys.names.empty() || state.owner[slot] == state.me ||
         state.importing_from[slot] != protocol::kNoNode) {
       continue;
     }
+    if (state.migrating_to[slot] != protocol::kNoNode) {  // STABLE would clear this state too.
+      throw InputError(file, keys.slot.at,
+                       "a server binary cannot start with keys in a migrating slot that it does "
+                       "not own; remove the keys or the 'migrating' entry");
+    }
     state.importing_from[slot] = state.me;  // the source does not matter
-    state.migrating_to[slot] = protocol::kNoNode;
     setup.commands.push_back({"CLUSTER", "SETSLOT", std::to_string(keys.slot.value), "STABLE"});
   }
 }
@@ -162,7 +167,7 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
     setup.binary = spec.binary.value;
     setup.upgrade = spec.upgrade;
     add_key_file(scenario, spec, setup);
-    protect_orphaned_keys(spec, settings.slots, state, setup);
+    protect_orphaned_keys(scenario.file, spec, settings.slots, state, setup);
     keep_replica_epoch(settings, state, setup);
     const bool has_shards = find_binary(binaries, spec.binary.value).is_at_least(7, 2);
     setup.files["nodes.conf"] =

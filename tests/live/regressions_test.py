@@ -52,3 +52,26 @@ def test_no_false_alarm(slotlab, name):
     report = slotlab.json("fuzz", path, "--server", install("8.8.0"), "--runs", 1500)
     assert report["statistics"]["runs"] == 1500
     assert report["tolerated"] == []
+
+
+def test_shared_counterexample_hides_no_other(slotlab, write_file):
+    """Both releases lose the key. Only 7.0 loses the slot, in a race that one run misses."""
+    path = write_file("""title: t
+cluster:
+  A: {epoch: 1, slots: [7, anchor]}
+  B: {epoch: 2, slots: [3300, anchor], keys: {3300: [b]}}
+  A1: {replica-of: A}
+operator:
+  steps:
+    - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
+    - {step: 2, to: B, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 3, to: A1, send: CLUSTER FAILOVER TAKEOVER}
+    - {step: 4, to: B, send: DEL b}
+check: {always: [no-key-loss, slot-has-owner]}
+expect: {no-key-loss: violated, slot-has-owner: violated}
+""")
+    server = install_server("redis-7.0.15")
+    args = ["fuzz", path, "--server", server, "--runs", 1, "--against"]
+    assert "both binaries" in slotlab.json(*args, server)["counterexample"]
+    (finding,) = slotlab.json(*args, install_server("redis-7.2.11"), status=1)["findings"]
+    assert finding["property"] == "slot-has-owner"

@@ -103,53 +103,87 @@ Finding make_model_finding(const scenario::Scenario& scenario, const CheckTarget
   return finding;
 }
 
-// Replays the counterexample of each property, and fails at the first that the binary follows.
-// Otherwise, the test passes only if no search and no replay was inconclusive.
+// A search of the model with the measured rules of the default binary in `binaries`.
+struct BinaryModel {
+  BinaryModel(const CampaignOptions& options, const cluster::ServerBinaries& servers,
+              AnalysisContext context)
+      : binaries(servers), interrupt(options.budget.interrupt) {
+    const cluster::ServerBinary& binary = binaries.at("");
+    context.on_progress("measuring the rules of " + binary.description());
+    target = make_target(*options.scenario, replay::measure_dialect(binary, interrupt).name);
+    prune_bystanders(target);  // lets the search omit uninvolved nodes
+    SearchOptions search;
+    search.threads = options.threads;
+    search.budget = options.budget;
+    search.allow_bounded = true;
+    context.on_violation = [](const sim::PropertyResult&) {};
+    checked = check_target(target, search, context);
+  }
+
+  // Replays the counterexample of a property. Returns nullopt if it has none of at least
+  // `severity`.
+  std::optional<CounterexampleTest> test_property(std::size_t index, sim::Severity severity) {
+    const sim::PropertyResult& property = checked.search.properties[index];
+    if (property.modality == sim::Modality::sometimes) return std::nullopt;
+    if (property.verdict == sim::Verdict::inconclusive)
+      return CounterexampleTest{Status::inconclusive, "the model does not decide " + property.name};
+    if (property.verdict != sim::Verdict::violated || get_severity(property) < severity)
+      return std::nullopt;
+    // The search varies the initial epochs and node IDs. The replay needs those of this run.
+    return replay_counterexample(find_run_target(target, checked, index), *property.run, binaries,
+                                 interrupt);
+  }
+
+  const cluster::ServerBinaries& binaries;
+  const std::atomic<bool>* interrupt;
+  CheckTarget target;
+  CheckResult checked;
+};
+
+// Returns `failure`, unless the old binary may violate the same property at least as severely.
+CounterexampleTest compare_with_old_binary(const CounterexampleTest& failure,
+                                           const sim::PropertyResult& property, BinaryModel& old) {
+  const auto index =
+      find_index(old.checked.search.properties, property.name, &sim::PropertyResult::name);
+  const auto test = index ? old.test_property(*index, get_severity(property)) : std::nullopt;
+  if (!test || test->status == Status::passed) return failure;
+  if (test->status == Status::failed)
+    return {Status::passed, "both binaries follow the model's counterexample"};
+  return {Status::inconclusive, "on the old binary, " + test->text};
+}
+
+// Replays the counterexample of each property, and fails at the first that only the new binary
+// follows. Otherwise, the test passes only if no search and no replay was inconclusive.
 CounterexampleTest replay_counterexamples(const CampaignOptions& options,
-                                          const cluster::ServerBinaries& binaries,
-                                          CheckTarget& target, CheckResult checked) {
+                                          const AnalysisContext& context) {
+  BinaryModel model(options, options.binaries, context);
+  std::optional<BinaryModel> old_model;  // searched only if needed
   CounterexampleTest result{
       Status::passed,
       fmt::format("with the binary's rules ({}), the model has no {} counterexample",
-                  target.dialect, sim::severity_name(options.fail_on))};
-  for (std::size_t i = 0; i < checked.search.properties.size(); ++i) {
-    const sim::PropertyResult& property = checked.search.properties[i];
-    if (property.modality == sim::Modality::sometimes) continue;  // A goal has no counterexample.
-    if (property.verdict == sim::Verdict::inconclusive)
-      result = {Status::inconclusive, "the model does not decide " + property.name};
-    if (property.verdict != sim::Verdict::violated || get_severity(property) < options.fail_on)
-      continue;
-    // The search varies the initial epochs and node IDs. The replay needs those of this run.
-    CounterexampleTest test = replay_counterexample(
-        find_run_target(target, checked, i), *property.run, binaries, options.budget.interrupt);
-    if (test.status == Status::failed) {
-      explain_violations(target, options.budget, checked);
-      test.finding = make_model_finding(*options.scenario, target, checked, i);
-      return test;
+                  model.target.dialect, sim::severity_name(options.fail_on))};
+  for (std::size_t i = 0; i < model.checked.search.properties.size(); ++i) {
+    std::optional<CounterexampleTest> test = model.test_property(i, options.fail_on);
+    if (!test) continue;
+    if (test->status == Status::failed && !options.old_binaries.empty()) {
+      if (!old_model) old_model.emplace(options, options.old_binaries, context);
+      test = compare_with_old_binary(*test, model.checked.search.properties[i], *old_model);
     }
-    if (result.status == Status::passed || test.status == Status::inconclusive) result = test;
+    if (test->status == Status::failed) {
+      explain_violations(model.target, options.budget, model.checked);
+      test->finding = make_model_finding(*options.scenario, model.target, model.checked, i);
+      return *test;
+    }
+    if (result.status == Status::passed || test->status == Status::inconclusive) result = *test;
   }
   return result;
 }
 
-CheckResult search_quietly(CheckTarget& target, const CampaignOptions& options,
-                           AnalysisContext context) {
-  SearchOptions search;
-  search.threads = options.threads;
-  search.budget = options.budget;
-  search.allow_bounded = true;
-  context.on_violation = [](const sim::PropertyResult&) {};
-  return check_target(target, search, context);
-}
-
 // A scenario states its expectations by dialect, which is the set of rules of a server version. If
-// it expects a violation in any dialect, this measures the binary's rules, searches the model with
-// them, and replays the counterexamples.
-CounterexampleTest test_counterexamples(const CampaignOptions& options,
-                                        const cluster::ServerBinaries& binaries,
-                                        const AnalysisContext& context) {
+// it expects a violation in any dialect, this replays the model's counterexamples.
+CounterexampleTest test_new_binary(const CampaignOptions& options, const AnalysisContext& context) {
   const scenario::Scenario& scenario = *options.scenario;
-  const cluster::ServerBinary& binary = binaries.at("");  // the default binary
+  const cluster::ServerBinary& binary = options.binaries.at("");  // the default binary
   constexpr auto kViolated = scenario::Expectation::violated;
   if (!contains(scenario.expects, kViolated, &scenario::ExpectSpec::expectation))
     return {Status::passed};
@@ -160,24 +194,9 @@ CounterexampleTest test_counterexamples(const CampaignOptions& options,
     if (!should_binary_fail) return {Status::passed};
     return {Status::inconclusive, "nothing, because the model cannot run this scenario"};
   }
-  const std::atomic<bool>* interrupt = options.budget.interrupt;
-  context.on_progress("measuring the rules of " + binary.description());
-  CheckTarget target = make_target(scenario, replay::measure_dialect(binary, interrupt).name);
-  prune_bystanders(target);  // lets the search omit uninvolved nodes
-  CounterexampleTest test =
-      replay_counterexamples(options, binaries, target, search_quietly(target, options, context));
-  if (interrupt != nullptr && *interrupt) throw os::Interrupted();
+  CounterexampleTest test = replay_counterexamples(options, context);
+  if (options.budget.interrupt != nullptr && *options.budget.interrupt) throw os::Interrupted();
   return test;
-}
-
-// Like test_counterexamples(), but a violation that the old binary also has is not a failure.
-CounterexampleTest test_new_binary(const CampaignOptions& options, const AnalysisContext& context) {
-  CounterexampleTest test = test_counterexamples(options, options.binaries, context);
-  if (test.status != Status::failed || options.old_binaries.empty()) return test;
-  const CounterexampleTest old = test_counterexamples(options, options.old_binaries, context);
-  if (old.status == Status::inconclusive) return {old.status, "on the old binary, " + old.text};
-  if (old.status == Status::passed || old.finding.signature != test.finding.signature) return test;
-  return {Status::passed, "both binaries follow the model's counterexample"};
 }
 
 // Adds the result of the replay to that of the random runs.

@@ -192,3 +192,11 @@ def test_crash_points_shows_an_outage_and_an_ignored_count(slotlab, write_file):
     slotlab.expect(1, "FAIL", "crash-points", path, *args)
     path = write_file(ANCHORS + OPEN_AND_CLOSE + "faults: [{crash: any, max: 2}]\n")
     slotlab.expect(3, "one failure per run", "crash-points", path, *args)
+
+
+def test_blocked_read_does_not_let_a_write_hide_a_value(slotlab, live_options):
+    cli = "redis-cli -u redis://{A}"
+    script = f"{cli} client pause 100; sleep 1; {cli} del {{06S}}3; {cli} set {{06S}}1 garbage"
+    options = ["--server", live_options.server, "--traffic", "--faults=0", "--seeds=1"]
+    program = ["--goal", "owner(0) = A", "--", "sh", "-c", f"{script}; {cli} ping"]
+    slotlab.expect(1, "returned 'garbage'", "test", "serve/three-nodes", *options, *program)

@@ -73,14 +73,12 @@ void Traffic::add_default_client() {
   }
 }
 
-// A write is preceded by GET and PTTL of each key, since it would hide a lost value or a TTL.
 void Traffic::add_command(protocol::Args command) {
   command[0] = to_upper(command[0]);
   const bool is_write = !command[0].ends_with("GET");  // neither GET nor MGET
   for (std::size_t i = 1; i < command.size(); i += count_args_per_key(command)) {
     values_.registers.try_emplace(command[i]);
-    commands_.push_back({"GET", command[i]});
-    if (is_write) commands_.push_back({"PTTL", command[i]});
+    if (!is_write) commands_.push_back({"GET", command[i]});
   }
   if (is_write) commands_.push_back(std::move(command));
 }
@@ -94,18 +92,28 @@ void Traffic::run_round(std::optional<protocol::Slot> slot) {
   for (std::size_t count = 0; count < commands_.size(); ++count) {
     const protocol::Args& args = commands_[next_command_++ % commands_.size()];
     if (slot && protocol::key_slot(args[1]) != *slot) continue;
-    if (args[0] == "PTTL" && !watches_ttls_) continue;
-    send(args);
-    if (!await_reply(kReplyWait)) return;
+    if (args[0] == "GET" || try_read_keys(args)) try_execute(args);
+    if (is_pending_) return;
   }
 }
 
-void Traffic::send(protocol::Args args) {
+// A write would hide a lost value or a TTL, so it is sent only right after these reads succeed.
+bool Traffic::try_read_keys(const protocol::Args& write) {
+  for (std::size_t i = 1; i < write.size(); i += count_args_per_key(write)) {
+    if (!try_execute({"GET", write[i]})) return false;
+    if (watches_ttls_ && !try_execute({"PTTL", write[i]})) return false;
+  }
+  return true;
+}
+
+// Returns false if the command fails or is blocked.
+bool Traffic::try_execute(protocol::Args args) {
   for (std::size_t i = 2; has_values(args) && i < args.size(); i += 2) {
     args[i] += fmt::format("#{}", ++sent_values_);  // makes the value unique
   }
   is_pending_ = true;
   client_.execute(std::move(args), [this](const cluster::Exchange& each) { on_reply(each); });
+  return await_reply(kReplyWait) && has_succeeded_;
 }
 
 void Traffic::report(const std::optional<properties::Violation>& violation) {
@@ -114,6 +122,7 @@ void Traffic::report(const std::optional<properties::Violation>& violation) {
 
 void Traffic::on_reply(const cluster::Exchange& exchange) {
   is_pending_ = false;
+  has_succeeded_ = exchange.succeeded();
   const protocol::Args& args = exchange.args;
   if (args[0] == "PTTL") return report(cluster::Values::check_ttl(args[1], exchange.reply));
   if (args[0] == "GET") {

@@ -22,7 +22,7 @@ class Traffic {
           const RunPosition& position, TestOutcome& outcome);
 
   // Sends each client command once, or only those for `slot`. If a node blocks a command, returns
-  // without its reply; a later call continues from there.
+  // without its reply; a later call continues with the next client command.
   void run_round(std::optional<protocol::Slot> slot);
   // From now on, checks the TTL of a key before each write, because the write would clear it.
   void watch_ttls() { watches_ttls_ = true; }
@@ -41,7 +41,8 @@ class Traffic {
   void add_command(protocol::Args command);
   void add_default_client();
   bool await_reply(sim::Duration limit);
-  void send(protocol::Args args);
+  bool try_read_keys(const protocol::Args& write);
+  bool try_execute(protocol::Args args);
   void on_reply(const cluster::Exchange& exchange);
   void report(const std::optional<properties::Violation>& violation);
 
@@ -50,10 +51,11 @@ class Traffic {
   cluster::RoutingClient client_;
   const RunPosition& position_;
   TestOutcome& outcome_;
-  std::vector<protocol::Args> commands_;  // GET, PTTL, SET, MSET and DEL
+  std::vector<protocol::Args> commands_;  // GET, SET, MSET and DEL
   std::vector<protocol::Slot> key_slots_;
   std::size_t next_command_ = 0;
-  bool is_pending_ = false, watches_ttls_ = false;
+  bool is_pending_ = false, has_succeeded_ = false;  // of the last command
+  bool watches_ttls_ = false;
   std::uint64_t sent_values_ = 0, acknowledged_writes_ = 0;
 };
 

@@ -211,3 +211,9 @@ def test_tool_stops_a_replica(slotlab, write_file, forgetting, status):
     args += ["--goal", "owner(0) = A", "--", "sh", "-c", program + "true"]
     text = slotlab.output("test", *args, status=status)
     assert text.startswith("FAIL  B1 is down" if status else NONE)
+
+
+def test_documented_loss_says_that_it_is_inconclusive(answer):
+    checks = "check: {always: [no-key-loss], sometimes: [paused]}\n"
+    text = answer(script("crash: A", "to: B, send: PING") + checks, 3)
+    assert text.startswith("DOCUMENTED LOSS") and "INCONCLUSIVE no violation worse" in text

@@ -39,6 +39,10 @@ Json tolerated_to_json(const properties::Violation& violation) {
 
 std::string format_sample_banner(Status status, const std::string& damage,
                                  const std::vector<std::string>& clauses) {
+  if (status == Status::inconclusive && !damage.empty()) {  // The loss stands, as in `check`.
+    return format_banner(yellow("DOCUMENTED LOSS"), damage) +
+           format_banner(yellow("INCONCLUSIVE"), join(clauses, "\n"));
+  }
   std::string text = damage;
   for (const std::string& clause : clauses) text += (text.empty() ? "" : "\n") + clause;
   if (status == Status::failed) return format_banner(red("FAIL"), text);

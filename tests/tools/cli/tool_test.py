@@ -636,3 +636,10 @@ def test_key_that_the_program_wrote_must_remain(slotlab):
     for write in "{A} MSET {{f}}2 1 f 1", "{A} GETSET f 1", "{A} SET f 1 NX":
         assert "but it is gone" in run(3, write, *move, "{B} CLUSTER SETSLOT 3168 STABLE")
     run(0, "{A} SET f 1 PX 100", "{A} INCR f")  # It keeps its TTL, and expires.
+
+
+def test_recorded_migrate_without_keys_moves_none(slotlab, tmp_path):
+    path = tmp_path / "recorded.yaml"
+    script = f"{CLI} migrate {{C.host}} {{C.port}} '' 0 5000 keys; {RESHARD}"
+    expect_script(slotlab, 0, "", script, "--record", path)
+    assert path.read_text(encoding="utf-8").count("migrate-keys") == 1

@@ -33,7 +33,8 @@ std::optional<oper::MigrateKeys> parse_migrate(const std::string& from, const Ar
   const auto keys = std::ranges::find(args.begin() + 5, args.end(), "KEYS", to_upper);
   const std::ranges::subrange options(args.begin() + 5, keys);
   if (contains(options, "COPY", to_upper)) return std::nullopt;
-  const bool has_key_list = args[2].empty() && args.end() - keys > 1;
+  const bool has_key_list = args[2].empty();
+  if (has_key_list && args.end() - keys <= 1) return std::nullopt;
   const std::string& key = has_key_list ? *std::next(keys) : args[2];
   return oper::MigrateKeys{.slot = {.value = protocol::key_slot(key), .at = {}},
                            .from = {.value = from, .at = {}},

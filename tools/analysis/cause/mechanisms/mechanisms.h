@@ -19,8 +19,8 @@ std::string describe_redirection_loop(const Match& cause, const std::vector<Cand
 // run has. A risky one is ordinary, but can have done the damage in this run.
 OptionalMatch match_faulty_promotion(const Candidate& c);  // promotions.cc
 OptionalMatch match_risky_promotion(const Candidate& c);
-OptionalMatch match_faulty_release(const Candidate& c);  // releases.cc
-OptionalMatch match_risky_release(const Candidate& c);
+OptionalMatch match_faulty_release(const Candidate& c);  // faulty_releases.cc
+OptionalMatch match_risky_release(const Candidate& c);   // releases.cc
 OptionalMatch match_release_symptom(const Candidate& c);
 Match match_undone_failover(const Candidate& c, const Change& promotion);   // undone_failover.cc
 OptionalMatch match_undone_import(const Candidate& c, const Change& gain);  // undone_import.cc

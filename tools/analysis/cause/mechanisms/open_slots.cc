@@ -10,6 +10,7 @@ constexpr Mechanism kFixUnderTraffic{"fix closes a slot while clients write", se
 
 // B and C both import the slot from A. In `c`, a node later aborts its import or gives up the slot.
 OptionalMatch match_concurrent_imports(const Candidate& c) {
+  if (c.violation_names_key() && !c.loses_key()) return {};  // The key is lost elsewhere.
   const auto opens = [&](const Change& each) { return each.is(Kind::import, c.damage.slot); };
   const Change* const second = c.find_prior(opens);
   const Change* const first =

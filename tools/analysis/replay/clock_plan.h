@@ -16,6 +16,8 @@
 
 namespace slotlab::replay {
 
+inline constexpr Milliseconds kRejoinDelay = 500;  // CLUSTER_MIN_REJOIN_DELAY
+
 // The plan for one activation.
 struct Timing {
   WallTime previous_time{};  // where the clock stood; the timer that fires, if any, is not yet due
@@ -30,60 +32,42 @@ struct Timing {
   ElectionRetry retry = ElectionRetry::none;  // of an election that has timed out
 
   bool is_backdated() const { return input_time < event_time; }
+  WallTime end_time() const { return rejoin_time.value_or(event_time); }
 };
 
-// The constraints on one input time. It is the preferred time, unless a lower bound is later.
-class InputTimeChoice {
- public:
-  explicit InputTimeChoice(WallTime preferred) : preferred_(preferred) {}
-  void prefer(WallTime time) { preferred_ = time; }
-  void require_at_least(WallTime time) { earliest_ = std::max(earliest_, time); }
-  // Later constraints are ignored. If they conflict with the value, the replay may diverge.
-  void freeze() { frozen_ = value(); }
-  WallTime value() const { return frozen_.value_or(std::max(preferred_, earliest_)); }
+// How far an input_time may still be moved to suit the timers that the input starts.
+struct InputLimits {
+  WallTime earliest = INT64_MIN;
+  bool is_fixed = false;  // If a timer then needs another time, the replay may diverge.
+};
 
- private:
-  WallTime preferred_, earliest_ = INT64_MIN;
-  std::optional<WallTime> frozen_;
+struct PlannedActivation {
+  ActorId node;
+  bool is_cluster_ok;  // the node's cluster state after the activation
+  TimerChanges timers;
+  Timing timing;
+  InputLimits limits;
 };
 
 // Append all activations of a run, and call extend_waits() once, before reading their Timings.
 class ClockPlan {
  public:
+  // Of the times of earlier activations, this may change only input_time.
   // ERRORS: throws UnsupportedEvent if the activation fires a timer that is longer than a day.
   void append(const Activation& activation);
-  void extend_waits();  // keeps inputs that are dated in the future from disturbing other waits
-  std::size_t size() const { return entries_.size(); }
-  Timing operator[](const Activation& appended) const;
+  // Keeps inputs that are dated in the future from disturbing other waits; see extended_waits.cc.
+  void extend_waits();
+  std::size_t size() const { return plan_.size(); }
+  Timing operator[](const Activation& appended) const { return plan_.at(appended.number).timing; }
 
  private:
-  using Number = std::size_t;  // Activation::number, the index into `entries_`
-  struct Entry {
-    ActorId node;
-    bool is_cluster_ok;  // the node's cluster state after the activation
-    Timing timing;       // without its input_time, which is input.value()
-    InputTimeChoice input;
-  };
   struct NodeClock {
     WallTime now = kStartupDelay;  // A replay begins after the servers' start-up delay.
     TimerTracker timers;
   };
-  struct SetslotWait {
-    ServerTimer timer;
-    std::vector<Number> pending_in;         // the activations during which it must not expire
-    std::optional<Number> expires_in = {};  // the activation in which the model times out
-  };
 
-  WallTime plan_expiry(const ServerTimer& timer, WallTime now);
-  WallTime find_earliest_start(const ServerTimer& timer, const Timing& survived) const;
-  void record_setslot_waits(const TimerChanges& timers, Number current);
-  static WallTime find_latest_reading(const Entry& entry);
-  void extend_rejoin_delays();
-  void extend_setslot_wait(const SetslotWait& wait);
-
-  std::vector<Entry> entries_;
+  std::vector<PlannedActivation> plan_;  // by Activation::number
   std::map<ActorId, NodeClock> clocks_;
-  std::map<Number, SetslotWait> setslot_waits_;  // by the activation that receives the SETSLOT
 };
 
 }  // namespace slotlab::replay

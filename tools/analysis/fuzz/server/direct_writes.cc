@@ -1,6 +1,6 @@
-// To learn what a command has written, the digests of its keys are compared before and after it.
-// The result goes into the key's register: the set of values that the monitor accepts when it reads
-// the key at the end of the run.
+// After a command, observe() reads its keys on the node, classify() names the Effect on each, and
+// apply() updates the key's register: the set of values that the monitor accepts when it reads the
+// key at the end of the run.
 //
 // That final read cannot show a loss before a write. So each key is also read before a command that
 // may write it, and this early check is reported if the command turns out to hide the old value.
@@ -80,10 +80,10 @@ cluster::Judgement DirectWrites::check_value(const std::string& node, const std:
 
 DirectWrites::KeysBefore DirectWrites::record_request(const std::string& node,
                                                       const protocol::Args& args) {
-  KeysBefore before{.digests = read_digests(node, args), .value_checks = {}};
+  KeysBefore before{.digests = read_digests(node, args)};
   for (const auto& [key, digest] : before.digests) {
     if (keys_.contains(key) && keys_.at(key).is_checked() && !may_have_expired(key)) {
-      before.value_checks[key] = check_value(node, key);
+      before.early_checks[key] = check_value(node, key);
       if (pending_writes_[key] == 0) judgement_.merge(ttls_.check(key));
     }
     ++pending_writes_[key];
@@ -109,10 +109,29 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
     for (const auto& [key, digest] : before.digests) keys_.try_emplace(key);  // for the EXEC
     return {};
   }
-  if (!reply) record_unanswered(exchange, session, before);
-  auto written = reply ? record_answered(exchange, session, before) : std::vector<std::string>();
+  std::vector<std::string> written = record_writes(exchange, session, before);
   // Inside MULTI, a command that is not queued ends the transaction, unless it is refused.
   if (!reply || !reply->is_error() || is_call_of(args, "EXEC")) session.queued.clear();
+  return written;
+}
+
+std::vector<std::string> DirectWrites::record_writes(const cluster::Exchange& exchange,
+                                                     const Session& session,
+                                                     const KeysBefore& before) {
+  // A refused command has written nothing, but a Lua script may fail after a write.
+  if (exchange.reply && exchange.reply->is_error() && !may_write_any_key(exchange.args)) return {};
+  std::vector<std::string> written;
+  for (const ObservedKey& observed : observe(exchange, session, before.digests)) {
+    const std::string& key = observed.key;
+    const Effect effect = classify(exchange, observed);
+    // Only the existence of a modified key is checked, so only its first modification must survive.
+    const bool is_first_modification =
+        effect == Effect::modified && !find_or_default(keys_, key).has_unknown_value();
+    if (effect == Effect::set || is_first_modification) written.push_back(key);
+    report_early_check(effect, find_or_default(before.early_checks, key));
+    apply(effect, observed, exchange.args[0]);
+    if (keys_.contains(key)) update_ttl(exchange, session.queued, observed);
+  }
   return written;
 }
 
@@ -139,74 +158,72 @@ DirectWrites::ValuesByKey DirectWrites::list_set_values(const cluster::Exchange&
   return values;
 }
 
-// Infers from the node's digests what a command other than SET or MSET has done to a key.
-DirectWrites::Effect DirectWrites::infer_effect(const protocol::Args& args, const std::string& key,
-                                                const Digests& before, const Digests& after) const {
-  if (!before.contains(key)) return Effect::none;  // A concurrent command has introduced the key.
-  if (before.at(key) == after.at(key)) return Effect::none;
-  if (!after.at(key).empty()) return Effect::modified;
-  return keys_.contains(key) ? explain_disappearance(args, key) : Effect::none;
+std::vector<DirectWrites::ObservedKey> DirectWrites::observe(const cluster::Exchange& exchange,
+                                                             const Session& session,
+                                                             const Digests& before) const {
+  Digests after;
+  if (exchange.reply) after = read_digests(exchange.node, exchange.args);
+  const ValuesByKey set_values = list_set_values(exchange, session);
+  if (!exchange.reply) after = read_digests(exchange.node, exchange.args);
+  std::vector<ObservedKey> observed;
+  for (const auto& [key, digest] : after) {
+    const bool has_changed = before.contains(key) && before.at(key) != digest;
+    observed.push_back({.key = key, .is_on_node = !digest.empty(), .has_changed = has_changed});
+    if (set_values.contains(key)) observed.back().set_value = set_values.at(key);
+  }
+  return observed;
+}
+
+DirectWrites::Effect DirectWrites::classify(const cluster::Exchange& exchange,
+                                            const ObservedKey& observed) const {
+  const bool is_tracked = keys_.contains(observed.key);
+  if (!exchange.reply) {  // The command may have executed, or may still do so.
+    if (!is_tracked) return Effect::none;
+    return observed.set_value ? Effect::maybe_set : Effect::unknown;
+  }
+  if (observed.set_value) return Effect::set;
+  if (!observed.has_changed) return Effect::none;
+  if (observed.is_on_node) return Effect::modified;
+  return is_tracked ? classify_disappearance(exchange.args, observed.key) : Effect::none;
 }
 
 // The node had the key before the command, and lacks it after the reply.
-DirectWrites::Effect DirectWrites::explain_disappearance(const protocol::Args& args,
-                                                         const std::string& key) const {
+DirectWrites::Effect DirectWrites::classify_disappearance(const protocol::Args& args,
+                                                          const std::string& key) const {
   const std::vector<cluster::Exchange> reads = read_on_serving_nodes(cluster_, {"EXISTS", key});
   const bool exists_elsewhere = std::ranges::any_of(reads, has_found_key);
   // After INCR k on A, k may have migrated to B before the reply arrived.
   const bool may_have_migrated = exists_elsewhere || reads.empty();
   if (may_have_migrated && !may_delete_key(args)) return Effect::modified;
-  // DEL k after MIGRATE COPY removes only one of two copies. An initial key may never be deleted.
-  const bool must_still_exist = exists_elsewhere || keys_.at(key).is_initial;
-  return must_still_exist ? Effect::none : Effect::deleted;
+  if (exists_elsewhere) return Effect::none;  // DEL k after MIGRATE COPY leaves the other copy.
+  return keys_.at(key).is_initial ? Effect::lost : Effect::deleted;
 }
 
-std::vector<std::string> DirectWrites::record_answered(const cluster::Exchange& exchange,
-                                                       const Session& session,
-                                                       const KeysBefore& before) {
-  const auto& [node, args, reply] = exchange;
-  // A refused command has written nothing, but a Lua script may fail after a write.
-  if (reply->is_error() && !may_write_any_key(args)) return {};
-  const Digests after = read_digests(node, args);
-  const ValuesByKey set_values = list_set_values(exchange, session);
-  std::vector<std::string> written;
-  for (const auto& [key, digest] : after) {
-    const Effect effect =
-        set_values.contains(key) ? Effect::set : infer_effect(args, key, before.digests, after);
-    if (effect == Effect::set) {
-      expect_value(key, set_values.at(key));
-      written.push_back(key);
-    } else if (effect == Effect::deleted) {
-      expect_value(key, std::nullopt);
-    } else if (effect == Effect::modified) {
-      // Only the key's existence is checked, so only its first modification must survive.
-      if (!keys_[key].has_unknown_value()) written.push_back(key);
-      forget_value(key, TrackedKey::any_value, args[0]);
-    }
-    const cluster::Judgement* early_check = find_or_null(before.value_checks, key);
-    if (early_check && effect != Effect::none) judgement_.merge(*early_check);
-    if (keys_.contains(key)) update_ttl(exchange, session, key, digest);
-  }
-  return written;
+void DirectWrites::report_early_check(Effect effect, const cluster::Judgement& check) {
+  if (effect == Effect::none || effect == Effect::lost) return;  // The final read replaces it.
+  // The final read may still see the old value, so here the early check may be inconclusive.
+  if (effect == Effect::maybe_set && check.violations.empty()) return;
+  judgement_.merge(check);
 }
 
-// A command without a reply may have executed, or may still do so.
-void DirectWrites::record_unanswered(const cluster::Exchange& exchange, const Session& session,
-                                     const KeysBefore& before) {
-  const ValuesByKey set_values = list_set_values(exchange, session);
-  for (const auto& [key, digest] : read_digests(exchange.node, exchange.args)) {
-    if (!keys_.contains(key)) continue;
-    const cluster::Judgement early_check = find_or_default(before.value_checks, key);
-    if (const std::string* value = find_or_null(set_values, key)) {
-      // The final read accepts both the old and the new value, so it could miss a wrong old one.
-      if (keys_.at(key).is_checked())
-        cluster::record_write(values_.registers.at(key), *value, /*reply=*/std::nullopt);
-      if (!early_check.violations.empty()) judgement_.merge(early_check);
-    } else {  // The key may even be gone, so the early check is its last one.
-      forget_value(key, TrackedKey::unanswered, exchange.args[0]);
-      judgement_.merge(early_check);
-    }
-    update_ttl(exchange, session, key, digest);
+void DirectWrites::apply(Effect effect, const ObservedKey& observed, const std::string& command) {
+  const std::string& key = observed.key;
+  switch (effect) {
+    case Effect::none:
+    case Effect::lost:
+      return;
+    case Effect::set:
+      return expect_value(key, observed.set_value);
+    case Effect::deleted:
+      return expect_value(key, std::nullopt);
+    case Effect::modified:
+      return forget_value(key, TrackedKey::any_value, command);
+    case Effect::maybe_set:
+      if (!keys_.at(key).is_checked()) return;
+      return cluster::record_write(values_.registers.at(key), observed.set_value,
+                                   /*reply=*/std::nullopt);
+    case Effect::unknown:
+      return forget_value(key, TrackedKey::unanswered, command);
   }
 }
 
@@ -227,15 +244,17 @@ void DirectWrites::forget_value(const std::string& key, TrackedKey::State state,
   if (keys_[key].is_initial) values_.ttl_suspects.insert(key);
 }
 
-void DirectWrites::update_ttl(const cluster::Exchange& exchange, const Session& session,
-                              const std::string& key, const std::string& digest) {
-  const bool is_on_node = !digest.empty();
-  if (!is_on_node && may_delete_key(exchange.args)) return;  // A deletion leaves no TTL to read.
+// `transaction` has the commands that MULTI has queued before this one, which is usually EXEC.
+void DirectWrites::update_ttl(const cluster::Exchange& exchange,
+                              const std::vector<protocol::Args>& transaction,
+                              const ObservedKey& observed) {
+  const std::string& key = observed.key;
+  if (!observed.is_on_node && may_delete_key(exchange.args)) return;  // A deletion leaves no TTL.
   // A known value stems from a plain SET and has no TTL, unless the same transaction has added one.
-  if (!keys_.at(key).has_unknown_value() && session.queued.empty()) return;
+  if (!keys_.at(key).has_unknown_value() && transaction.empty()) return;
   ttls_.record_field_ttls(key, exchange.args);
-  for (const protocol::Args& command : session.queued) ttls_.record_field_ttls(key, command);
-  ttls_.expect_current_ttl(key, exchange.node, is_on_node);
+  for (const protocol::Args& command : transaction) ttls_.record_field_ttls(key, command);
+  ttls_.expect_current_ttl(key, exchange.node, observed.is_on_node);
 }
 
 cluster::Judgement DirectWrites::finish() {

@@ -40,7 +40,7 @@ class DirectWrites {
   // because the write would hide an earlier loss.
   struct KeysBefore {
     Digests digests;
-    std::map<std::string, cluster::Judgement> value_checks;
+    std::map<std::string, cluster::Judgement> early_checks = {};
   };
 
   // Records the writes in `values`. All arguments must outlive this object.
@@ -65,24 +65,39 @@ class DirectWrites {
     bool may_use_other_database = false;  // It has sent SELECT.
     std::vector<protocol::Args> queued;   // the commands of an open MULTI
   };
-  // How a command changes what is expected of a key.
-  enum class Effect : std::uint8_t { none, set, modified, deleted };
+  struct ObservedKey {  // after a command
+    std::string key;
+    bool is_on_node;
+    bool has_changed;  // Its digest was read before the command, and differs now.
+    std::optional<std::string> set_value = {};  // from MSET, or SET without options
+  };
+  // What a command has done to a key, and what the final read therefore accepts.
+  enum class Effect : std::uint8_t {
+    none,       // no write that counts: the same as before
+    lost,       // DEL of an initial key: the same as before, so that it reports the loss
+    set,        // SET: the new value
+    deleted,    // DEL: no value
+    modified,   // HSET: any value
+    maybe_set,  // SET without a reply: the old or the new value
+    unknown,    // another command without a reply: anything
+  };
   using ValuesByKey = std::map<std::string, std::string>;
 
   Digests read_digests(const std::string& node, const protocol::Args& args) const;
   cluster::Judgement check_value(const std::string& node, const std::string& key);
+  std::vector<std::string> record_writes(const cluster::Exchange& exchange, const Session& session,
+                                         const KeysBefore& before);
   ValuesByKey list_set_values(const cluster::Exchange& exchange, const Session& session) const;
-  Effect infer_effect(const protocol::Args& args, const std::string& key, const Digests& before,
-                      const Digests& after) const;
-  Effect explain_disappearance(const protocol::Args& args, const std::string& key) const;
-  std::vector<std::string> record_answered(const cluster::Exchange& exchange,
-                                           const Session& session, const KeysBefore& before);
-  void record_unanswered(const cluster::Exchange& exchange, const Session& session,
-                         const KeysBefore& before);
+  std::vector<ObservedKey> observe(const cluster::Exchange& exchange, const Session& session,
+                                   const Digests& before) const;
+  Effect classify(const cluster::Exchange& exchange, const ObservedKey& observed) const;
+  Effect classify_disappearance(const protocol::Args& args, const std::string& key) const;
+  void report_early_check(Effect effect, const cluster::Judgement& check);
+  void apply(Effect effect, const ObservedKey& observed, const std::string& command);
   void expect_value(const std::string& key, const std::optional<std::string>& value);
   void forget_value(const std::string& key, TrackedKey::State state, const std::string& command);
-  void update_ttl(const cluster::Exchange& exchange, const Session& session, const std::string& key,
-                  const std::string& digest);
+  void update_ttl(const cluster::Exchange& exchange, const std::vector<protocol::Args>& transaction,
+                  const ObservedKey& observed);
 
   cluster::Cluster& cluster_;
   cluster::Values& values_;       // A key's register in it has the values that the key may have.

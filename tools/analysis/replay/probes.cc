@@ -74,6 +74,8 @@ class DialectProber {
       return replay_on_servers(scenario, *system,
                                resolve_script(split_script(probe.events), system), binary_,
                                {.interrupt = interrupt_, .cache = &cache_});
+    } catch (const sim::process::SimulationError&) {
+      throw;  // an InputError too, but a failure of the simulator says nothing about the rule
     } catch (const InputError& error) {  // an old server lacks one of the scenario's options
       return {.reason = error.what()};
     }

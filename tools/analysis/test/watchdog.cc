@@ -5,6 +5,7 @@ namespace slotlab::test {
 void Watchdog::record_start() {
   recent_requests_.clear();
   last_progress_ = at_goal_since_ = make_timestamp();
+  real_wait_ = {};
 }
 
 void Watchdog::record_progress() {

@@ -11,6 +11,7 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <cerrno>
 #include <csignal>
 #include <deque>
 #include <map>
@@ -327,6 +328,7 @@ class SocketFrontend::Impl final : public Transport {
   // terminates the last line and returns false.
   bool read_control_input() {
     const ssize_t size = ::read(options_.input, chunk_.data(), chunk_.size());
+    if (size < 0 && (errno == EINTR || errno == EAGAIN)) return true;
     input_buffer_ += size > 0 ? std::string(chunk_.data(), static_cast<std::size_t>(size)) : "\n";
     return size > 0;
   }

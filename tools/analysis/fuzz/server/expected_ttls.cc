@@ -37,6 +37,7 @@ void ExpectedTtls::expect_current_ttl(const std::string& key, const std::string&
   if (std::ranges::count_if(reads, has_key) == 1) {
     chosen = *std::ranges::find_if(reads, has_key);
   } else if (is_on_node) {
+    // Queries take no time, so kNoSuchKey here means that the stored key has already expired.
     chosen = read_on_node(cluster_, node, {"PTTL", key});
   }
   if (chosen && chosen->succeeded()) {

@@ -633,7 +633,7 @@ def test_key_that_the_program_wrote_must_remain(slotlab):
     run(0, "{A} SET f 1", "{A} DEL f")
     move = ("{B} CLUSTER SETSLOT 3168 IMPORTING {A.id}", "{A} MIGRATE 127.0.0.1 {B.port} f 0 1000")
     assert "but it is gone" in run(3, "{A} SET f 1", *move, "{B} CLUSTER SETSLOT 3168 STABLE")
-    for write in "{A} MSET {{f}}2 1 f 1", "{A} GETSET f 1", "{A} SET f 1 NX":
+    for write in "{A} MSET " + "{{f}}2 1 " * 20 + "f 1", "{A} GETSET f 1", "{A} SET f 1 NX":
         assert "but it is gone" in run(3, write, *move, "{B} CLUSTER SETSLOT 3168 STABLE")
     run(0, "{A} SET f 1 PX 100", "{A} INCR f")  # It keeps its TTL, and expires.
 

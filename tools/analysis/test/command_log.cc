@@ -95,6 +95,7 @@ const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& ar
     command.args.push_back(peer ? peer->name : substitute_names(args[i]));
     if (peer) i += is_call_of(args, "CLUSTER MEET") ? 2U : 1U;  // skip the port and MEET's bus port
   }
+  unanswered_[commands_.size() + 1] = args;
   return commands_.emplace_back(std::move(command));
 }
 
@@ -104,21 +105,29 @@ void CommandLog::record_reply(const serve::LogEntry& entry) {
   command.is_unmodelled = entry.is_unmodelled;
   if (entry.reply.starts_with('-'))
     command.error = printable(substitute_names(entry.reply.substr(1)));
-  const bool may_have_written = command.is_mutating && command.error.empty();
-  if (!may_have_written || !scenario::may_write_keys(command.args[0])) return;
-  protocol::Args& operands = operands_[entry.connection];  // Any of them may be a key.
-  append_range(operands, std::span(entry.args).subspan(1));
-  if (entry.reply != "+QUEUED") update_stored_keys(command.node, std::exchange(operands, {}));
+  const auto request = unanswered_.extract(entry.number);
+  if (request.empty() || !command.error.empty()) return;
+  const protocol::Args& args = request.mapped();
+  Connection& connection = connections_[entry.connection];
+  if (is_call_of(args, "SELECT", 1)) connection.is_in_database_0 = args[1] == "0";
+  if (!command.is_mutating || !scenario::may_write_keys(args[0])) return;
+  if (!connection.is_in_database_0) has_unobserved_write_ = true;
+  append_range(connection.operands, std::span(args).subspan(1));
+  if (entry.reply == "+QUEUED" || connection.operands.empty()) return;
+  update_stored_keys(command.node, std::exchange(connection.operands, {}));
 }
 
 void CommandLog::update_stored_keys(const std::string& node, const std::vector<std::string>& keys) {
   const std::optional<cluster::StoredKeys> stored = server_.cluster().read_stored_keys(node, keys);
-  if (!stored) return;
+  if (!stored) {
+    has_unobserved_write_ = true;
+    return;
+  }
   for (const std::string& key : keys) stored_keys_.erase(key);
   for (const auto& [key, content] : *stored) {
     server_.cluster().query(node, {"ASKING"});
     const auto ttl = server_.cluster().query(node, {"PTTL", key});  // A model node does not reply.
-    const bool has_ttl = ttl ? ttl->number > 0 : content.has_ttl;
+    const bool has_ttl = ttl ? !ttl->is_error() && ttl->number != -1 : content.has_ttl;
     if (!has_ttl) stored_keys_.insert(key);
   }
 }

@@ -26,16 +26,25 @@ class CommandLog {
   const std::vector<ToolCommand>& commands() const { return commands_; }
   // The keys that existed without a TTL after the last write that named them.
   const std::set<std::string>& stored_keys() const { return stored_keys_; }
+  // Whether stored_keys() may lack a key: one outside database 0, or on a node that did not reply.
+  bool has_unobserved_write() const { return has_unobserved_write_; }
   std::string substitute_names(std::string text) const;  // for node IDs and addresses
 
  private:
+  struct Connection {
+    bool is_in_database_0 = true;
+    protocol::Args operands = {};  // of the writes of a transaction; any of them may be a key
+  };
+
   const cluster::Endpoint* find_node(const std::string& host, const std::string& port) const;
   void update_stored_keys(const std::string& node, const std::vector<std::string>& keys);
 
   serve::ClusterServer& server_;
   std::vector<ToolCommand> commands_;
-  std::map<serve::ConnectionId, protocol::Args> operands_;  // of the writes of a transaction
+  std::map<std::uint64_t, protocol::Args> unanswered_;  // by number; the logs cut long commands
+  std::map<serve::ConnectionId, Connection> connections_;
   std::set<std::string> stored_keys_;
+  bool has_unobserved_write_ = false;
 };
 
 }  // namespace slotlab::test

@@ -148,6 +148,8 @@ void EndState::check_moved_slots_have_keys(const ClusterSnapshot& snapshot) cons
 
 // The monitor does not know the program's own keys, so it cannot rate their loss.
 void EndState::check_program_keys() const {
+  if (log.has_unobserved_write())
+    run.outcome.add_inconclusive("a write of the program is outside database 0, or was unreadable");
   for (const std::string& key : log.stored_keys()) {
     if (observer.monitor().values().registers.contains(key)) continue;  // not the program's own
     const auto count = observer.traffic().finish().read_even_if_down({"EXISTS", key});

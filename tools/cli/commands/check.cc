@@ -240,9 +240,11 @@ CaseReport run_suite_case(const SuiteCase& test_case, const CheckOptions& option
 // require_distinct_files(), compares only the arguments themselves.
 void validate_report_path(std::string_view flag, const std::optional<std::string>& path,
                           const Suite& suite) {
-  for (const SuiteCase& test_case : suite.cases) {
+  std::vector<std::string> files = map_to_vector(suite.cases, &SuiteCase::file);
+  append_range(files, suite.omitted);
+  for (const std::string& file : files) {
     std::error_code ignored;
-    if (!path || !std::filesystem::equivalent(*path, test_case.file, ignored)) continue;
+    if (!path || !std::filesystem::equivalent(*path, file, ignored)) continue;
     throw InputError(
         fmt::format("{}: {}: this file is also an input; choose another path", flag, *path));
   }

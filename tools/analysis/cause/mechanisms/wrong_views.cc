@@ -1,5 +1,5 @@
 // c.find_*() returns the latest such change of the run, or null. c.match(title, text) makes the
-// result; in its text, {Command} is the last command that has changed the node's slots.
+// result; in its text, {Command} is the last command that has changed this slot on the node.
 #include "tools/analysis/cause/mechanisms/wrong_views.h"
 
 #include "models/properties/names.h"

@@ -32,3 +32,15 @@ def test_report(slotlab, name, release, status, answer, evidence):
 def test_promoted_replica_trims_a_completed_export(slotlab):
     trace = ROOT / "tests/data/field/promoted-replica-trims.trace"
     slotlab.expect(1, "violation confirmed", "check", trace, "--server", install_server(REDIS))
+
+
+@pytest.mark.parametrize("database, status", [(0, 0), (1, 3)])
+def test_write_of_a_program_outside_database_0(slotlab, write_file, database, status):
+    path = write_file(
+        "title: Two databases\ncluster: {A: {slots: [0-16383], keys: {3300: [b]}}}\n"
+        "servers: {options: {cluster-databases: 2}}\n"
+    )
+    args = ["--server", install_server(VALKEY), "--faults", 0, "--goal", "owner(3300) = A"]
+    program = ["redis-cli", "-p", "{A.port}", "-n", database, "SET", "f", 1]
+    text = " ".join(slotlab.output("test", path, *args, "--", *program, status=status).split())
+    assert ("outside database 0" in text) == (database != 0)

@@ -40,9 +40,12 @@ struct CallResult {
 struct StoredKey {
   std::string digest;                     // equal for equal values
   std::optional<std::string> value = {};  // known only for model nodes
-  bool has_ttl = false;                   // likewise
+  std::int64_t ttl_ms = -1;               // likewise; as from PTTL, so -1 means none
 };
 using StoredKeys = std::map<std::string, StoredKey>;
+
+// Converts a reply to PTTL that arrives at `now`. -1 gives nullopt, and -2 (no such key) `now`.
+std::optional<sim::Instant> to_expiry(std::int64_t ttl_ms, sim::Instant now);
 
 // A restart, a change of role or a similar event of a node, which periodic snapshots could miss.
 struct NodeEvent {

@@ -25,12 +25,6 @@ bool keeps_unlogged(const Context& context) {
   return context.settings.persist_keys && context.settings.can_crash;
 }
 
-// Returns 0 once the deadline of a served key has passed.
-std::uint64_t remaining_ms(const NodeSettings& settings, const Expiry& expiry) {
-  if (!settings.served) return expiry.ttl_ms;
-  return expiry.deadline_ms - std::min(expiry.deadline_ms, settings.served->unix_time_ms());
-}
-
 bool is_expired(const Context& context, const std::string& key) {
   const auto at = context.state.expires.find(key);
   return at != context.state.expires.end() &&
@@ -95,6 +89,12 @@ bool key_exists(const Context& context, const std::string& key) {
 
 bool is_volatile(const Context& context, const std::string& key) {
   return context.state.expires.contains(key);
+}
+
+// Returns 0 once the deadline of a served key has passed.
+std::uint64_t remaining_ms(const NodeSettings& settings, const Expiry& expiry) {
+  if (!settings.served) return expiry.ttl_ms;
+  return expiry.deadline_ms - std::min(expiry.deadline_ms, settings.served->unix_time_ms());
 }
 
 std::uint64_t get_ttl(const Context& context, const std::string& key) {

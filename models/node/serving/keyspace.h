@@ -19,6 +19,7 @@ std::optional<SlotClass> find_key_class(const NodeSettings& settings, std::strin
 bool key_exists(const Context& context, const std::string& key);
 bool is_volatile(const Context& context, const std::string& key);       // has an expiry
 std::uint64_t get_ttl(const Context& context, const std::string& key);  // 0: no expiry
+std::uint64_t remaining_ms(const NodeSettings& settings, const Expiry& expiry);
 
 // Returns the expiry of a key that gets this TTL now.
 Expiry make_expiry(const NodeSettings& settings, std::uint64_t ttl_ms);

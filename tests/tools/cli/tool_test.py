@@ -632,9 +632,13 @@ def test_key_that_the_program_wrote_must_remain(slotlab):
     run(0, "{A} SET f 1")  # in slot 3168
     run(0, "{A} SET f 1", "{A} DEL f")
     move = ("{B} CLUSTER SETSLOT 3168 IMPORTING {A.id}", "{A} MIGRATE 127.0.0.1 {B.port} f 0 1000")
-    assert "but it is gone" in run(3, "{A} SET f 1", *move, "{B} CLUSTER SETSLOT 3168 STABLE")
+    close = "{B} CLUSTER SETSLOT 3168 STABLE"
+    assert "but it is gone" in run(3, "{A} SET f 1", *move, close)
     for write in "{A} MSET " + "{{f}}2 1 " * 20 + "f 1", "{A} GETSET f 1", "{A} SET f 1 NX":
-        assert "but it is gone" in run(3, write, *move, "{B} CLUSTER SETSLOT 3168 STABLE")
+        assert "but it is gone" in run(3, write, *move, close)
+    assert "but it is gone" in run(3, "{A} SET f 1 EX 9999", *move, close)
+    for other in "{A} DEL f", "{B} SET c f":  # Neither deletes the key.
+        assert "but it is gone" in run(3, "{A} SET f 1", *move, close, other)
     run(0, "{A} SET f 1 PX 100", "{A} INCR f")  # It keeps its TTL, and expires.
 
 

@@ -95,7 +95,12 @@ const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& ar
     command.args.push_back(peer ? peer->name : substitute_names(args[i]));
     if (peer) i += is_call_of(args, "CLUSTER MEET") ? 2U : 1U;  // skip the port and MEET's bus port
   }
-  unanswered_[commands_.size() + 1] = args;
+  Request& request = unanswered_[commands_.size() + 1] = {args};
+  const auto keys = filter_to_vector(args, [&](auto& arg) { return stored_keys_.contains(arg); });
+  if (command.is_mutating && !keys.empty()) {
+    if (const auto held = server_.cluster().read_stored_keys(command.node, keys))
+      request.held = *held;
+  }
   return commands_.emplace_back(std::move(command));
 }
 
@@ -107,28 +112,36 @@ void CommandLog::record_reply(const serve::LogEntry& entry) {
     command.error = printable(substitute_names(entry.reply.substr(1)));
   const auto request = unanswered_.extract(entry.number);
   if (request.empty() || !command.error.empty()) return;
-  const protocol::Args& args = request.mapped();
+  const protocol::Args& args = request.mapped().args;
   Connection& connection = connections_[entry.connection];
   if (is_call_of(args, "SELECT", 1)) connection.is_in_database_0 = args[1] == "0";
   if (!command.is_mutating || !scenario::may_write_keys(args[0])) return;
   if (!connection.is_in_database_0) has_unobserved_write_ = true;
-  append_range(connection.operands, std::span(args).subspan(1));
-  if (entry.reply == "+QUEUED" || connection.operands.empty()) return;
-  update_stored_keys(command.node, std::exchange(connection.operands, {}));
+  if (args.size() > 1) connection.writes.push_back(request.mapped());
+  if (entry.reply == "+QUEUED") return;
+  for (const Request& write : std::exchange(connection.writes, {}))
+    update_stored_keys(command.node, write);
 }
 
-void CommandLog::update_stored_keys(const std::string& node, const std::vector<std::string>& keys) {
+bool CommandLog::has_expired(const std::string& key) const {
+  const std::optional<sim::Instant> expiry = stored_keys_.at(key);
+  return expiry && *expiry <= server_.cluster().now();
+}
+
+// Any operand may be a key. A key that the node lacked before the write was not deleted by it.
+void CommandLog::update_stored_keys(const std::string& node, const Request& write) {
+  const std::vector<std::string> keys(write.args.begin() + 1, write.args.end());
   const std::optional<cluster::StoredKeys> stored = server_.cluster().read_stored_keys(node, keys);
   if (!stored) {
     has_unobserved_write_ = true;
     return;
   }
-  for (const std::string& key : keys) stored_keys_.erase(key);
+  for (const auto& [key, content] : write.held) stored_keys_.erase(key);
   for (const auto& [key, content] : *stored) {
     server_.cluster().query(node, {"ASKING"});
     const auto ttl = server_.cluster().query(node, {"PTTL", key});  // A model node does not reply.
-    const bool has_ttl = ttl ? !ttl->is_error() && ttl->number != -1 : content.has_ttl;
-    if (!has_ttl) stored_keys_.insert(key);
+    const std::int64_t ttl_ms = ttl && !ttl->is_error() ? ttl->number : content.ttl_ms;
+    stored_keys_[key] = cluster::to_expiry(ttl_ms, server_.cluster().now());
   }
 }
 

@@ -150,10 +150,10 @@ void EndState::check_moved_slots_have_keys(const ClusterSnapshot& snapshot) cons
 void EndState::check_program_keys() const {
   if (log.has_unobserved_write())
     run.outcome.add_inconclusive("a write of the program is outside database 0, or was unreadable");
-  for (const std::string& key : log.stored_keys()) {
+  for (const auto& [key, expiry] : log.stored_keys()) {
     if (observer.monitor().values().registers.contains(key)) continue;  // not the program's own
     const auto count = observer.traffic().finish().read_even_if_down({"EXISTS", key});
-    if (count && count->number == 1) continue;
+    if ((count && count->number == 1) || log.has_expired(key)) continue;
     run.outcome.add_inconclusive("the program wrote " + quote_input(key) + ", but it is gone");
   }
 }

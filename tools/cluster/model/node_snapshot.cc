@@ -105,7 +105,8 @@ std::optional<StoredKeys> SimulatedCluster::read_stored_keys(const std::string& 
     const auto entry = stored.find(key);
     if (entry == stored.end()) continue;
     result[key] = {.digest = entry->second, .value = entry->second};
-    result[key].has_ttl = model.state().expires.contains(key);
+    if (const auto* expiry = find_or_null(model.state().expires, key))
+      result[key].ttl_ms = static_cast<std::int64_t>(node::remaining_ms(model.settings(), *expiry));
   }
   return result;
 }

@@ -125,6 +125,7 @@ void add_repair(RepairKind kind, scenario::Scenario& scenario) {
       for (protocol::Slot slot = first; slot <= last; ++slot) slots.insert(slot);
     }
   }
+  if (slots.empty()) throw InputError("--repair: no step of the procedure names a slot");
   Sourced<std::string> previous = scenario.operators.front().name;
   for (const protocol::Slot slot : slots) {
     scenario::OperatorSpec& repair = scenario.operators.emplace_back();

@@ -44,3 +44,21 @@ def test_write_of_a_program_outside_database_0(slotlab, write_file, database, st
     program = ["redis-cli", "-p", "{A.port}", "-n", database, "SET", "f", 1]
     text = " ".join(slotlab.output("test", path, *args, "--", *program, status=status).split())
     assert ("outside database 0" in text) == (database != 0)
+
+
+@pytest.mark.parametrize("release", [REDIS, VALKEY])
+@pytest.mark.parametrize(
+    "command, status",
+    [
+        ("HSETEX b FIELDS 1 f 2", 1),
+        ("HPEXPIRE b 100 FIELDS 1 f", 1),
+        ("HEXPIRE b 9999 FIELDS 2 f g", 1),
+        ("HPEXPIRE b 100 FIELDS 2 f g", 0),
+    ],
+)
+def test_hash_must_exist_until_its_last_field_ends(slotlab, write_file, release, command, status):
+    path = write_file(
+        "title: t\ncluster: {masters: 3}\nscript:\n  - {to: A, send: HSET b f 1 g 1}\n"
+        f"  - {{to: A, send: {command}}}\n  - {{to: A, send: FLUSHALL, after: 1s}}\n"
+    )
+    slotlab.output("fuzz", path, "--server", install_server(release), "--runs", 1, status=status)

@@ -466,6 +466,26 @@ def test_later_write_does_not_hide_a_loss(run, first, later, move, status):
     assert [each["property"] for each in report["findings"]] == ["no-lost-writes"] * status
 
 
+def test_write_of_a_key_of_the_clients_is_not_a_pass(run, slotlab, live_options, write_file):
+    cluster = NO_KEYS + "clients: {sessions: {c: {program: [GET b]}}}\n"
+    steps = ["{to: A, send: SET b 1, after: 3s}", *OPEN, *CLOSE]
+    report = run(*steps, cluster=cluster + "check: {always: [no-lost-writes]}\n", status=3)
+    assert "key b" in str(report["unchecked"])
+    path = write_file(f"{cluster}script: [{steps[0]}]\n")
+    slotlab.expect_error("a key of the clients", "fuzz", path, "--server", live_options.server)
+
+
+def test_flush_in_a_transaction_loses_a_write(run):
+    run(*send("A", "SET b 1", "MULTI", "DEL b", "EXEC"), cluster=NO_KEYS)
+    run(*send("A", "SET b 1", "MULTI", "FLUSHALL", "EXEC"), cluster=NO_KEYS, status=1)
+
+
+def test_deletion_before_a_write_is_not_the_cause_of_its_loss(run):
+    steps = [*send("A", "SET b 1", "DEL b", "SET b 2"), *OPEN, *CLOSE]
+    (finding,) = run(*steps, cluster=NO_KEYS, status=1)["findings"]
+    assert "DEL" not in finding["cause"] and "slot 3300" in finding["cause"]
+
+
 def test_loss_before_a_write_keeps_its_excuse(run):
     steps = [*send("B", "SET c 1"), "{crash: B, for: 10ms}", "{sleep: 5s}", *send("B", "INCR c")]
     (loss,) = run(*steps, servers="persist-keys: false")["tolerated"]

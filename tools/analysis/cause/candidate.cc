@@ -62,6 +62,8 @@ bool Candidate::loses_key() const {
   // A change of owner cannot lose a write that is made later.
   const bool is_later = damage.lost_write && damage.lost_write->time > time + kMaxReplyLatency;
   if (is_later && (kind == Kind::release || kind == Kind::promotion)) return false;
+  const bool is_rewritten = damage.lost_write && damage.lost_write->time > time;
+  if (is_rewritten && kind == Kind::request) return false;  // DEL k, and then SET k
   return lists_key(*this, damage);
 }
 

@@ -102,6 +102,10 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
   forget_request(before);
   if (!list_other_databases(cluster_, node).empty())
     judgement_.unchecked.emplace(kNoLostWrites, "the keys outside database 0");
+  for (const std::string& key : client_keys_) {
+    if (scenario::may_write_keys(args[0]) && contains(args, key))
+      judgement_.unchecked.emplace(kNoLostWrites, "the clients' key " + printable(key));
+  }
   Session& session = sessions_[{node, connection}];
   if (is_call_of(args, "SELECT")) session.may_use_other_database = true;
   if (reply == protocol::Reply::status("QUEUED")) {
@@ -161,14 +165,17 @@ DirectWrites::ValuesByKey DirectWrites::list_set_values(const cluster::Exchange&
 std::vector<DirectWrites::ObservedKey> DirectWrites::observe(const cluster::Exchange& exchange,
                                                              const Session& session,
                                                              const Digests& before) const {
-  Digests after;
-  if (exchange.reply) after = read_digests(exchange.node, exchange.args);
+  const Digests after = read_digests(exchange.node, exchange.args);
   const ValuesByKey set_values = list_set_values(exchange, session);
-  if (!exchange.reply) after = read_digests(exchange.node, exchange.args);
   std::vector<ObservedKey> observed;
   for (const auto& [key, digest] : after) {
     const bool has_changed = before.contains(key) && before.at(key) != digest;
     observed.push_back({.key = key, .is_on_node = !digest.empty(), .has_changed = has_changed});
+    const auto may_name_key = [&](const protocol::Args& args) {
+      return contains(args, key) || may_write_any_key(args);
+    };
+    if (is_call_of(exchange.args, "EXEC"))
+      observed.back().is_named = std::ranges::any_of(session.queued, may_name_key);
     if (set_values.contains(key)) observed.back().set_value = set_values.at(key);
   }
   return observed;
@@ -177,6 +184,7 @@ std::vector<DirectWrites::ObservedKey> DirectWrites::observe(const cluster::Exch
 DirectWrites::Effect DirectWrites::classify(const cluster::Exchange& exchange,
                                             const ObservedKey& observed) const {
   const bool is_tracked = keys_.contains(observed.key);
+  if (!observed.is_named) return Effect::none;
   if (!exchange.reply) {  // The command may have executed, or may still do so.
     if (!is_tracked) return Effect::none;
     return observed.set_value ? Effect::maybe_set : Effect::unknown;
@@ -252,8 +260,6 @@ void DirectWrites::update_ttl(const cluster::Exchange& exchange,
   if (!observed.is_on_node && may_delete_key(exchange.args)) return;  // A deletion leaves no TTL.
   // A known value stems from a plain SET and has no TTL, unless the same transaction has added one.
   if (!keys_.at(key).has_unknown_value() && transaction.empty()) return;
-  ttls_.record_field_ttls(key, exchange.args);
-  for (const protocol::Args& command : transaction) ttls_.record_field_ttls(key, command);
   ttls_.expect_current_ttl(key, exchange.node, observed.is_on_node);
 }
 

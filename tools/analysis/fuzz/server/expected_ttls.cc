@@ -3,20 +3,32 @@
 #include "models/properties/violation_kinds.h"
 #include "sim/base/printable.h"
 #include "sim/base/ranges.h"
-#include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/key_reads.h"
 
 namespace slotlab::fuzz::server {
 namespace {
 
 constexpr std::int64_t kNoTtl = -1, kNoSuchKey = -2;             // replies to PTTL
-constexpr std::int64_t kMaxTtlMs = std::int64_t{1} << 50;        // fits in a sim::Instant
 constexpr sim::Duration kTtlTolerance = sim::milliseconds(100);  // servers round and cache the time
 
-std::optional<sim::Instant> parse_expiry(const protocol::Reply& ttl, sim::Instant now) {
-  if (ttl.number == kNoTtl) return std::nullopt;
-  const auto ms = std::clamp<std::int64_t>(ttl.number, 0, kMaxTtlMs);
-  return now + sim::milliseconds(static_cast<std::uint64_t>(ms));
+// Returns when the last field of a hash expires. Returns nullopt if one never does, or for any
+// other type. Servers without HPTTL have no expiring fields.
+std::optional<sim::Instant> read_last_field_expiry(cluster::Cluster& cluster,
+                                                   const std::string& node,
+                                                   const std::string& key) {
+  if (read_on_node(cluster, node, {"TYPE", key}).reply != protocol::Reply::status("hash"))
+    return {};
+  const cluster::Exchange fields = read_on_node(cluster, node, {"HKEYS", key});
+  if (!fields.succeeded()) return {};
+  sim::Instant last = cluster.now();
+  for (const protocol::Reply& field : fields.reply->items) {
+    const auto ttl = read_on_node(cluster, node, {"HPTTL", key, "FIELDS", "1", field.text});
+    if (!ttl.succeeded() || ttl.reply->items.empty()) return {};
+    const auto expiry = cluster::to_expiry(ttl.reply->items.front().number, cluster.now());
+    if (!expiry) return {};
+    last = std::max(last, *expiry);
+  }
+  return last;
 }
 
 // A TTL must not appear, vanish or shrink. It may grow, since MIGRATE sends it as a duration.
@@ -41,26 +53,17 @@ void ExpectedTtls::expect_current_ttl(const std::string& key, const std::string&
     chosen = read_on_node(cluster_, node, {"PTTL", key});
   }
   if (chosen && chosen->succeeded()) {
-    ttls_[key].expiry = parse_expiry(*chosen->reply, cluster_.now());
-    ttls_[key].is_unknown = false;
+    ttls_[key] = {.expiry = cluster::to_expiry(chosen->reply->number, cluster_.now()),
+                  .last_field_expiry = read_last_field_expiry(cluster_, chosen->node, key)};
   } else if (reads.empty()) {
     ttls_[key].is_unknown = true;
   }
 }
 
-void ExpectedTtls::record_field_ttls(const std::string& key, const protocol::Args& command) {
-  if (!contains(std::span(command).subspan(1), key)) return;
-  const std::string name_or_lua =
-      to_upper(cluster::is_call_of(command, "EVAL") ? command[1] : command[0]);
-  if (name_or_lua == "HEXPIRETIME" || name_or_lua == "HPEXPIRETIME") return;  // These only read.
-  for (const char* name : {"HEXPIRE", "HPEXPIRE", "HGETEX", "HSETEX"}) {
-    if (name_or_lua.find(name) != std::string::npos) ttls_[key].has_field_ttls = true;
-  }
-}
-
 bool ExpectedTtls::may_have_expired(const std::string& key) const {
   const Ttl ttl = find_or_default(ttls_, key);
-  return ttl.has_field_ttls || (ttl.expiry && *ttl.expiry <= cluster_.now());
+  const auto has_passed = [&](const auto& time) { return time && *time <= cluster_.now(); };
+  return has_passed(ttl.expiry) || has_passed(ttl.last_field_expiry);
 }
 
 cluster::Judgement ExpectedTtls::check(const std::string& key) {
@@ -68,7 +71,8 @@ cluster::Judgement ExpectedTtls::check(const std::string& key) {
   cluster::Judgement result;
   for (const auto& [node, args, ttl] : read_on_serving_nodes(cluster_, {"PTTL", key})) {
     if (ttl->number == kNoSuchKey) continue;  // The check of its value finds a missing key.
-    if (is_valid_expiry(parse_expiry(*ttl, cluster_.now()), ttls_[key].expiry)) continue;
+    if (is_valid_expiry(cluster::to_expiry(ttl->number, cluster_.now()), ttls_[key].expiry))
+      continue;
     if (history_.was_disrupted()) {  // A fault may have brought back an older TTL, which is no bug.
       result.unchecked.emplace(properties::kNoLostWrites, "the changed TTL of " + printable(key));
       continue;

@@ -14,8 +14,6 @@ class ExpectedTtls {
   void expect_no_ttl(const std::string& key) { ttls_.erase(key); }
   // Call after a write on `node`. `is_on_node` tells whether that node still stores the key.
   void expect_current_ttl(const std::string& key, const std::string& node, bool is_on_node);
-  // Notes if `command`, such as HEXPIRE, may have given TTLs to the fields of the hash `key`.
-  void record_field_ttls(const std::string& key, const protocol::Args& command);
 
   bool may_have_expired(const std::string& key) const;
   cluster::Judgement check(const std::string& key);  // on each node that serves the key
@@ -24,8 +22,8 @@ class ExpectedTtls {
  private:
   struct Ttl {
     std::optional<sim::Instant> expiry = {};
-    bool is_unknown = false;      // No node served the key after its last write.
-    bool has_field_ttls = false;  // Such a hash may vanish at any time.
+    std::optional<sim::Instant> last_field_expiry = {};  // of a hash, which then vanishes
+    bool is_unknown = false;  // No node served the key after its last write.
   };
 
   cluster::Cluster& cluster_;

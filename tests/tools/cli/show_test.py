@@ -45,6 +45,14 @@ def test_counterexample_replays(slotlab, tmp_path):
     assert re.search(r"slot-has-owner +VIOLATED after event \d", replay.stdout)
 
 
+def test_permanent_violation_is_that_of_check(slotlab, tmp_path):
+    """B's other slots lack an owner only until B1 is promoted."""
+    trace = tmp_path / "run.trace"
+    slotlab.expect(1, "Slot 7", "check", "--crash", "B", "--between", "4,5", "--trace", trace)
+    text = " ".join(slotlab.output("show", trace, status=1).split())
+    assert "slot 7 has no owner (permanent)" in text
+
+
 def test_timed_run_replays_to_the_same_events(slotlab, tmp_path):
     trace = tmp_path / "timed.trace"
     first = json.loads(

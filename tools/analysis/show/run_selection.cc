@@ -6,6 +6,7 @@
 
 #include <utility>
 
+#include "models/properties/violation_text.h"
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
@@ -16,6 +17,7 @@
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/analysis/check/verdict_text.h"
+#include "tools/analysis/check/violation.h"
 
 namespace slotlab::show {
 namespace {
@@ -42,7 +44,13 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
   std::vector<RunVerdict> verdicts;
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     verdicts.push_back(evaluate_property(target, i, run));
-    if (verdicts[i].violated) verdicts[i].severity = Classifier(target).evaluate(i, run).severity;
+    if (!verdicts[i].violated) continue;
+    // What is permanent is the outcome, which can concern another slot than the first violation.
+    const properties::Violation outcome = select_reported_violation(target, i, run);
+    verdicts[i].severity = outcome.severity;
+    if (outcome.severity != sim::Severity::permanent || !has_message(outcome)) continue;
+    const std::string text = format_violation(outcome);
+    if (text != verdicts[i].explanation) verdicts[i].explanation += "; in the end, " + text;
   }
   return {.timeline = std::move(timeline), .properties = std::move(verdicts)};
 }

@@ -477,7 +477,8 @@ def test_write_of_a_key_of_the_clients_is_not_a_pass(run, slotlab, live_options,
 
 def test_flush_in_a_transaction_loses_a_write(run):
     run(*send("A", "SET b 1", "MULTI", "DEL b", "EXEC"), cluster=NO_KEYS)
-    run(*send("A", "SET b 1", "MULTI", "FLUSHALL", "EXEC"), cluster=NO_KEYS, status=1)
+    for other in "PING", "STRLEN b":
+        run(*send("A", "SET b 1", "MULTI", other, "FLUSHALL", "EXEC"), cluster=NO_KEYS, status=1)
 
 
 def test_deletion_before_a_write_is_not_the_cause_of_its_loss(run):

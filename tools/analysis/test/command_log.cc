@@ -111,16 +111,21 @@ void CommandLog::record_reply(const serve::LogEntry& entry) {
   if (entry.reply.starts_with('-'))
     command.error = printable(substitute_names(entry.reply.substr(1)));
   const auto request = unanswered_.extract(entry.number);
-  if (request.empty() || !command.error.empty()) return;
+  if (request.empty()) return;
   const protocol::Args& args = request.mapped().args;
   Connection& connection = connections_[entry.connection];
-  if (is_call_of(args, "SELECT", 1)) connection.is_in_database_0 = args[1] == "0";
+  if (is_call_of(args, "SELECT", 1) && command.error.empty())
+    connection.is_in_database_0 = args[1] == "0";
+  // An error does not rule out a write: a Lua script can fail after one.
   if (!command.is_mutating || !scenario::may_write_keys(args[0])) return;
   if (!connection.is_in_database_0) has_unobserved_write_ = true;
-  if (args.size() > 1) connection.writes.push_back(request.mapped());
+  connection.writes.push_back(request.mapped());
   if (entry.reply == "+QUEUED") return;
-  for (const Request& write : std::exchange(connection.writes, {}))
-    update_stored_keys(command.node, write);
+  const bool has_flush = std::ranges::any_of(connection.writes, cluster::is_flush, &Request::args);
+  for (Request& write : std::exchange(connection.writes, {})) {
+    if (has_flush) write.held.clear();  // What is gone now was not deleted by name.
+    if (write.args.size() > 1) update_stored_keys(command.node, write);
+  }
 }
 
 bool CommandLog::has_expired(const std::string& key) const {

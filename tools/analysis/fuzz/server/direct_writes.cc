@@ -29,6 +29,15 @@ bool may_delete_key(const protocol::Args& args) {
   return command == "DEL" || command == "UNLINK" || command == "GETDEL" || may_write_any_key(args);
 }
 
+// Whether the absence of `key` after the transaction can be intended. A flush is a loss.
+bool may_delete_by_name(const std::vector<protocol::Args>& transaction, const std::string& key) {
+  const auto may_name_key = [&](const auto& args) {
+    return contains(args, key) || may_write_any_key(args);
+  };
+  return std::ranges::any_of(transaction, may_name_key) &&
+         std::ranges::none_of(transaction, cluster::is_flush);
+}
+
 bool has_found_key(const cluster::Exchange& exists) { return exists.reply->number == 1; }
 
 }  // namespace
@@ -171,11 +180,8 @@ std::vector<DirectWrites::ObservedKey> DirectWrites::observe(const cluster::Exch
   for (const auto& [key, digest] : after) {
     const bool has_changed = before.contains(key) && before.at(key) != digest;
     observed.push_back({.key = key, .is_on_node = !digest.empty(), .has_changed = has_changed});
-    const auto may_name_key = [&](const protocol::Args& args) {
-      return contains(args, key) || may_write_any_key(args);
-    };
-    if (is_call_of(exchange.args, "EXEC"))
-      observed.back().is_named = std::ranges::any_of(session.queued, may_name_key);
+    if (is_call_of(exchange.args, "EXEC") && digest.empty())
+      observed.back().may_be_deleted = may_delete_by_name(session.queued, key);
     if (set_values.contains(key)) observed.back().set_value = set_values.at(key);
   }
   return observed;
@@ -184,7 +190,7 @@ std::vector<DirectWrites::ObservedKey> DirectWrites::observe(const cluster::Exch
 DirectWrites::Effect DirectWrites::classify(const cluster::Exchange& exchange,
                                             const ObservedKey& observed) const {
   const bool is_tracked = keys_.contains(observed.key);
-  if (!observed.is_named) return Effect::none;
+  if (!observed.may_be_deleted) return Effect::none;
   if (!exchange.reply) {  // The command may have executed, or may still do so.
     if (!is_tracked) return Effect::none;
     return observed.set_value ? Effect::maybe_set : Effect::unknown;

@@ -70,7 +70,7 @@ class DirectWrites {
     bool is_on_node;
     bool has_changed;  // Its digest was read before the command, and differs now.
     std::optional<std::string> set_value = {};  // from MSET, or SET without options
-    bool is_named = true;  // False after EXEC if no queued command names it, as with FLUSHALL.
+    bool may_be_deleted = true;  // False if it is absent after an EXEC that has not asked for that.
   };
   // What a command has done to a key, and what the final read therefore accepts.
   enum class Effect : std::uint8_t {

@@ -27,6 +27,11 @@ const std::vector<std::string> kTopKeys = {
 
 // As without a script, values are checked. The clients expect to be the only writers of their keys.
 void add_value_checks(Scenario& scenario) {
+  if (const auto key = find_shared_key(scenario)) {
+    throw InputError(scenario.file, key->at,
+                     "this command may write a key of the clients, so their values cannot be "
+                     "checked; use another key, or list the properties under 'check'");
+  }
   const std::set<std::string> client_keys = list_client_keys(scenario);
   bool has_values = !client_keys.empty();
   for (const NodeSpec& node : scenario.nodes) {
@@ -37,12 +42,6 @@ void add_value_checks(Scenario& scenario) {
     if (send == nullptr) continue;
     const std::vector<oper::CommandArg>& args = send->command.args;
     if (!may_write_keys(args.front().text)) continue;
-    const auto is_shared = [&](const auto& arg) { return client_keys.contains(arg.text); };
-    if (std::ranges::any_of(args, is_shared)) {
-      throw InputError(scenario.file, send->command.command_text.at,
-                       "this command may write a key of the clients, so their values cannot be "
-                       "checked; use another key, or list the properties under 'check'");
-    }
     has_values = has_values || args.size() > 1;
   }
   if (has_values) add_check(scenario, sim::Modality::always, properties::kNoLostWrites);

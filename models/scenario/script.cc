@@ -16,6 +16,18 @@ bool may_write_keys(const std::string& command) {
          name != "CLUSTER" && name != "CLIENT" && name != "CONFIG" && name != "INFO";
 }
 
+std::optional<Sourced<std::string>> find_shared_key(const Scenario& scenario) {
+  const std::set<std::string> client_keys = list_client_keys(scenario);
+  for (const ScriptStep& step : script_steps(scenario)) {
+    const auto* send = std::get_if<SendAction>(&step.action);
+    if (send == nullptr || !may_write_keys(send->command.args.front().text)) continue;
+    for (const oper::CommandArg& arg : send->command.args) {
+      if (client_keys.contains(arg.text)) return {{arg.text, send->command.command_text.at}};
+    }
+  }
+  return std::nullopt;
+}
+
 std::set<std::string> list_client_keys(const Scenario& scenario) {
   std::set<std::string> keys;
   for (const SessionSpec& session : scenario.clients.sessions) {

@@ -108,6 +108,8 @@ const std::vector<ScriptStep>& script_steps(const Scenario& scenario);
 // Returns false for the commands that are known not to change the keys among their arguments.
 bool may_write_keys(const std::string& command);
 std::set<std::string> list_client_keys(const Scenario& scenario);
+// Returns a key of the clients that the script may write, with the position of that command.
+std::optional<Sourced<std::string>> find_shared_key(const Scenario& scenario);
 
 // Adds the checks that apply to a scenario with a script and without a `check` section.
 void add_default_script_checks(Scenario& scenario);

@@ -53,6 +53,8 @@ DirectWrites::DirectWrites(cluster::Cluster& cluster, const scenario::Scenario& 
     if (client_keys_.contains(key)) continue;
     keys_[key] = {.state = TrackedKey::known_value, .is_initial = true};
   }
+  if (const auto key = scenario::find_shared_key(scenario))
+    judgement_.unchecked.emplace(kNoLostWrites, "the clients' key " + printable(key->value));
 }
 
 DirectWrites::Digests DirectWrites::read_digests(const std::string& node,
@@ -111,10 +113,6 @@ std::vector<std::string> DirectWrites::record_reply(const cluster::Exchange& exc
   forget_request(before);
   if (!list_other_databases(cluster_, node).empty())
     judgement_.unchecked.emplace(kNoLostWrites, "the keys outside database 0");
-  for (const std::string& key : client_keys_) {
-    if (scenario::may_write_keys(args[0]) && contains(args, key))
-      judgement_.unchecked.emplace(kNoLostWrites, "the clients' key " + printable(key));
-  }
   Session& session = sessions_[{node, connection}];
   if (is_call_of(args, "SELECT")) session.may_use_other_database = true;
   if (reply == protocol::Reply::status("QUEUED")) {

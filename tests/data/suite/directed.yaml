@@ -864,3 +864,8 @@ runs:
       <two-masters>
         A1: {replica-of: A}
     events: "A: SET {b}1 x EX 9000; flush; step A: expire {b}1; step A: delete-expired {b}1; flush"
+
+  # CLUSTER INFO counts one slot less once A has deleted it.
+  info-with-unassigned-slot:
+    cluster: <three-masters>
+    events: "A: CLUSTER DELSLOTS 7365; A: CLUSTER INFO"

@@ -349,7 +349,8 @@ struct PromotionCounter final : ClusterListener {
   }
 };
 
-TEST(Binaries, ReportEventsAfterTheLogShrinks) {
+// These run on the default server only: Valkey 9.1 prefixes and cuts what a script logs.
+TEST(RedisLogs, ReportEventsAfterTheLogShrinks) {
   ProcessCluster cluster = start(kTwoMasters);
   PromotionCounter promotions;
   cluster.set_listener(&promotions);
@@ -367,7 +368,7 @@ TEST(Binaries, ReportEventsAfterTheLogShrinks) {
   EXPECT_EQ(promotions.count, 301);
 }
 
-TEST(Binaries, TimelineMissesNoLineWhenTheLogShrinks) {
+TEST(RedisLogs, TimelineMissesNoLineWhenTheLogShrinks) {
   ProcessCluster cluster = start(kTwoMasters);
   const std::vector<std::string> keys;
   fuzz::server::Timeline timeline(cluster, parse(kTwoMasters), keys);

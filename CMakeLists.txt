@@ -29,7 +29,7 @@ else()
   endif()
   find_library(SLOTLAB_LIBEDIT edit REQUIRED)  # line editing in `slotlab step`
   find_path(SLOTLAB_LIBEDIT_INCLUDE_DIR editline/readline.h REQUIRED)
-  find_package(OpenSSL REQUIRED)
+  find_package(OpenSSL REQUIRED COMPONENTS Crypto)
   find_package(CLI11 2.1 REQUIRED)
   find_package(nlohmann_json 3.11 REQUIRED)
   # sim/process needs Linux on x86-64 with glibc. Elsewhere, --server reports an error.

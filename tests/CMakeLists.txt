@@ -63,11 +63,11 @@ endfunction()
 
 set(model_libraries slotlab_sim slotlab_node slotlab_actors slotlab_scenario)
 set(all_libraries ${model_libraries} slotlab_process slotlab_cluster slotlab_check slotlab_analysis
-  slotlab_repair slotlab_cli)
+  slotlab_cli)
 
 # These need the simulation of processes. The guest stands for a foreign binary, so it is built
 # without this build's flags.
-set(unsupported sim/process/*.cc tools/cluster/process_cluster_test.cc live/*.cc)
+set(unsupported sim/process/*.cc tools/cluster/process_cluster_test.cc)
 if(SLOTLAB_SIMULATES_PROCESSES)
   set(unsupported sim/process/*_guest.cc)
   add_custom_command(OUTPUT ${guest} ${guest}_static
@@ -81,7 +81,7 @@ endif()
 slotlab_test_unit(sim_tests sim/*.cc EXCLUDE ${unsupported})
 slotlab_test_unit(node_tests models/node/*.cc)
 slotlab_test_unit(model_tests models/*.cc EXCLUDE models/node/*.cc)
-slotlab_test_unit(tool_tests tools/*.cc fuzz/*.cc live/*.cc EXCLUDE ${unsupported})
+slotlab_test_unit(tool_tests tools/*.cc fuzz/*.cc EXCLUDE ${unsupported})
 slotlab_test_unit(property_tests properties/*.cc)
 if(SLOTLAB_SIMULATES_PROCESSES)
   target_compile_definitions(tool_tests PRIVATE SLOTLAB_SIMULATES_PROCESSES)
@@ -96,10 +96,8 @@ slotlab_gtest(sim_test sim_test -${slow} LABELS sanitize)
 slotlab_gtest(sim_slow_test sim_test ${slow} LABELS slow)
 slotlab_gtest(models_test models_test -${slow}:*Huge* LABELS sanitize)
 slotlab_gtest(models_slow_test models_test ${slow} LABELS slow)
-# live/ registers Soak.*, *Faults.*, GeneratedRepairs.* and RedisImports.* for each server.
-slotlab_gtest(tools_test tools_test
-  -${slow}:Soak.*:SampledFaults.*:AllFaults.*:GeneratedRepairs.*:RedisImports.*
-  LABELS sanitize)
+# live/ registers Soak.* for each server.
+slotlab_gtest(tools_test tools_test -${slow}:Soak.* LABELS sanitize)
 slotlab_gtest(tools_slow_test tools_test ${slow} LABELS slow)
 if(CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")
   slotlab_gtest(sim_threads_test sim_test -${slow}:Guests.*:Coordinator.*)

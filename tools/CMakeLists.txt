@@ -15,7 +15,7 @@ if(SLOTLAB_WASM)
 else()
   slotlab_library(slotlab_cluster OPTIMIZE -O1
     SOURCES cluster/*.cc
-    LINKS slotlab_process slotlab_scenario nlohmann_json::nlohmann_json OpenSSL::SSL)
+    LINKS slotlab_process slotlab_scenario nlohmann_json::nlohmann_json OpenSSL::Crypto)
   file(GLOB transcripts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/data/transcripts/*.json)
   set(builtin_transcripts ${CMAKE_CURRENT_BINARY_DIR}/builtin_transcripts.cc)
   add_custom_command(OUTPUT ${builtin_transcripts}
@@ -26,14 +26,9 @@ else()
             ${PROJECT_SOURCE_DIR}/tests/data/suite/directed.yaml
             ${PROJECT_SOURCE_DIR}/tests/data/suite/timed.yaml
     VERBATIM)
-  # The commands for a live cluster.
-  set(live analysis/diagnose/*.cc analysis/repair/*.cc analysis/route/*.cc)
   slotlab_library(slotlab_analysis OPTIMIZE -Og
-    SOURCES analysis/*.cc EXCLUDE ${portable} ${live} analysis/slotlab.cc
+    SOURCES analysis/*.cc EXCLUDE ${portable} analysis/slotlab.cc
             SEPARATE ${builtin_transcripts}
-    LINKS slotlab_cluster slotlab_check)
-  slotlab_library(slotlab_repair OPTIMIZE -Og
-    SOURCES ${live}
     LINKS slotlab_cluster slotlab_check)
 
   # The public API. Its users get <slotlab.h>, but neither our other headers nor our warning flags.

@@ -78,9 +78,11 @@ const Dependency& Operator::current_dependency() const {
   return config_->binding.dependencies.at(current_step().wait_for->value);
 }
 
-sim::ActorId Operator::current_target() const {
-  if (state_.cursor.resolving == 0) return plan_->targets[state_.finished];
-  return config_->binding.find_node(next_request().node).actor;
+std::vector<CommandArg> Operator::next_args(const std::vector<std::string>& migrate_options) const {
+  const Step& step = current_step();
+  if (step.send) return step.send->args;
+  return state_.keys.empty() ? make_getkeys_args(*step.move)
+                             : make_migrate_args(*step.move, state_.keys, migrate_options);
 }
 
 std::unique_ptr<sim::Actor> Operator::clone() const { return std::make_unique<Operator>(*this); }
@@ -129,10 +131,8 @@ void Operator::take(sim::StepCode code, sim::Effects& effects) {
 }
 
 void Operator::send(sim::Effects& effects) {
-  const Step& step = current_step();
   auto command = std::make_shared<protocol::Command>();
-  command->args =
-      config_->binding.resolve(state_.cursor.next_request(step, config_->migrate_options).args);
+  command->args = config_->binding.resolve(next_args(config_->migrate_options));
   command->connection = state_.connection;
   state_.waiting = true;
   effects.call(current_target(), std::move(command));
@@ -164,9 +164,10 @@ void Operator::receive(sim::ActorId from, std::uint8_t, const sim::Message& mess
     return;
   }
   state_.waiting = false;
-  if (response->reply.is_error() ||
-      state_.cursor.next_purpose(current_step()) != Request::Purpose::command) {
-    advance_cursor(response->reply, kSuccess, effects);
+  if (response->reply.is_error()) {
+    on_reply_error(response->reply.text, effects);
+  } else if (current_step().move) {
+    on_move_reply(response->reply, effects);
   } else {
     if (probe_plan_ && !state_.planned) {
       record_probe_reply(*config_->tool, state_.finished, response->reply.text,
@@ -194,7 +195,7 @@ void Operator::on_command_reply(const Reply& reply, sim::Effects& effects) {
     const std::string reason = "condition not met: " + format_condition(*step.until);
     effects.note(reason + "; " + retry_or_abort());
   } else {
-    advance_cursor(reply, result, effects);
+    finish_step(result);
   }
 }
 
@@ -221,17 +222,20 @@ bool Operator::restart_probing() {
   return true;
 }
 
-void Operator::advance_cursor(const Reply& reply, const StepResult& result, sim::Effects& effects) {
-  const StepCursor::Result outcome = state_.cursor.advance(current_step(), reply);
-  if (outcome == StepCursor::Result::finished) {
-    finish_step(result);
-  } else if (outcome == StepCursor::Result::failed) {
-    on_reply_error(reply.is_error() ? reply.text : "unexpected reply", effects);
+// The step alternates between GETKEYSINSLOT and MIGRATE, and ends when no key is listed.
+void Operator::on_move_reply(const Reply& reply, sim::Effects& effects) {
+  if (state_.keys.empty() && reply.type == Reply::Type::array) {
+    state_.keys = map_to_vector(reply.items, &Reply::text);
+    if (state_.keys.empty()) finish_step(kSuccess);
+  } else if (!state_.keys.empty() && (reply == Reply::ok() || reply == Reply::status("NOKEY"))) {
+    state_.keys.clear();
+  } else {
+    on_reply_error("unexpected reply", effects);
   }
 }
 
 void Operator::on_reply_error(const std::string& error, sim::Effects& effects) {
-  state_.cursor = {};
+  state_.keys.clear();
   const auto is_prefix = [&](const std::string& prefix) { return error.starts_with(prefix); };
   const OnError policy = current_step().error_policy.on_error;
   if (std::ranges::any_of(current_step().ignored_errors, is_prefix)) {
@@ -263,7 +267,7 @@ void Operator::on_call_failed(sim::ActorId, const sim::Message& request, sim::Ef
 void Operator::on_missing_reply(sim::Effects& effects) {
   SIM_ASSERT(is_running());
   state_.waiting = false;
-  state_.cursor = {};
+  state_.keys.clear();
   switch (current_step().error_policy.on_no_reply) {
     case OnNoReply::wait:
       effects.note("no reply; will resend the command");
@@ -327,7 +331,7 @@ void Operator::finish_step(const StepResult& result) {
   }
   state_.failed_attempts = 0;
   state_.dependency_met = false;
-  state_.cursor = {};
+  state_.keys.clear();
   if (state_.finished < plan_->steps.size()) return;
   if (probe_plan_ && !state_.planned) {
     start_tool_plan();
@@ -341,7 +345,7 @@ void Operator::end(Progress outcome) {
   state_.progress = outcome;
   state_.waiting = state_.dependency_met = false;
   state_.failed_attempts = state_.connection = 0;
-  state_.cursor = {};
+  state_.keys.clear();
   state_.epochs.clear();
   state_.enabled_conditionals.clear();
   if (outcome == Progress::done) state_.snapshots.clear();
@@ -358,19 +362,17 @@ sim::EventLabel Operator::describe_step(sim::StepCode code) const {
     return {.description = "checks whether " + current_dependency().description,
             .id = {.args = {"poll", step.label.value}}};
   }
-  const Request request = next_request();
   if (code == kGiveUpWaiting) {
-    return {.description = fmt::format("gives up waiting for {}", request.node),
-            .id = {.args = {"give-up", request.node}}};
+    return {.description = fmt::format("gives up waiting for {}", step.to.value),
+            .id = {.args = {"give-up", step.to.value}}};
   }
   // In a key migration step, only GETKEYSINSLOT carries the step label.
-  const bool is_command = request.purpose == Request::Purpose::command;
-  const bool has_label = is_command || request.purpose == Request::Purpose::list_keys;
+  const std::vector<CommandArg> args = next_args();
   sim::EventLabel label{
-      .to = request.node,
-      .description = is_command ? step.send->command_text.value : format_args(request.args),
-      .step = has_label ? step.label.value : std::string()};
-  for (const CommandArg& arg : request.args) label.id.args.push_back(arg.text);
+      .to = step.to.value,
+      .description = step.send ? step.send->command_text.value : format_args(args),
+      .step = state_.keys.empty() ? step.label.value : std::string()};
+  for (const CommandArg& arg : args) label.id.args.push_back(arg.text);
   return label;
 }
 
@@ -415,9 +417,8 @@ std::vector<sim::Fact> Operator::local_view() const {
   std::vector<sim::Fact> facts = {make_progress_fact()};
   facts.front().essential = true;
   if (state_.progress != Progress::running) return facts;
-  if (!state_.cursor.keys.empty()) {
-    facts.push_back(
-        sim::make_labelled_fact("keys to migrate", join_with_spaces(state_.cursor.keys)));
+  if (!state_.keys.empty()) {
+    facts.push_back(sim::make_labelled_fact("keys to migrate", join_with_spaces(state_.keys)));
   }
   if (state_.waiting) facts.push_back(sim::make_phrase_fact("waits for", current_step().to.value));
   if (is_blocked_on_dependency())

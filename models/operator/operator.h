@@ -17,7 +17,6 @@
 
 #include "models/operator/binding.h"
 #include "models/operator/plan.h"
-#include "models/operator/step_cursor.h"
 #include "models/operator/tool.h"
 #include "models/protocol/command.h"
 #include "sim/system/actor.h"
@@ -39,7 +38,7 @@ struct OperatorState {
   std::uint8_t failed_attempts = 0;  // failed attempts at the current step
   std::uint8_t connection = 0;       // incremented on a timeout, so that a late reply is ignored
   std::set<std::uint16_t> enabled_conditionals;  // later steps whose `only_if` condition is met
-  StepCursor cursor;                             // the position within the current step
+  std::vector<std::string> keys;                 // returned by GETKEYSINSLOT, to be migrated next
   ReportedEpochs epochs;  // recorded only if the plan has a knows_epoch condition
   std::string error;      // the error that ended the plan, as received ("ERR ..."), if any
   std::vector<NodeSnapshot> snapshots;  // tools only: probe results, which determine the plan
@@ -50,7 +49,7 @@ struct OperatorState {
 
   auto members() const {
     return std::tie(finished, progress, waiting, failed_attempts, connection, enabled_conditionals,
-                    cursor, epochs, error, snapshots, planned, dependency_met, succeeded_step);
+                    keys, epochs, error, snapshots, planned, dependency_met, succeeded_step);
   }
   bool operator==(const OperatorState&) const = default;
 };
@@ -89,8 +88,6 @@ class Operator final : public sim::Actor {
   bool is_refused() const { return state_.progress == Progress::refused; }
   // Returns the error that ended the plan, with node ids replaced by names, or an empty string.
   std::string format_error() const;
-  // Returns the command that kNextCommand sends, without `migrate_options`. REQUIRES: is_running().
-  Request next_request() const { return state_.cursor.next_request(current_step()); }
 
   std::unique_ptr<sim::Actor> clone() const override;
   void encode(sim::Encoder& out) const override;
@@ -116,7 +113,9 @@ class Operator final : public sim::Actor {
     return current_step().wait_for && !state_.dependency_met;
   }
   const Step& current_step() const { return plan_->steps[state_.finished]; }
-  sim::ActorId current_target() const;
+  sim::ActorId current_target() const { return plan_->targets[state_.finished]; }
+  // Returns the command that kNextCommand sends. `migrate_options` are added to a MIGRATE.
+  std::vector<CommandArg> next_args(const std::vector<std::string>& migrate_options = {}) const;
   const Dependency& current_dependency() const;
   void send(sim::Effects& effects);
   void on_missing_reply(sim::Effects& effects);
@@ -127,8 +126,7 @@ class Operator final : public sim::Actor {
   bool restart_probing();
   void end(Progress outcome);
   void on_reply_error(const std::string& error, sim::Effects& effects);
-  void advance_cursor(const protocol::Reply& reply, const StepResult& result,
-                      sim::Effects& effects);
+  void on_move_reply(const protocol::Reply& reply, sim::Effects& effects);
   void on_command_reply(const protocol::Reply& reply, sim::Effects& effects);
   const char* retry_or_abort();  // returns the decision, for a note
   sim::Fact make_progress_fact() const;

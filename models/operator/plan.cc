@@ -70,10 +70,9 @@ std::vector<CommandArg> make_getkeys_args(const MigrateKeys& move) {
 
 std::vector<CommandArg> make_migrate_args(const MigrateKeys& move,
                                           const std::vector<std::string>& keys,
-                                          const std::vector<std::string>& options,
-                                          std::uint32_t database) {
-  std::vector<CommandArg> args = {"MIGRATE", address_arg(move.to.value), "",
-                                  std::to_string(database), std::to_string(move.timeout_ms)};
+                                          const std::vector<std::string>& options) {
+  std::vector<CommandArg> args = {"MIGRATE", address_arg(move.to.value), "", "0",
+                                  std::to_string(move.timeout_ms)};
   if (move.replace) args.emplace_back("REPLACE");
   args.insert(args.end(), options.begin(), options.end());
   args.emplace_back("KEYS");

@@ -1,5 +1,5 @@
 // A plan is the sequence of commands that an operator sends, each with a policy for error replies
-// and missing replies. Scenario files, the tool models and the repair generator all produce plans.
+// and missing replies. Scenario files and the tool models produce plans.
 // A plan refers to nodes by name, so it is independent of the cluster that executes it.
 //
 //   Plan plan = {
@@ -79,14 +79,6 @@ struct Command {
   bool operator==(const Command&) const = default;
 };
 
-// The handling of a key that exists on both nodes, unless MigrateKeys::replace is set. The losing
-// copy is read with PTTL and DUMP first, so that the driver of the operator can save it.
-enum class OnDuplicate : std::uint8_t {
-  fail,         // BUSYKEY is an error
-  keep_source,  // delete the target's copy, then migrate the key
-  keep_target,  // delete the source's copy
-};
-
 // Step 3 of the documented migration procedure, as tools implement it: repeat CLUSTER GETKEYSINSLOT
 // and MIGRATE on the source until no keys are returned.
 // SOURCE: Redis 7.0.15, clusterManagerMigrateKeysInSlot in src/redis-cli.c.
@@ -96,7 +88,6 @@ struct MigrateKeys {
   bool replace = false;              // MIGRATE ... REPLACE
   std::uint16_t batch = 10;          // keys per MIGRATE, 1..1000
   std::uint32_t timeout_ms = 60000;  // the timeout argument of MIGRATE
-  OnDuplicate duplicates = OnDuplicate::fail;
   bool operator==(const MigrateKeys&) const = default;
 };
 
@@ -119,8 +110,6 @@ struct Step {
   std::optional<Condition> until;                // `send` only: resend until the reply matches
   // `send` only: a reply that does not match all of these is an error. Tested before `until`.
   std::vector<Condition> expect = {};
-  // Repeats the step in database 0 and in each database that INFO keyspace lists on node `to`.
-  bool each_database = false;
   // The step that this one repeats for another slot or node: "4" for the label "4 (slot 99)".
   std::optional<std::string> repeats = {};
 
@@ -153,8 +142,7 @@ void number_steps(Plan& plan);
 std::vector<CommandArg> make_getkeys_args(const MigrateKeys& move);
 std::vector<CommandArg> make_migrate_args(const MigrateKeys& move,
                                           const std::vector<std::string>& keys,
-                                          const std::vector<std::string>& options = {},
-                                          std::uint32_t database = 0);
+                                          const std::vector<std::string>& options = {});
 
 // Joins arguments with spaces, quoting them where a scenario file requires it.
 std::string format_args(const std::vector<CommandArg>& args);

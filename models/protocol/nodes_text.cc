@@ -21,6 +21,13 @@ bool is_node_id(std::string_view text) {
          });
 }
 
+// Whether the text is an IPv4 or IPv6 address, a host name, or empty. Hosts end up in reports, so
+// shell syntax and a leading '-' are rejected.
+bool is_host(std::string_view text) {
+  return text.size() <= 255 && !text.starts_with('-') &&
+         to_lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.:-_%") == text.npos;
+}
+
 // "ip:port[@bus_port][,hostname[,name=value]...]"
 ParseError read_address(std::string_view text, NodeLine& out) {
   const auto parts = split(text, ',');
@@ -130,11 +137,6 @@ ParseError read_vars(const std::vector<std::string_view>& fields, NodesText& out
 }
 
 }  // namespace
-
-bool is_host(std::string_view text) {
-  return text.size() <= 255 && !text.starts_with('-') &&
-         to_lower(text).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.:-_%") == text.npos;
-}
 
 std::vector<OpenSlot> NodeLine::open_slots() const {
   std::vector<OpenSlot> open = migrating;

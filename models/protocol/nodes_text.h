@@ -47,10 +47,6 @@ struct NodesText {
   std::optional<std::uint64_t> current_epoch, last_vote_epoch;  // from the "vars" line
 };
 
-// Whether the text is an IPv4 or IPv6 address, a host name, or empty. Hosts end up in commands that
-// people copy, so shell syntax and a leading '-' are rejected.
-bool is_host(std::string_view text);
-
 // Parses CLUSTER NODES output or nodes.conf of any dialect.
 // ERRORS: throws InputError with the line number in `file` and the expected syntax.
 NodesText parse_nodes_text(std::string_view text, const std::string& file);

@@ -72,7 +72,6 @@ std::optional<ReplyReader::PartialValue> ReplyReader::read_value() {
 
 std::optional<Reply> ReplyReader::next() {
   while (std::optional<PartialValue> value = read_value()) {
-    ++value_count_;
     nesting_.push_back(std::move(*value));
     while (nesting_.back().missing_items == 0) {
       Reply complete = std::move(nesting_.back().reply);

@@ -29,8 +29,6 @@ class ReplyReader {
   // ERRORS: throws ProtocolError for a malformed reply, a string of more than 64 MB, or
   // more than 16 levels of nesting. The reader must not be used afterwards.
   std::optional<Reply> next();
-  // Returns the number of values parsed so far, including nested ones.
-  std::size_t value_count() const { return value_count_; }
 
  private:
   // An array is complete once it has no missing items; any other value is always complete.
@@ -43,7 +41,6 @@ class ReplyReader {
   std::string buffer_;
   std::size_t parsed_ = 0;             // bytes of buffer_
   std::vector<PartialValue> nesting_;  // outermost first
-  std::size_t value_count_ = 0;
 };
 
 }  // namespace slotlab::protocol

@@ -7,10 +7,7 @@
 #include <algorithm>
 #include <set>
 
-#include "models/properties/names.h"
 #include "models/scenario/build.h"
-#include "models/scenario/default_checks.h"
-#include "models/scenario/write.h"
 #include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
@@ -62,7 +59,9 @@ void index(Dump& dump) {
            "expected an id of 40 hexadecimal digits, found '" + line.id + "'");
     }
     if (!dump.lines.emplace(line.id, &line).second) {
-      fail(dump.file, line.line, "the id '" + line.id + "' already appears on an earlier line");
+      fail(dump.file, line.line,
+           "the id '" + line.id +
+               "' already appears on an earlier line; give the output of one node");
     }
     if (!line.myself) continue;
     if (dump.me != nullptr) fail(dump.file, line.line, "a second line with the flag 'myself'");
@@ -81,38 +80,24 @@ class DumpImporter {
       for (std::size_t slot = range.first; slot <= range.last; ++slot) requested_[slot] = true;
     }
     for (Dump& dump : dumps_) index(dump);
-    out_.scenario.dialects = {{.value = options.dialect}};
+    out_.dialects = {{.value = options.dialect}};
     list_nodes();
     link_replicas();
     assign_names();
-    add_node_notes();
     list_owners();
     resolve_claims();
   }
 
-  ImportResult run() {
-    Scenario& scenario = out_.scenario;
-    scenario.title =
-        fmt::format("Imported from CLUSTER NODES ({} of {} nodes)", dumps_.size(), nodes_.size());
-    scenario.description = "Explores the states reachable from the imported cluster state.";
+  Scenario run() {
+    out_.title = "Imported from CLUSTER NODES";
     const std::vector<SlotRange> ranges = compute_modelled_ranges();
-    for (const auto& [id, node] : nodes_) scenario.nodes.push_back(make_node_spec(node, ranges));
+    for (const auto& [id, node] : nodes_) out_.nodes.push_back(make_node_spec(node, ranges));
     set_current_epoch();
     for (const auto& [id, node] : nodes_) add_view(node, ranges);
-    add_check(scenario, sim::Modality::always, properties::kSlotHasOwner);
-    add_check(scenario, sim::Modality::eventually_always, properties::kViewsAgree);
-    add_check(scenario, sim::Modality::eventually_always, properties::kNoOpenSlots);
-    add_note("The expected verdicts are unverified. Run `slotlab check` to verify them.");
-    add_note("The scenario has no operator and no faults. Add them as needed.");
-    add_note(
-        "Dumps omit replication offsets, votes, failure reports and keys. The scenario assumes "
-        "synchronized replicas, no votes and no keys.");
     return std::move(out_);
   }
 
  private:
-  void add_note(std::string message) { out_.notes.push_back(std::move(message)); }
-
   const std::string& get_name(const std::string& id) const { return nodes_.at(id).name; }
 
   void list_nodes() {
@@ -145,19 +130,6 @@ class DumpImporter {
     return master;
   }
 
-  // The address in the first peer's view that has one, else the node's own, which can be outdated
-  // after an address change. Empty if there is none.
-  std::string find_address(const std::string& id) const {
-    std::string address;
-    for (const Dump& dump : dumps_) {
-      const NodeLine* line = dump.line(id);
-      if (line == nullptr || line->ip.empty() || line->port == 0) continue;
-      address = fmt::format("{}:{}", line->ip, line->port);
-      if (!line->myself) break;
-    }
-    return address;
-  }
-
   void link_replicas() {
     for (auto& [id, node] : nodes_) {
       const std::string master = find_master(id);
@@ -185,20 +157,6 @@ class DumpImporter {
     for (auto& [id, node] : nodes_) {
       if (node.master) node.name = node.master->name + std::to_string(++replicas[node.master]);
       if (!options_.names.empty()) node.name = options_.names.at(id);
-    }
-  }
-
-  void add_node_notes() {
-    for (const auto& [id, node] : nodes_) {
-      const std::string address = find_address(id);
-      if (!address.empty()) add_note(fmt::format("{} is {}.", node.name, address));
-    }
-    for (const auto& [id, node] : nodes_) {
-      if (node.has_own_dump()) continue;
-      add_note(
-          fmt::format("No dump from {} ({}): its state is taken from its peers, and its view is "
-                      "copied from {}.",
-                      node.name, id, get_name(node.select_view().me->id)));
     }
   }
 
@@ -247,11 +205,9 @@ class DumpImporter {
       for (const protocol::OpenSlot& each : dump.me->importing) open.insert(each.slot);
     }
     std::vector<SlotRange> ranges;
-    std::size_t undisputed = 0, unassigned = 0;
     bool can_extend = false;  // the last range ends at the previous slot and may be extended
     for (protocol::Slot slot = 0; slot < kSlots; ++slot) {
       if (!open.contains(slot) && !requested_[slot] && !is_disputed(slot)) {
-        (owner_[slot] ? undisputed : unassigned) += 1;
         if (owner_[slot]) has_anchor_.insert(owner_[slot]);
         can_extend = false;
         continue;
@@ -262,17 +218,6 @@ class DumpImporter {
         ranges.push_back({slot, slot});
       }
       can_extend = !open.contains(slot);
-    }
-    if (undisputed > 0) {
-      add_note(fmt::format(
-          "{} slots are not open or disputed. They are represented by one 'anchor' slot per owner.",
-          undisputed));
-    }
-    if (unassigned > 0) {
-      add_note(
-          fmt::format("{} slots are unassigned in all dumps and are omitted; they would keep the "
-                      "cluster state at fail.",
-                      unassigned));
     }
     return ranges;
   }
@@ -304,15 +249,8 @@ class DumpImporter {
   void set_current_epoch() {
     for (const Dump& dump : dumps_)
       cluster_epoch_ = std::max(cluster_epoch_, compute_current_epoch(dump));
-    if (cluster_epoch_ > find_greatest_joined_epoch(out_.scenario.nodes)) {
-      out_.scenario.current_epoch = {{.value = cluster_epoch_}};
-    }
-    for (const Dump& dump : dumps_) {
-      if (dump.text.current_epoch) continue;
-      add_note(fmt::format(
-          "The current epoch of {} is not in its dump; assuming {}, the greatest config epoch "
-          "that it knows.",
-          get_name(dump.me->id), compute_current_epoch(dump)));
+    if (cluster_epoch_ > find_greatest_joined_epoch(out_.nodes)) {
+      out_.current_epoch = {{.value = cluster_epoch_}};
     }
   }
 
@@ -323,12 +261,8 @@ class DumpImporter {
       view.current_epoch = compute_current_epoch(dump);
     for (const auto& [id, peer] : nodes_) {
       if (&peer == &viewer) continue;
-      if (&peer == viewer.master && dump.line(id) == nullptr) {
-        add_note(fmt::format("{} does not know its master {}: the scenario assumes that it does.",
-                             viewer.name, peer.name));
-      } else {
-        add_peer_differences(dump, id, view);
-      }
+      // A replica always knows its master.
+      if (&peer != viewer.master || dump.line(id) != nullptr) add_peer_differences(dump, id, view);
     }
     for (const SlotRange& range : ranges) {
       const ListedNode* owner = dump.owner[range.first];
@@ -345,7 +279,7 @@ class DumpImporter {
     }
     if (view == ViewSpec()) return;
     view.node = {.value = viewer.name};
-    out_.scenario.views.push_back(std::move(view));
+    out_.views.push_back(std::move(view));
   }
 
   void add_open_slots(const Dump& dump, const std::vector<protocol::OpenSlot>& open_slots,
@@ -388,19 +322,13 @@ class DumpImporter {
   std::vector<bool> requested_ = std::vector<bool>(kSlots);
   std::set<const ListedNode*> has_anchor_;
   Epoch cluster_epoch_ = 0;
-  ImportResult out_;
+  Scenario out_;
 };
 
 }  // namespace
 
-ImportResult import_tables(std::vector<NodesTable> tables, const ImportOptions& options) {
+Scenario import_tables(std::vector<NodesTable> tables, const ImportOptions& options) {
   return DumpImporter(std::move(tables), options).run();
-}
-
-std::string format_import(const ImportResult& imported) {
-  std::string text = "# Assumptions about state that CLUSTER NODES does not report:\n";
-  for (const std::string& message : imported.notes) text += "# - " + message + "\n";
-  return text + to_yaml(imported.scenario);
 }
 
 }  // namespace slotlab::scenario

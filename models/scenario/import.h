@@ -1,6 +1,7 @@
-// Converts CLUSTER NODES dumps of a real cluster into the initial state of a scenario: the nodes,
-// each node's view of slot ownership, and the open slots. State that the dumps do not contain is
-// assumed, and every assumption is listed.
+// Converts CLUSTER NODES dumps into the initial state of a scenario: the nodes, each node's view of
+// slot ownership, and the open slots. Dumps omit replication offsets, failure reports and keys, so
+// the scenario has synchronized replicas and no keys. A node without a dump of its own gets the
+// view of its master, or else of the first dump that lists it, and no open slots.
 #pragma once
 
 #include <map>
@@ -13,14 +14,9 @@
 
 namespace slotlab::scenario {
 
-struct NodesDump {
-  std::string file;  // for errors and notes
-  std::string text;  // CLUSTER NODES, or nodes.conf
-};
-
 // A parsed dump.
 struct NodesTable {
-  std::string file;
+  std::string file;  // for errors
   protocol::NodesText text;
 };
 
@@ -33,17 +29,9 @@ struct ImportOptions {
   bool keep_unassigned = false;  // also model those of `slots` that no dump assigns
 };
 
-struct ImportResult {
-  Scenario scenario;
-  std::vector<std::string> notes;  // assumptions, as complete sentences
-};
-
-// Lines with the flag `handshake` are ignored.
+// Lines with the flag `handshake` are ignored. The scenario has no properties.
 // ERRORS: throws InputError with file and line if a dump does not have exactly one `myself` line
 // or comes from the same node as another, or if there are more than 100 nodes.
-ImportResult import_tables(std::vector<NodesTable> tables, const ImportOptions& options);
-
-// Returns the scenario as YAML, with the notes in a leading comment.
-std::string format_import(const ImportResult& imported);
+Scenario import_tables(std::vector<NodesTable> tables, const ImportOptions& options);
 
 }  // namespace slotlab::scenario

@@ -260,10 +260,6 @@ Sourced<std::string> read_name(const MapReader& map, std::size_t i) {
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
   bool valid = !key.text.empty() && key.text.size() <= 16 && is_letter(key.text[0]);
   valid = valid && std::ranges::all_of(key.text, is_name_character);
-  // Scenarios from `diagnose` name their nodes HOST:PORT.
-  if (const auto colon = key.text.rfind(':'); colon != std::string::npos) {
-    valid = protocol::is_host(key.text) && read_number<std::uint16_t>(key.text.substr(colon + 1));
-  }
   if (!valid || key.text == "any" || key.text == "none") {
     map.fail_at_key(
         i, quote_input(key.text) +

@@ -38,7 +38,7 @@ std::string read_label(const Value& value) {
 oper::Step read_send(const MapReader& map, const Value& send,
                      const std::vector<std::string>& nodes) {
   oper::Step step;
-  for (const char* key : {"from", "replace", "batch", "duplicates"}) {
+  for (const char* key : {"from", "replace", "batch"}) {
     const auto value = map.find(key);
     if (value) value->fail(fmt::format("'{}' requires a step with 'migrate-keys'", key));
   }
@@ -59,10 +59,6 @@ oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
   if (move.from == move.to) map.require("to").fail("keys cannot move from a node to itself");
   map.read_flag("replace", move.replace);
   map.read_number("batch", 1, 1000, move.batch);
-  const auto duplicates = map.find("duplicates");
-  if (duplicates && move.replace)
-    duplicates->fail("give either 'replace' or 'duplicates', not both");
-  map.read_choice("duplicates", {"fail", "keep-source", "keep-target"}, move.duplicates);
   step.to = move.from;
   return step;
 }
@@ -148,8 +144,7 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
                      const oper::ErrorPolicy& error_policy, const oper::Plan& earlier) {
   const MapReader map =
       value.map({"step", "to", "send", "migrate-keys", "from", "replace", "on-error", "on-no-reply",
-                 "retries", "if", "until", "wait-for", "expect", "ignore-errors", "batch",
-                 "duplicates", "each-database"});
+                 "retries", "if", "until", "wait-for", "expect", "ignore-errors", "batch"});
   const auto send = map.find("send");
   const auto move = map.find("migrate-keys");
   if (send.has_value() == move.has_value()) {
@@ -165,7 +160,6 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
   if (const auto only_if = map.find("if")) step.only_if = read_if(*only_if, earlier);
   read_reply_checks(map, step);
   check_condition_nodes(value, step, nodes);
-  map.read_flag("each-database", step.each_database);
   step.wait_for = read_wait_for(map);
   return step;
 }

@@ -156,13 +156,10 @@ std::string format_step(const oper::Step& step) {
     map.add_text("to", move->to.value);
     map.add_flag("replace", move->replace);
     if (move->batch != oper::MigrateKeys().batch) map.add("batch", move->batch);
-    if (move->duplicates == oper::OnDuplicate::keep_source) map.add("duplicates", "keep-source");
-    if (move->duplicates == oper::OnDuplicate::keep_target) map.add("duplicates", "keep-target");
   } else {
     map.add_text("to", step.to.value);
     map.add_text("send", step.send->command_text.value);
   }
-  map.add_flag("each-database", step.each_database);
   const std::vector<std::string> expected = map_to_vector(step.expect, oper::format_condition);
   map.add_list("expect", map_to_vector(expected, format_scalar));
   map.add_list("ignore-errors", map_to_vector(step.ignored_errors, format_scalar));

@@ -1,7 +1,7 @@
 # D1 is either elected without the slot, as in destination-dies-before-its-replica-learns.yaml, or
 # denied votes, as in destination-dies-and-no-election-succeeds.yaml. D1 sends no periodic
 # heartbeats and therefore triggers no UPDATE, so the outcome depends on which nodes received D's
-# single broadcast. `slotlab check --explain` lists those deliveries.
+# single broadcast.
 title: One crash with two possible outcomes
 description: The outcome depends on which of the crashed node's messages were delivered.
 dialect: [redis-7.0, redis-7.2, valkey-8.0]

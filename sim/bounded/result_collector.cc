@@ -5,7 +5,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
-#include "sim/explain/shrink.h"
+#include "sim/shrink.h"
 
 namespace slotlab::sim {
 namespace {

@@ -25,7 +25,7 @@ struct StateGraph {
   std::vector<PropertyBits> bits;         // by state
   std::uint32_t initial_count = 0;        // states 0 to initial_count - 1 are initial
   std::uint32_t class_count = 0;          // highest fairness class in use, plus one
-  // By property: the exhausted bound that keeps some run from satisfying it (blocked_runs.h).
+  // By property: the exhausted bound that keeps some run from satisfying it.
   std::map<std::size_t, std::string> blocking_bounds;
 
   std::uint32_t state_count() const { return static_cast<std::uint32_t>(bits.size()); }
@@ -88,9 +88,6 @@ SearchTree find_shortest_paths(const StateGraph& graph, std::uint32_t last);
 // Returns the actions of a path in the graph of `space`, and stores its last state in `state`.
 Run replay_lasso(const Space& space, const StateGraph& graph, const Lasso& lasso,
                  std::vector<std::uint32_t>& state);
-
-// Returns a clause that explains why graph construction was abandoned.
-std::string describe_budget_exceeded(const BudgetExceeded& error);
 
 // Builds the graph of all reachable states. Returns an empty string on success, otherwise a reason
 // such as "the state graph exceeds the memory budget".

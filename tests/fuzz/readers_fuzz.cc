@@ -16,11 +16,8 @@
 #include "models/scenario/write.h"
 #include "sim/base/assert.h"
 #include "sim/base/input_error.h"
-#include "sim/base/printable.h"
 #include "sim/trace/trace.h"
 #include "tools/analysis/compare/transcript.h"
-#include "tools/analysis/diagnose/evidence/saved_views.h"
-#include "tools/analysis/diagnose/findings/diagnosis.h"
 
 namespace slotlab {
 namespace {
@@ -51,34 +48,14 @@ void fuzz_trace(std::string_view text) {
   if (read) SIM_ASSERT(sim::parse_trace(sim::format_trace(*read), kFile) == *read);
 }
 
-// The input is a sequence of CLUSTER NODES dumps separated by empty lines.
-void fuzz_dumps(std::string_view text) {
-  std::vector<scenario::NodesDump> files;
-  for (std::size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 2) {
-    end = text.find("\n\n", begin);
-    files.push_back({kFile, std::string(text.substr(begin, end - begin))});
-  }
+void fuzz_nodes(std::string_view text) {
   const auto read = try_parse(text, [&] {
-    std::vector<scenario::NodesTable> tables;
-    for (const auto& [file, dump] : files)
-      tables.push_back({file, protocol::parse_nodes_text(dump, file)});
-    return scenario::import_tables(std::move(tables), {.dialect = "redis-7.0"});
+    return scenario::import_tables({{kFile, protocol::parse_nodes_text(text, kFile)}},
+                                   {.dialect = "redis-7.0"});
   });
-  if (read) {
-    SIM_ASSERT(scenario::load_text(scenario::format_import(*read), kFile) == read->scenario);
-  }
-}
-
-// Any text that the parser accepts must yield a diagnosis that is safe to print.
-void fuzz_pasted(std::string_view text) {
-  const auto evidence =
-      try_parse(text, [&] { return repair::parse_saved_views({{kFile, std::string(text)}}); });
-  if (!evidence) return;
-  const repair::Diagnosis diagnosis = repair::diagnose(*evidence);
-  for (const repair::UnmetCondition& unmet : diagnosis.unhealthy)
-    SIM_ASSERT(printable(unmet.fact) == unmet.fact);
-  for (const repair::Finding& finding : diagnosis.findings)
-    SIM_ASSERT(printable(finding.problem) == finding.problem);
+  if (!read) return;
+  const scenario::Scenario loaded = scenario::load_text(scenario::to_yaml(*read), kFile);
+  SIM_ASSERT(loaded.nodes == read->nodes && loaded.views == read->views);
 }
 
 void fuzz_transcript(std::string_view text) {
@@ -144,10 +121,9 @@ struct Reader {
   std::string_view name;
   void (*read)(std::string_view text);
 };
-constexpr Reader kReaders[] = {{"scenario", fuzz_scenario},     {"trace", fuzz_trace},
-                               {"dumps", fuzz_dumps},           {"pasted", fuzz_pasted},
-                               {"transcript", fuzz_transcript}, {"requests", fuzz_requests},
-                               {"replies", fuzz_replies}};
+constexpr Reader kReaders[] = {{"scenario", fuzz_scenario}, {"trace", fuzz_trace},
+                               {"nodes", fuzz_nodes},       {"transcript", fuzz_transcript},
+                               {"requests", fuzz_requests}, {"replies", fuzz_replies}};
 const Reader* selected_reader = nullptr;
 
 }  // namespace

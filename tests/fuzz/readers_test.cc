@@ -66,8 +66,7 @@ std::string make_seed_trace() {
 
 std::vector<std::string> load_seeds(const std::string& reader) {
   if (reader == "scenario") return read_seed_files({"scenarios", "tests/data/bad"});
-  if (reader == "dumps") return read_seed_files({"tests/data/dumps"});
-  if (reader == "pasted") return read_seed_files({"tests/data/dumps"});
+  if (reader == "nodes") return read_seed_files({"tests/data/nodes"});
   if (reader == "requests") return {"*2\r\n$3\r\nGET\r\n$3\r\nfoo\r\n", "SET k \"a b\"\r\nPING\n"};
   if (reader == "replies")
     return {"*3\r\n$2\r\nab\r\n*1\r\n:-7\r\n$-1\r\n", "+OK\r\n-ERR x\r\n*0\r\n"};
@@ -126,8 +125,8 @@ TEST_P(Readers, AcceptOrRejectMutatedInput) {
 }
 
 INSTANTIATE_TEST_SUITE_P(All, Readers,
-                         ::testing::Values("scenario", "trace", "dumps", "transcript", "pasted",
-                                           "requests", "replies"),
+                         ::testing::Values("scenario", "trace", "nodes", "transcript", "requests",
+                                           "replies"),
                          [](const auto& reader) { return reader.param; });
 
 }  // namespace readers_test

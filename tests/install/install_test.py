@@ -59,7 +59,7 @@ def test_only_public_headers_are_installed(tmp_path, build_dir):
     call("cmake", "--install", build_dir, "--prefix", tmp_path)
     include = tmp_path / "include/slotlab"
     assert {path.name for path in include.iterdir()} == {"slotlab.h", "sim"}
-    assert not (include / "sim/explain").exists()
+    assert not (include / "sim/bounded").exists()
     assert not re.search(r"#include (?!<[a-z_]+>)", (include / "slotlab.h").read_text())
     for header in include.rglob("*.h"):
         for name in re.findall(r'#include "(.*?)"', header.read_text()):

@@ -25,7 +25,7 @@ def make_header(body):
 
 @pytest.mark.parametrize("lower, higher", [
     ("sim/time", "models/protocol"), ("sim/time", "tools/cli/report"),
-    ("tools/analysis/repair", "tools/cli/report"), ("tools/cli/report", "tests/tools/cli"),
+    ("tools/analysis/route", "tools/cli/report"), ("tools/cli/report", "tests/tools/cli"),
     ("models/scenario", "tools/cluster"),
     ("tools/cli/report", "tools/cli/commands"), ("sim/system", "sim/search"),
     ("models/protocol", "models/node"), ("models/node", "models/scenario"),
@@ -92,7 +92,7 @@ def test_rejects_name_of_property_outside_registry(check, row):
     'std::printf("x");', "isatty(1);", "write(STDERR_FILENO);", "ExitStatus f();", "std::exit(1);"])
 def test_only_cli_sees_arguments_terminal_and_exit_status(check, code):
     assert check({"tools/cli/report/a.h": make_header(code)}) == []
-    [error] = check({"tools/analysis/repair/a.h": make_header(code)})
+    [error] = check({"tools/analysis/route/a.h": make_header(code)})
     assert "not allowed" in error
 
 

@@ -7,7 +7,7 @@ import collections
 LAYERS = {
     "": ["sim", "models", "tools", "tests"],
     "sim": ["base", "time random", "os", "parallel", "system property model", "trace", "search",
-            "liveness", "explorer", "drive statespace", "explain export", "bounded process"],
+            "liveness", "explorer", "drive statespace", "shrink export", "bounded process"],
     "models": ["protocol textbook", "node operator client", "properties", "scenario"],
     "models/node": [
         "client_state job_state replication_state state config served_settings context step_codes "
@@ -18,11 +18,10 @@ LAYERS = {
         "receive heartbeat_timers commands modules before_sleep local_view initial", "node"],
     "tools": ["cluster", "analysis", "cli"],
     "tools/cluster": ["cluster actor_driver",
-                      "call_table connection", "model process workload",
+                      "call_table", "model process workload",
                       "monitor", "serve"],
     "tools/analysis": ["context", "check", "cause", "replay crash_points show",
-                       "fuzz learn test", "compare diagnose slotlab", "repair route"],
-    "tools/analysis/diagnose": ["evidence", "findings", "plan"],
+                       "fuzz learn test", "compare route slotlab"],
     "tools/cli": ["exit_status interrupt mpi_context", "report", "web", "commands", "program",
                   "main wasm"],
 }
@@ -73,7 +72,7 @@ BANS = [
     Ban(r"\bdynamic_cast<[\w: ]*Cluster[*&]>", "a downcast of a cluster",
         "add the operation to cluster::Cluster", ("tools/analysis/compare/runner.cc",)),
     Ban(r"\bWorkerPool\b|\brun_pinned_workers\((?!1,)|\ball_gather\b", "a second batch runner",
-        "use sim/parallel/batch.h", ("sim/", "tools/analysis/diagnose/evidence/transport.cc")),
+        "use sim/parallel/batch.h", ("sim/",)),
     # Text is made last. The `text` of a reply, a token or a line is input, and may be searched.
     Ban(rf"{OWN_MESSAGE}(?:\(\))?\.{SEARCH}|\bsplit\w*\(\s*[\w.>-]*?{OWN_MESSAGE}\b"
         r"|\b(?:describe_\w+|explain_\w+|format_(?:violation|outcome|excuse))"
@@ -94,8 +93,7 @@ BANS = [
     Ban(r"\bExitStatus\b|\bEXIT_(?:SUCCESS|FAILURE)\b|(?<![\w.>])exit\(", "an exit status",
         "return a slotlab::Status", ("tools/cli/",)),
     Ban(r"<yaml-cpp/", "yaml-cpp", "use a scenario::Scenario", ("models/scenario/",)),
-    Ban(r"<boost/graph/", "Boost.Graph", "use sim/liveness or sim/explain",
-        ("sim/liveness/", "sim/explain/")),
+    Ban(r"<boost/graph/", "Boost.Graph", "use sim/liveness", ("sim/liveness/",)),
 ]
 
 # Like BANS, for the string literals by which a second parser of a format would be recognized.

@@ -20,7 +20,6 @@ class Node(servers.Node):
     """A client that does not need a process ID, which model nodes lack."""
 
     def __init__(self, port):
-        self.tls = self.password = None
         self.port, self.address, self.streams = port, f"127.0.0.1:{port}", threading.local()
         self.id = self("CLUSTER", "MYID")
 

@@ -73,8 +73,7 @@ class Node:
     Errors are returned as text that begins with '-'.
     """
 
-    def __init__(self, port, tls=None, password=None):
-        self.tls, self.password = tls, password  # an ssl.SSLContext
+    def __init__(self, port):
         self.port, self.address, self.streams = port, f"127.0.0.1:{port}", threading.local()
         self.id = self("CLUSTER", "MYID")
 
@@ -82,11 +81,7 @@ class Node:
         if not hasattr(self.streams, "own"):
             connection = socket.create_connection(("127.0.0.1", self.port), timeout=120)
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            if self.tls:
-                connection = self.tls.wrap_socket(connection)
             self.streams.own = connection.makefile("rwb")
-            if self.password:
-                assert self("AUTH", self.password) == "OK"
         args = [str(token).encode() for token in args]
         self.streams.own.write(b"*%d\r\n" % len(args))
         self.streams.own.write(b"".join(b"$%d\r\n%s\r\n" % (len(token), token) for token in args))
@@ -178,13 +173,9 @@ class Cluster:
             stack.callback(process.kill)
             while process.poll() is None:
                 if "ready to accept connections" in log.read_text().lower():
-                    return self.connect(port)
+                    return Node(port)
                 time.sleep(0.05)
         raise SystemExit(f"{self.options.server} does not start:\n{log.read_text()}")
-
-    def connect(self, port):
-        """Returns a client for a running server."""
-        return Node(port)
 
     def server_args(self, _port):
         """Returns extra server arguments. Subclasses may override it."""

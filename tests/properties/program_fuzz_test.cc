@@ -11,7 +11,7 @@
 #include <fstream>
 
 #include "models/scenario/tree.h"
-#include "sim/explain/shrink.h"
+#include "sim/shrink.h"
 #include "tests/properties/random_scenarios.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/check/make_trace.h"
@@ -164,7 +164,6 @@ using Argv = std::vector<std::string>;
 const std::vector<Argv> kCommandLines = {
     {"check", "--max-depth", "5"},
     {"check", "--max-depth", "4", "--json"},
-    {"check", "--explain", "--max-depth", "5"},
     {"fuzz", "--runs", "5", "--events", "60"},
     {"show", "--seed", "3", "--events", "60"},
     {"show", "--seed", "4", "--events", "20", "--format", "html"},

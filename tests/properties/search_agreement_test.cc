@@ -4,7 +4,7 @@
 #include <rapidcheck/gtest.h>
 
 #include "sim/drive/replay.h"
-#include "sim/explain/shrink.h"
+#include "sim/shrink.h"
 #include "tests/properties/cluster_case.h"
 #include "tools/analysis/check/initial_orders.h"
 #include "tools/analysis/check/make_trace.h"
@@ -67,7 +67,14 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
        {1, generate_failover_case({.replicas = 2, .migrations = 1})}});
   CheckTarget target =
       parse_target("generated", format_scenario(cluster) + kAllPropertyKinds, {}, {});
-  fix_initial_order(target);  // as in the other searches
+  // Stating the default epochs and IDs leaves only the order that the other searches use.
+  std::vector<scenario::NodeSpec>& nodes = target.scenario->nodes;
+  const auto epochs = scenario::list_initial_epochs(nodes);
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    nodes[i].id = {.value = target.roles->directory.identities[i].id, .at = nodes[i].name.at};
+    if (!nodes[i].replica_of && !nodes[i].epoch)
+      nodes[i].epoch = {.value = epochs[i], .at = nodes[i].name.at};
+  }
   SearchOptions options;
   options.allow_bounded = true;
   options.max_states = 5000;

@@ -12,8 +12,6 @@ add_custom_command(
   VERBATIM)
 # Sources shared by the native and WebAssembly builds.
 set(portable_sources
-  commands/completion.cc
-  report/explanation_report.cc
   web/cluster_json.cc
   web/page_api.cc
   report/answer_banner.cc
@@ -24,7 +22,6 @@ set(portable_sources
   report/json_report.cc
   report/output.cc
   report/progress.cc
-  report/verbose_sections.cc
   report/check_summary.cc
   report/report.cc
   report/run_table_report.cc
@@ -71,7 +68,7 @@ slotlab_library(slotlab_cli OPTIMIZE -Og
   SOURCES *.cc EXCLUDE main.cc wasm/*.cc
           SEPARATE mpi_context.cc ${CMAKE_CURRENT_BINARY_DIR}/page_engine.cc
                    ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
-  LINKS slotlab_analysis slotlab_repair CLI11::CLI11 ${SLOTLAB_LIBEDIT})
+  LINKS slotlab_analysis CLI11::CLI11 ${SLOTLAB_LIBEDIT})
 target_include_directories(slotlab_cli SYSTEM PRIVATE ${SLOTLAB_LIBEDIT_INCLUDE_DIR})
 if(SLOTLAB_MPI)
   set(MPI_CXX_SKIP_MPICXX ON)

@@ -7,13 +7,15 @@
 #include <csignal>
 #include <new>
 
+#include <CLI/CLI.hpp>
+#include <string>
+#include <vector>
 #include "sim/base/input_error.h"
 #include "sim/base/ranges.h"
 #include "sim/os/clock.h"
 #include "sim/parallel/budget.h"
 #include "tools/analysis/check/stop_text.h"
 #include "tools/cli/commands/command.h"
-#include "tools/cli/commands/completion.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/mpi_context.h"
 #include "tools/cli/report/help_formatter.h"
@@ -21,6 +23,48 @@
 
 namespace slotlab::cli {
 namespace {
+
+const CLI::Option* find_option_with_value(const CLI::App& command, const std::string& arg) {
+  if (!arg.starts_with("-")) return nullptr;
+  const CLI::Option* const option = command.get_option_no_throw(arg);
+  const bool takes_value = option != nullptr && option->get_type_size() != 0;
+  return takes_value ? option : nullptr;
+}
+
+// Returns one line "CANDIDATE\tDESCRIPTION" per completion of the last element of `args`, which may
+// be an empty string. Returns no lines where a file name is expected.
+std::string format_completions(const CLI::App& program, const std::vector<std::string>& args) {
+  if (args.empty()) return "";
+  const std::string& prefix = args.back();
+  std::string text;
+  const auto add = [&](const std::string& candidate, const std::string& description) {
+    if (candidate.starts_with(prefix)) text += candidate + "\t" + description + "\n";
+  };
+  const bool is_first_word = args.size() == 1;
+  const CLI::App* command = is_first_word ? &program : nullptr;
+  for (const CLI::App* each : program.get_subcommands(/*filter=*/{})) {
+    if (is_first_word) {
+      add(each->get_name(), each->get_description());
+    } else if (each->get_name() == args.front()) {
+      command = each;
+    }
+  }
+  if (command == nullptr) return "";
+  const std::string previous = is_first_word ? "" : args[args.size() - 2];
+  if (const CLI::Option* pending = find_option_with_value(*command, previous)) {
+    for (const std::string& choice : list_option_choices(*pending)) add(choice, "");
+    return text;
+  }
+  for (const CLI::Option* option : command->get_options()) {
+    if (prefix.starts_with("-")) {
+      for (const auto& long_name : option->get_lnames())
+        add("--" + long_name, option->get_description());
+    } else if (option->get_positional()) {
+      for (const std::string& choice : list_option_choices(*option)) add(choice, "");
+    }
+  }
+  return text;
+}
 
 constexpr const char* kVersion = "slotlab " SLOTLAB_VERSION;
 constexpr const char* kAbout =
@@ -33,9 +77,9 @@ constexpr const char* kFooter =
     "  slotlab learn --list\n\n"
     "Exit status:\n"
     "  0   no failure, or the result that the scenario expects\n"
-    "  1   a violation, a cluster problem or an unexpected verdict\n"
+    "  1   a violation or an unexpected verdict\n"
     "  2   invalid file, trace, option or value\n"
-    "  3   inconclusive: a limit, a failed query or Ctrl-C prevented a verdict\n"
+    "  3   inconclusive: a limit, unchecked input or Ctrl-C prevented a verdict\n"
     "  70  internal error\n";
 
 ExitStatus report_bad_input(const std::string& text) {
@@ -93,7 +137,7 @@ ExitStatus dispatch_command(const std::vector<std::string>& args) {
   add_check(program);
 #ifndef __wasm__  // The WebAssembly module has only `check`.
   for (const auto add : {add_crash_points, add_fuzz, add_show, add_compare, add_test, add_serve,
-                         add_learn, add_step, add_list, add_route, add_diagnose, add_repair}) {
+                         add_learn, add_step, add_list, add_route}) {
     add(program);
   }
 #endif

@@ -1,42 +1,9 @@
 #include "tools/cluster/actor_driver.h"
 
-#include <deque>
 #include <utility>
 #include <vector>
 
 namespace slotlab::cluster {
-namespace {
-
-// Queues the steps and commands of an actor, and runs them one after another.
-class BlockingHost final : public ActorHost {
- public:
-  BlockingHost(const std::function<bool()>& before_step, const BlockingSend& send)
-      : before_step_(before_step), send_(send) {}
-
-  void schedule_step(sim::ActorId, const sim::EnabledStep&, std::function<void()> take) override {
-    tasks_.push_back([this, take] {
-      stopped_ = !before_step_();
-      if (!stopped_) take();
-    });
-  }
-  void send_command(sim::ActorId, sim::ActorId node, const protocol::Command& command,
-                    ReplyHandler on_reply) override {
-    tasks_.push_back([this, node, command, on_reply] { on_reply(send_(node, command)); });
-  }
-  bool is_reachable(sim::ActorId, sim::ActorId) const override { return true; }
-
-  void run() {
-    for (; !tasks_.empty() && !stopped_; tasks_.pop_front()) tasks_.front()();
-  }
-
- private:
-  const std::function<bool()>& before_step_;
-  const BlockingSend& send_;
-  std::deque<std::function<void()>> tasks_;
-  bool stopped_ = false;
-};
-
-}  // namespace
 
 ActorDriver::ActorDriver(ActorHost& host, std::map<sim::ActorId, sim::Process*> actors)
     : host_(host), actors_(std::move(actors)) {}
@@ -111,14 +78,6 @@ void ActorDriver::call_node(sim::ActorId actor, sim::ActorId node,
     schedule_enabled_steps();
   };
   host_.send_command(actor, node, command, on_reply);
-}
-
-void run_actor(sim::Process& actor, const std::function<bool()>& before_step,
-               const BlockingSend& send) {
-  BlockingHost host(before_step, send);
-  ActorDriver driver(host, {{sim::kNoActor, &actor}});  // an ID that no node has
-  driver.schedule_enabled_steps();
-  host.run();
 }
 
 }  // namespace slotlab::cluster

@@ -54,12 +54,4 @@ class ActorDriver {
   std::size_t outstanding_ = 0;    // commands to nodes that await a reply
 };
 
-// Sends a command to a node and waits. Returns nullopt if there is no reply.
-using BlockingSend =
-    std::function<std::optional<protocol::Reply>(sim::ActorId, const protocol::Command&)>;
-
-// Runs one actor until it has no enabled step. `before_step` may wait, and returns false to stop.
-void run_actor(sim::Process& actor, const std::function<bool()>& before_step,
-               const BlockingSend& send);
-
 }  // namespace slotlab::cluster

@@ -16,9 +16,9 @@ operator:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A, on-no-reply: stop, retries: 2}
     - {step: 2, to: B, send: CLUSTER INFO, until: "contains cluster_state:ok", if: 1 succeeded}
     - {step: 3, migrate-keys: 7, from: A, to: B, replace: true}
-    - {step: 4, migrate-keys: 7, from: A, to: B, batch: 5, duplicates: keep-source}
+    - {step: 4, migrate-keys: 7, from: A, to: B, batch: 5}
     - {step: 5, to: A, send: CLUSTER NODES, expect: [master A], ignore-errors: [LOADING]}
-    - {step: 6, to: A, send: DBSIZE, each-database: true, expect: is 0, ignore-errors: BUSY}
+    - {step: 6, to: A, send: DBSIZE, expect: is 0, ignore-errors: BUSY}
 clients:
   shared-connection: true
   max-redirects: 3

@@ -80,22 +80,6 @@ void poll_dependency(Operator& op, Operator& other) {
   op.receive(ActorId{3}, 0, *response.outputs[0].message, query);
 }
 
-// A client can delete the source's copy and write the key on the target before the WATCH.
-TEST(Operator, DeletesACopyOnlyWhileItIsADuplicate) {
-  const Reply busy = Reply::error("ERR Target instance replied with error: BUSYKEY");
-  for (const bool is_duplicate : {true, false}) {
-    Step move = make_move_step("1");
-    move.move->duplicates = OnDuplicate::keep_source;
-    Operator op = make_operator({move});
-    for (const Reply& reply : {Reply::array({Reply::bulk("k")}), busy, Reply::ok()})
-      step(op, reply);
-    EXPECT_EQ(step(op, Reply::ok()).front(), "WATCH");
-    EXPECT_EQ(step(op, is_duplicate ? busy : Reply::status("NOKEY")).front(), "MIGRATE");
-    EXPECT_EQ(op.next_request().node, is_duplicate ? "B" : "A");
-    EXPECT_EQ(op.next_request().args.front().text, is_duplicate ? "ASKING" : "CLUSTER");
-  }
-}
-
 TEST(Operator, WaitsForProgressOfAnotherOperator) {
   for (const std::uint16_t required_steps : {std::uint16_t{1}, std::uint16_t{0}}) {
     Step dependent = make_send_step("late", kA);
@@ -274,7 +258,7 @@ TEST(Operator, ListsKeysAgainAfterFailedMigrate) {
   step(op, Reply::array({Reply::bulk("k1")}));
   step(op, Reply::error("IOERR error or timeout writing to target instance"));
   EXPECT_TRUE(op.is_running());
-  EXPECT_TRUE(op.state().cursor.keys.empty());
+  EXPECT_TRUE(op.state().keys.empty());
   EXPECT_EQ(op.describe_step(Operator::kNextCommand).description, "CLUSTER GETKEYSINSLOT 7 10");
 }
 

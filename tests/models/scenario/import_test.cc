@@ -1,21 +1,23 @@
-// Tests the import of CLUSTER NODES dumps: the cluster, each node's view and the listed
-// assumptions.
+// Tests the import of CLUSTER NODES dumps: the cluster and each node's view.
 #include "models/scenario/import.h"
 #include "models/node/config.h"
 #include "models/node/persistence/nodes_format.h"
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
-
 #include "models/node/node.h"
 #include "models/protocol/nodes_text.h"
 #include "models/scenario/build.h"
 #include "models/scenario/load.h"
+#include "models/scenario/write.h"
 #include "tests/models/scenario/node_state.h"
 
 namespace slotlab::scenario {
 namespace import_test {
+
+struct NodesDump {
+  std::string file, text;
+};
 
 const std::string kA(40, 'a'), kB(40, 'b'), kC(40, 'c'), kA1 = std::string(38, 'a') + "f1";
 
@@ -37,7 +39,7 @@ std::vector<NodesDump> half_migrated_dumps() {
                         "vars currentEpoch 7 lastVoteEpoch 5\n"}};
 }
 
-ImportResult import_dumps(const std::vector<NodesDump>& dumps, const ImportOptions& options) {
+Scenario import_dumps(const std::vector<NodesDump>& dumps, const ImportOptions& options) {
   std::vector<NodesTable> tables;
   for (const auto& [file, text] : dumps)
     tables.push_back({file, protocol::parse_nodes_text(text, file)});
@@ -45,7 +47,7 @@ ImportResult import_dumps(const std::vector<NodesDump>& dumps, const ImportOptio
 }
 
 Scenario import_and_load(const std::vector<NodesDump>& dumps, const ImportOptions& options) {
-  return load_text(format_import(import_dumps(dumps, options)), "imported.yaml");
+  return load_text(to_yaml(import_dumps(dumps, options)), "imported.yaml");
 }
 
 TEST(Import, ReproducesClusterState) {
@@ -110,30 +112,6 @@ TEST(Import, AcceptsInconsistentMembership) {
     EXPECT_EQ(scenario.nodes[1].name.value, "A1");
     EXPECT_TRUE(at_a1.nodes.contains(at_a1.nodes.at(at_a1.me).master));
   }
-}
-
-// An unfinished migration must be reported.
-TEST(Import, ChecksForOpenSlots) {
-  const Scenario scenario = import_and_load(half_migrated_dumps(), {.dialect = "redis-7.0"});
-  EXPECT_TRUE(std::ranges::any_of(scenario.checks, [](const CheckSpec& check) {
-    return check.property.value == "no-open-slots" &&
-           check.modality == sim::Modality::eventually_always;
-  }));
-}
-
-TEST(Import, ListsAssumptions) {
-  const ImportResult out = import_dumps(half_migrated_dumps(), {.dialect = "redis-7.0"});
-  const auto has_note = [&](const std::string& part) {
-    return std::any_of(out.notes.begin(), out.notes.end(), [&](const std::string& each) {
-      return each.find(part) != std::string::npos;
-    });
-  };
-  EXPECT_TRUE(has_note("No dump from C"));
-  EXPECT_TRUE(has_note("No dump from A1"));
-  EXPECT_FALSE(has_note("No dump from B"));
-  EXPECT_TRUE(has_note("current epoch of A is not in its dump; assuming 3"));
-  EXPECT_FALSE(has_note("current epoch of B"));
-  EXPECT_TRUE(has_note("16383 slots are not open"));
 }
 
 TEST(Import, ModelsRequestedSlotsIndividually) {

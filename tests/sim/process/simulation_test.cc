@@ -189,7 +189,7 @@ TEST_F(Guests, DoNotHangWhenStarvedOfCpuTime) {
   sim_.set_hang_cpu_time(milliseconds(50));
   kill(pid, SIGSTOP);
   const std::jthread resumer([&] {
-    os::sleep_ms(300);
+    std::this_thread::sleep_for(std::chrono::milliseconds(300));
     kill(pid, SIGCONT);
   });
   sim_.advance(seconds(3600));
@@ -218,7 +218,7 @@ TEST(Coordinator, CanBeInterruptedWhileAGuestComputes) {
   std::atomic<bool> interrupt = false;
   Simulation simulation({.hang_cpu_time = seconds(30), .interrupt = &interrupt});
   const std::jthread interrupter([&] {
-    os::sleep_ms(100);
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
     interrupt = true;
   });
   EXPECT_THROW(simulation.start(simulation.add_host(), make_guest("spin")), os::Interrupted);

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "models/textbook/textbook.h"
-#include "sim/explain/shrink.h"
+#include "sim/shrink.h"
 #include "tools/analysis/check/run_verdicts.h"
 #include "tools/analysis/check/target.h"
 

@@ -417,7 +417,7 @@ def test_list_of_dialects_starts_with_the_worst(slotlab, write_file):
     args = ("check", "manual/right-order", "--dialect")
     slotlab.output(*args, "redis-7.0,redis-8", "--max-states", 1, status=3)
     slotlab.expect_error("unknown dialect", *args, "redis-8,")
-    slotlab.expect_error("name one dialect", *args, "redis-8,valkey-9", "--explain")
+    slotlab.expect_error("name one dialect", *args, "redis-8,valkey-9", "--verbose")
 
 
 def test_plain_crash_is_not_called_a_power_loss(slotlab, write_file):

@@ -31,10 +31,8 @@ def run_unwrapped(slotlab, *args):
         ["check"],
         ["check", "--quiet"],
         ["check", "--verbose"],
-        ["check", "--explain"],
         ["check", "--json"],
         ["check", RIGHT_WITH_FAULTS],
-        ["check", "--explain", "--json"],
     ),
 )
 def test_every_output_format_lists_assumptions(slotlab, args):
@@ -133,10 +131,9 @@ def write_election(write_file, check_section, name, elections=1):
 
 
 def assert_inconclusive(slotlab, path, reason):
-    for options in ([], ["--explain"]):
-        result = slotlab.run("check", path, *options)
-        assert result.returncode == 3, result.stdout + result.stderr
-        assert reason.lower() in " ".join(result.stdout.lower().split())
+    result = slotlab.run("check", path)
+    assert result.returncode == 3, result.stdout + result.stderr
+    assert reason.lower() in " ".join(result.stdout.lower().split())
 
 
 def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):

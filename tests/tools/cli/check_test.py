@@ -123,9 +123,9 @@ def test_violated_textbook_model_exits_1(slotlab):
 
 
 @pytest.mark.parametrize("target", (WRONG_ORDER, RIGHT_ORDER, SMALL_MODEL))
-def test_verbose_and_explain_add_sections_to_one_report(slotlab, target):
+def test_verbose_adds_sections_to_one_report(slotlab, target):
     plain = slotlab.output("check", target).splitlines()
-    full = slotlab.output("check", target, "--verbose", "--explain").splitlines()
+    full = slotlab.output("check", target, "--verbose").splitlines()
     remaining = iter(full)
     assert all(line in remaining for line in plain)  # in the same order
     labels = [line.split()[0] for line in full if re.match("[A-Z][a-z]+:", line)]

@@ -9,8 +9,6 @@ ASSIGN = [f"to: {node}, send: CLUSTER SETSLOT 7 NODE B" for node in "BAC"]
 CLOSE = [f"to: {node}, send: CLUSTER SETSLOT 7 STABLE" for node in "AB"]
 STEAL = [f"to: B, send: CLUSTER {each}" for each in ("DELSLOTS 7", "ADDSLOTS 7", "BUMPEPOCH")]
 COPY = """to: A, send: 'MIGRATE B "" 0 5000 COPY KEYS k1{41432}'"""
-KEEP_TARGET = f"{MIGRATE}, duplicates: keep-target, on-error: retry"
-TIMEOUT = "servers: {max-migrate-timeouts: 1}\n"
 READER = "clients: {sessions: {c: {program: [GET foo]}}}\n"
 DOCUMENTED = [IMPORTING, MIGRATING, MIGRATE, *ASSIGN]
 
@@ -32,16 +30,15 @@ def make_scenario(steps, cluster="{masters: 3}"):
         make_scenario([*DOCUMENTED, "to: A, send: FLUSHALL"]).replace(" 7", " 5460"),
         make_scenario([IMPORTING, MIGRATING, *CLOSE]) + READER,
         make_scenario([IMPORTING, MIGRATING, COPY, f"{MIGRATE}, replace: true", *ASSIGN]),
-        make_scenario([IMPORTING, MIGRATING, KEEP_TARGET, *ASSIGN]) + TIMEOUT,
     ),
-    ids="cancel no-MIGRATING flush keys-elsewhere steal last-slot reader DEL overwrite".split(),
+    ids="cancel no-MIGRATING flush keys-elsewhere steal last-slot reader DEL".split(),
 )
 def test_procedure_loses_a_key_that_the_file_does_not_state(slotlab, write_file, tmp_path, text):
     path, trace = write_file(text), tmp_path / "run.trace"
     assert slotlab.json("check", path, status=1)["answer"] == "FAIL"
     slotlab.expect(1, "(permanent, Redis 8)", "check", path, "--verbose", "--trace", trace)
     assert "clients:" in trace.read_text()
-    slotlab.expect(1, "FAIL", "check", trace, "--explain")
+    slotlab.output("show", trace, status=1)
 
 
 @pytest.mark.parametrize(

@@ -32,9 +32,8 @@ def test_report_names_the_default(slotlab, default, args):
     assert (report.get("dialect") or report["assumptions"]["version"]) == default
 
 
-@pytest.mark.parametrize("command", ("route", "diagnose", "repair"))
-def test_help_names_the_default_for_a_cluster_of_unknown_version(slotlab, default, command):
-    slotlab.expect(0, f"else {default})", command, "--help")
+def test_help_names_the_default_for_a_cluster_of_unknown_version(slotlab, default):
+    slotlab.expect(0, f"else {default})", "route", "--help")
 
 
 def test_cluster_of_a_given_size(slotlab, default, write_file):

@@ -88,16 +88,6 @@ expect: {{linearizable: holds}}
     slotlab.expect(3, "INCONCLUSIVE A key's history is too ambiguous", "check", path, "--delays", 1)
 
 
-def test_explaining_a_trace_ignores_the_scenario_bound(slotlab, write_file, tmp_path):
-    text = (ROOT / "scenarios/manual/wrong-order.yaml").read_text()
-    trace = tmp_path / "run.trace"
-    slotlab.output("check", write_file(text + "max-delays: 0\n"), "--delays", 2, "--trace", trace)
-    report = slotlab.json("check", trace, "--explain")
-    assert report["complete"]
-    assert report["bounded"]["requested_delays"] is None
-    slotlab.expect_error("omit the option", "check", trace, "--explain", "--delays", 0)
-
-
 def test_failover_without_a_majority_is_a_violation(slotlab, write_file):
     path = write_file(FAILOVER.replace("  C: {slots: [anchor]}\n", ""))
     slotlab.expect(1, "left without an owner (permanent", "check", path, "--delays", 0)

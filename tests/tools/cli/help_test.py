@@ -50,15 +50,8 @@ STATUSES = {
     "serve serve/six-nodes": 0,
     "serve serve/six-nodes --server redis-server": 0,
     "serve serve/three-nodes --manual-clock --port 7000": 0,
-    # The cluster is healthy.
-    "diagnose --from 10.0.0.1:6379": 0,
-    "diagnose nodes-*.txt --scenario incident.yaml": 0,
-    "repair --from 10.0.0.1:6379": 0,
-    "repair --from 10.0.0.1:6379 --yes --journal repair.jsonl": 0,
     "route user:1 user:2 '{user:1}:cart' --by slot": 0,
-    "route user:1 user:2 --from 10.0.0.1:6379": 0,
-    # One node's view does not confirm the replies of the others.
-    "route user:1 user:2 --nodes nodes.txt --by node": 3,
+    "route user:1 user:2 --nodes nodes.txt --by node": 0,
 }
 # Extra options that keep an example short.
 OPTIONS = {"test": "--faults 0", "learn": "--list", "crash-points": "--delays 0"}
@@ -84,9 +77,9 @@ def list_examples(slotlab):
     return list(dict.fromkeys(examples))
 
 
-def run_example(slotlab, example, substitutions, directory):
+def run_example(slotlab, example, directory):
     command, _, args = example.partition(" ")
-    for old, new in substitutions.items():
+    for old, new in SUBSTITUTIONS.items():
         args = args.replace(old, new)
     return subprocess.run(
         f"{shlex.quote(slotlab.path)} {command} {OPTIONS.get(command, '')} {args}",
@@ -107,22 +100,18 @@ def test_each_example_has_a_status(slotlab):
 def test_examples_run(slotlab, tmp_path):
     directory = make_workspace(tmp_path)
     with slotlab.serve(THREE_NODES) as cluster:
-        for name, address in cluster.nodes.items():
-            connection = Connection(address, timeout=120)
-            for file in (f"nodes-{name}.txt", "nodes.txt"):
-                (directory / file).write_text(connection.call("CLUSTER", "NODES"))
-            connection.close()
-        slotlab.run("fuzz", "scenarios/manual/wrong-order.yaml", "--trace", directory / "run.trace")
-        substitutions = {**SUBSTITUTIONS, "10.0.0.1:6379": cluster.nodes["A"]}
-        failures = []
-        for example in list_examples(slotlab):
-            result = run_example(slotlab, example, substitutions, directory)
-            if result.returncode != STATUSES[example]:
-                output = result.stdout[:500] + result.stderr
-                failures.append(f"{example}: exit status {result.returncode}\n{output}")
-        assert not failures, "\n".join(failures)
+        connection = Connection(cluster.nodes["A"], timeout=120)
+        (directory / "nodes.txt").write_text(connection.call("CLUSTER", "NODES"))
+        connection.close()
+    slotlab.run("fuzz", "scenarios/manual/wrong-order.yaml", "--trace", directory / "run.trace")
+    failures = []
+    for example in list_examples(slotlab):
+        result = run_example(slotlab, example, directory)
+        if result.returncode != STATUSES[example]:
+            output = result.stdout[:500] + result.stderr
+            failures.append(f"{example}: exit status {result.returncode}\n{output}")
+    assert not failures, "\n".join(failures)
 
 
 def test_value_names_are_complete(slotlab):
-    assert "--from HOST:PORT " in slotlab.run("diagnose", "--help").stdout
     assert "--format FORMAT " in slotlab.run("show", "--help").stdout

@@ -1,9 +1,6 @@
 // Tests for option validators, shell quoting and edge cases of reports.
 #include "tools/cli/commands/options.h"
-#include "sim/os/temporary_directory.h"
 #include "tools/cli/report/ci_formats.h"
-#include "tools/cli/report/explanation_report.h"
-#include "tools/cli/report/repair_report.h"
 #include "tools/cli/report/shell_quote.h"
 
 #include <gtest/gtest.h>
@@ -57,26 +54,6 @@ TEST(ShellQuote, QuotesOnlyWhenNecessary) {
   EXPECT_EQ(shell_quote("a b"), "'a b'");
   EXPECT_EQ(shell_quote("it's"), "'it'\\''s'");
   EXPECT_EQ(shell_quote(""), "''");
-}
-
-TEST(ExplanationText, StatesNoConditionWithoutACase) {
-  ExplanationReport report;
-  report.property = 0;
-  report.explanation = sim::Explanation();
-  report.explanation->cases_complete = false;
-  const std::string text = format_explanation(load_target("demo/wrong-order", {}, {}), report);
-  EXPECT_NE(text.find("Incomplete:"), text.npos) << text;
-  EXPECT_EQ(text.find("Condition:"), text.npos) << text;
-}
-
-TEST(RepairText, NamesTheFileOfABackupThatIsNoDuplicate) {
-  const os::TemporaryDirectory directory;
-  RepairJournal journal((directory.path() / "journal").string());
-  journal.save(repair::KeyBackup());
-  repair::RepairResult result;
-  result.outcome = repair::RepairOutcome::failed;
-  const std::string text = format_repair_result(result, journal);
-  EXPECT_NE(text.find("journal.duplicates"), text.npos) << text;
 }
 
 TEST(SarifReport, LocatesACaseByTheUriOfItsFile) {

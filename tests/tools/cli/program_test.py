@@ -35,7 +35,6 @@ def test_help_lists_the_commands(slotlab):
     user = slotlab.output("--help")
     pattern = re.compile(r"^  ([a-z][a-z-]+)  ", re.MULTILINE)
     expected = "check crash-points fuzz show compare test serve learn step list route"
-    expected += " diagnose repair"
     assert pattern.findall(user) == expected.split()
 
 
@@ -76,7 +75,6 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
         (["check", RIGHT_ORDER, "--max-states", "0"], "from 1"),
         (["check", RIGHT_ORDER, "--max-depth", "x"], "an integer"),
         (["check", RIGHT_ORDER, "--search", "ful"], "full}"),
-        (["check", RIGHT_ORDER, "--explain", "--search", "full"], "excludes --search"),
         (["check", RIGHT_ORDER, "--dialect", "redis-7"], "redis-7.0"),
         (["show", RIGHT_ORDER, WRONG_ORDER], "unexpected argument"),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--trace", "a.trace"], "a single scenario file"),
@@ -192,7 +190,6 @@ def test_output_cannot_overwrite_input_or_other_output(slotlab, tmp_path):
         ("check", user_path, "--trace", tmp_path / "." / "mine.yaml"),
         ("fuzz", user_path, "--trace", user_path),
         ("test", user_path, "--record", user_path, "--", "true"),
-        ("diagnose", user_path, "--scenario", user_path),
     ):
         slotlab.expect_error("is also an input", *args)
     assert user_path.read_bytes() == before

@@ -7,7 +7,6 @@ from harness import RIGHT_ORDER, ROOT, TRANSCRIPT, UNREACHABLE_FAULT, WRONG_ORDE
 COMMON_KEYS = ["format", "status", "findings", "unchecked", "assumptions"]
 FINDING_KEYS = ["property", "severity", "outcome", "cause", "seed", "reproduce"]
 STATUSES = {0: "passed", 1: "failed", 3: "inconclusive"}
-DUMPS = [f"tests/data/dumps/unowned-slot-{node}.txt" for node in "ab"]
 ORDERS = ["--permute-steps", "--keep", "1<2<3<4<6,3<5<6"]
 OWNER = "slot-has-owner"
 
@@ -28,7 +27,6 @@ OWNER = "slot-has-owner"
         (["crash-points", WRONG_ORDER, *ORDERS], 1, OWNER),
         (["crash-points", RIGHT_ORDER, *ORDERS, "--keep", "4<5", "--max-states", 2], 3, None),
         (["compare", TRANSCRIPT], 0, None),
-        (["diagnose", *DUMPS], 1, "slot-state"),
     ],
     ids=lambda value: " ".join(map(str, value)) if isinstance(value, list) else None,
 )

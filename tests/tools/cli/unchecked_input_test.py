@@ -20,7 +20,6 @@ CHECK = "check: {always: [no-key-loss]}\nexpect: {no-key-loss: holds}\n"
 PLAIN = CLUSTER + STEPS + CHECK
 SEARCHES = [
     ["check"],
-    ["check", "--explain"],
     ["check", "--delays", 1],
     ["fuzz", "--runs", 20],
     ["check", "--goal", "procedure-done"],

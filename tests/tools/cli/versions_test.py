@@ -1,8 +1,7 @@
-"""Tests that the specified or detected server version selects the right dialect."""
+"""Tests that the specified server version selects the right dialect."""
 
 import json
 import re
-import subprocess
 
 import pytest
 
@@ -77,20 +76,6 @@ def test_trace_keeps_its_version(slotlab, tmp_path):
     shown = slotlab.run("show", trace)
     assert shown.stderr == ""
     assert "redis-7.2.12" in shown.stdout
-
-
-def test_diagnose_detects_the_patch_release(slotlab, tmp_path):
-    saved = tmp_path / "saved.yaml"
-    for version in ("redis-6.2.6", "redis-7.2.11", "valkey-9.0.3"):
-        command = [slotlab.path, "serve", "scenarios/manual/right-order.yaml", "--dialect", version]
-        with subprocess.Popen(
-            command, cwd=ROOT, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
-        ) as server:
-            server.stdout.readline()
-            nodes = json.loads(server.stdout.readline())["nodes"]
-            slotlab.run("diagnose", "--from", nodes["A"], "--scenario", saved)
-            server.communicate()
-        assert re.search(f"dialect: .*{version}", saved.read_text())
 
 
 @pytest.mark.parametrize(

@@ -140,14 +140,4 @@ std::string InitialOrders::describe(std::size_t index, const sim::Run& run) cons
   return join(parts, "; ");
 }
 
-void fix_initial_order(CheckTarget& target) {
-  std::vector<scenario::NodeSpec>& nodes = target.scenario.value().nodes;
-  const NodeEpochs epochs = scenario::list_initial_epochs(nodes);
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    nodes[i].id = {.value = target.roles->directory.identities[i].id, .at = nodes[i].name.at};
-    if (!nodes[i].replica_of && !nodes[i].epoch)
-      nodes[i].epoch = {.value = epochs[i], .at = nodes[i].name.at};
-  }
-}
-
 }  // namespace slotlab

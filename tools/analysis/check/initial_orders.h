@@ -61,7 +61,4 @@ class InitialOrders {
   bool varies_epochs_ = false;
 };
 
-// States the default epochs and IDs in target.scenario, so that it has only the order of the file.
-void fix_initial_order(CheckTarget& target);
-
 }  // namespace slotlab

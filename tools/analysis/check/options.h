@@ -28,7 +28,6 @@ struct SearchOptions {
   // Makes check_target() run the stages of stages.h, which cover all orders of epochs and IDs and
   // can return Verdict::bounded. Otherwise it runs one exhaustive search, in the order of the file.
   bool allow_bounded = false;
-  bool needs_graph = false;  // The stages start with the exhaustive search, as --explain requires.
   // Overrides the scenario's `max-delays`; 0 to sim::kMaxDelays. Requires `allow_bounded`.
   std::optional<std::uint32_t> max_delays;
 };

@@ -85,9 +85,8 @@ sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t m
   progress_.add_search(found);
   // A search for the first failure should be quick, so this too is charged to its budget of work.
   if (settings_.ends_at_first_failure) progress_.summary.work += found.search.transitions;
-  // Only --explain reads the explored states again. Dropping them frees their memory, and makes a
-  // repeated search independent of this one.
-  if (!found.search.complete || !options_.needs_graph) reset_space(searched);
+  // Dropping the states frees their memory, and makes a repeated search independent of this one.
+  reset_space(searched);
   return std::move(found.search);
 }
 

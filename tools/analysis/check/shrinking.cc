@@ -2,7 +2,7 @@
 // when a Classifier has continued the run without faults, such as a lost key, and its severity.
 #include "models/properties/violation_text.h"
 #include "sim/drive/run.h"
-#include "sim/explain/shrink.h"
+#include "sim/shrink.h"
 #include "tools/analysis/check/violation.h"
 
 namespace slotlab {

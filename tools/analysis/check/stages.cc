@@ -30,12 +30,6 @@ bool has_deep_failover(const CheckTarget& target) {
   return scenario::has_failure_detection(*target.scenario) && target.scenario->nodes.size() >= 5;
 }
 
-// With the default properties, the first failure ends the search, so simple runs come first. But
-// only the exhaustive search can prove another property, or give --explain its state graph.
-bool starts_with_levels(const CheckTarget& target, const SearchOptions& options) {
-  return has_default_checks(target) && !options.needs_graph;
-}
-
 // The exhaustive stage makes one attempt, and retries if that has nearly sufficed.
 struct StateLimits {
   std::uint64_t first, retry;
@@ -49,7 +43,7 @@ StateLimits choose_state_limits(const CheckTarget& target, const SearchOptions& 
   const std::uint64_t retry = is_quick_check ? planned : highest;
   if (target.search == SearchKind::full) return {.first = highest, .retry = retry};
   if (has_deep_failover(target)) return {.first = trial, .retry = retry};  // unlikely to finish
-  if (starts_with_levels(target, options))
+  if (has_default_checks(target))
     return {.first = is_quick_check ? trial : highest, .retry = retry};
   return {.first = planned, .retry = retry};  // It is the main search.
 }
@@ -80,10 +74,9 @@ struct StageResult {
 
 StageResult run_exhaustive_stage(OrderSearch& search, std::uint64_t initial_budget) {
   const StateLimits limits = choose_state_limits(search.target(), search.options());
-  if (search.search_exhaustively(limits.first) == OrderSearch::Completion::nearly_complete) {
-    const bool needs_graph = search.options().needs_graph && !search.is_cancelled();
-    if (search.should_continue() || needs_graph) search.search_exhaustively(limits.retry);
-  }
+  const OrderSearch::Completion first = search.search_exhaustively(limits.first);
+  if (first == OrderSearch::Completion::nearly_complete && search.should_continue())
+    search.search_exhaustively(limits.retry);
   const StageProgress& progress = search.progress();
   if (!progress.has_explored_all_states) return {.budget = initial_budget};
   // It is now known which properties are violated, with one run for each. The later stages only
@@ -221,8 +214,9 @@ CheckResult search_in_stages(const CheckTarget& target, const SearchOptions& opt
     search.search_levels_up_to(kRequiredDelays, UINT64_MAX);
     return run_last_stages(search, result);
   }
-  if (starts_with_levels(target, options))
-    return run_last_stages(search, search_levels_first(search, budget));
+  // With the default properties, the first failure ends the search, so simple runs come first. But
+  // only the exhaustive search can prove another property.
+  if (has_defaults) return run_last_stages(search, search_levels_first(search, budget));
   return run_last_stages(search, search_exhaustively_first(search, budget));
 }
 

@@ -60,9 +60,7 @@ std::string read_scenario_text(const std::string& path) {
   std::string text = scenario::read_file(path);
   if (text.starts_with(sim::kTraceMagic)) {
     throw InputError(
-        fmt::format("{}: expected a scenario file, found a trace; use 'slotlab show' or "
-                    "'slotlab check --explain' on it",
-                    path));
+        fmt::format("{}: expected a scenario file, found a trace; use 'slotlab show' on it", path));
   }
   return text;
 }

@@ -5,8 +5,8 @@
 #include <fstream>
 
 #include "sim/base/input_error.h"
-#include "sim/explain/shrink.h"
 #include "sim/search/run_path.h"
+#include "sim/shrink.h"
 #include "sim/trace/event_text.h"
 #include "sim/trace/trace_keywords.h"
 
@@ -106,18 +106,6 @@ sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
     }
     run.actions.push_back(*action);
     state = successor(space, state, *action);
-  }
-  return run;
-}
-
-sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace) {
-  sim::Run run;
-  std::vector<std::uint32_t> state = reduced.initial().front();
-  for (const sim::TraceEvent& event : trace.events) {
-    const auto action = find_action_by_id(reduced, state, event.id);
-    if (!action) continue;  // The event delivers an inert message, which `reduced` drops.
-    run.actions.push_back(*action);
-    state = successor(reduced, state, *action);
   }
   return run;
 }

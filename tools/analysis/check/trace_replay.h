@@ -29,11 +29,6 @@ CheckTarget load_trace_target(const sim::Trace& trace, SearchKind search);
 sim::Run resolve_trace_actions(const sim::Space& space, const sim::Trace& trace,
                                const std::string& path);
 
-// Maps a trace to a state space that drops inert messages (those that can no longer change their
-// receiver), and skips their deliveries.
-// REQUIRES: the trace is a run of the system, and `reduced` has been searched to the end.
-sim::Run project_trace(const sim::Space& reduced, const sim::Trace& trace);
-
 // Returns the index of the property named in the trace, or else of the first that `run` violates.
 // ERRORS: throws InputError that names `path` if the run is not such a counterexample.
 std::size_t find_violated_property(const sim::Space& space, const sim::Run& run,

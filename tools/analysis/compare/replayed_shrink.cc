@@ -5,7 +5,7 @@
 // line "gossip A B" gives several. A command gives one, and an operator of the scenario sends it.
 #include <set>
 
-#include "sim/explain/shrink.h"
+#include "sim/shrink.h"
 #include "sim/statespace/system_space.h"
 #include "tools/analysis/compare/replayed_run.h"
 

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "sim/base/quantities.h"
-#include "sim/explain/shrink.h"
 #include "sim/os/pinned_workers.h"
+#include "sim/shrink.h"
 #include "tools/analysis/check/trace_replay.h"
 
 namespace slotlab::replay {

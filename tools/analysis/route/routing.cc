@@ -1,5 +1,6 @@
-// An operator sends each query to each model node. A node's reply depends on the keys that it
-// stores, so this is done three times: with none, the first and all of the keys of each query.
+// An operator sends a query to each model node. A node's reply depends on the keys that it stores,
+// so this is done three times: with none, the first and all of the keys. Each query gets a cluster
+// of its own.
 #include "tools/analysis/route/routing.h"
 
 #include <fmt/format.h>
@@ -11,55 +12,26 @@
 #include "models/protocol/server_text.h"
 #include "models/scenario/build.h"
 #include "sim/system/world.h"
-#include "tools/analysis/diagnose/findings/diagnosis.h"
+#include "tools/cluster/serve/cluster_server.h"
 
-namespace slotlab::repair {
+namespace slotlab::route {
 
 namespace {
 
-std::vector<protocol::Slot> list_distinct_slots(const RouteQuery& query) {
+std::vector<protocol::Slot> list_distinct_slots(const Query& query) {
   std::vector<protocol::Slot> slots;
   for (const std::string& key : query) append_if_absent(slots, protocol::key_slot(key));
   return slots;
 }
 
-// Returns the reasons why real nodes may not reply to a read of `slots` as the model does.
-std::vector<std::string> list_unconfirmed(const Evidence& evidence, const Diagnosis& diagnosis,
-                                          const std::vector<protocol::SlotRange>& slots) {
-  std::vector<std::string> reasons = diagnosis.list_unknown();
-  // An unhealthy node matters if it claims slots, or if it is listed with some.
-  for (const UnmetCondition& unmet : diagnosis.unhealthy) {
-    if (get_spec(unmet.condition).status != Status::failed) continue;  // inconclusive: listed above
-    const Member& member = diagnosis.topology.at(unmet.node);
-    if (member.is_owner() || !member.line.slots.empty()) reasons.push_back(unmet.fact);
-  }
-  if (const Names& refusing = diagnosis.impact.refusing; !refusing.empty())
-    reasons.push_back("the cluster is down according to " + format_names(refusing));
-  // The model omits unassigned slots, and saved node tables do not report cluster_state:fail.
-  const auto lists_unserved_slots = [](const auto& each) { return each.second.unserved > 0; };
-  if (!evidence.live && std::ranges::any_of(diagnosis.topology.members, lists_unserved_slots))
-    reasons.emplace_back("some slots are not served, which by default takes the cluster down");
-  for (const Finding& finding : diagnosis.findings) {
-    if (finding.status.can_clients_reach_all_keys()) continue;
-    for (const protocol::SlotRange& range : slots) {
-      if (std::ranges::binary_search(finding.slots, range.first))
-        reasons.push_back(fmt::format("slot {}: {}", range.first, finding.problem));
-    }
-  }
-  return reasons;
-}
-
-scenario::OperatorSpec make_query_operator(const scenario::Scenario& setup,
-                                           const std::vector<RouteQuery>& queries) {
+scenario::OperatorSpec make_query_operator(const scenario::Scenario& setup, const Query& query) {
   scenario::OperatorSpec op;
   op.name.value = "client";
-  for (const RouteQuery& query : queries) {
-    std::vector<oper::CommandArg> args = {query.size() > 1 ? "MGET" : "GET"};
-    for (const std::string& key : query) args.push_back(oper::key_arg(key));
-    for (const scenario::NodeSpec& node : setup.nodes) {
-      op.steps.push_back(oper::make_command_step(node.name.value, args));
-      op.steps.back().error_policy = oper::kContinueOnFailure;
-    }
+  std::vector<oper::CommandArg> args = {query.size() > 1 ? "MGET" : "GET"};
+  for (const std::string& key : query) args.push_back(oper::key_arg(key));
+  for (const scenario::NodeSpec& node : setup.nodes) {
+    op.steps.push_back(oper::make_command_step(node.name.value, args));
+    op.steps.back().error_policy = oper::kContinueOnFailure;
   }
   oper::number_steps(op.steps);
   return op;
@@ -79,24 +51,14 @@ QueryReply read_query_reply(const protocol::Directory& directory, const sim::Wor
           protocol::replace_addresses(redirection->address, directory.identities)};
 }
 
-// Returns the replies ordered by query, then by node. Every node stores up to `stored_keys` keys
-// of each query.
-std::vector<QueryReply> simulate_queries(scenario::Scenario setup, const std::string& dialect,
-                                         const std::vector<RouteQuery>& queries,
-                                         std::size_t stored_keys) {
-  setup.clients = {};
-  setup.faults.clear();
-  setup.checks.clear();
-  setup.expects.clear();
-  setup.operators = {make_query_operator(setup, queries)};
+// Returns the reply of each node, if every node stores the first `stored_keys` keys of the query.
+std::vector<QueryReply> simulate_query(scenario::Scenario setup, const std::string& dialect,
+                                       const Query& query, std::size_t stored_keys) {
+  setup.operators = {make_query_operator(setup, query)};
   for (scenario::NodeSpec& node : setup.nodes) {
     node.keys.clear();
-    for (const RouteQuery& query : queries) {
-      for (std::size_t i = 0; i < std::min(stored_keys, query.size()); ++i) {
-        const protocol::Slot slot = protocol::key_slot(query[i]);
-        node.keys.push_back({.slot = {slot, {}}, .names = {{query[i], {}}}});
-      }
-    }
+    for (const std::string& key : query | std::views::take(stored_keys))
+      node.keys.push_back({.slot = {protocol::key_slot(key), {}}, .names = {{key, {}}}});
   }
   const scenario::CompiledScenario compiled = scenario::build(setup, {.dialect = dialect});
   const sim::ActorId client = compiled.roles->operators.front();
@@ -112,6 +74,49 @@ std::vector<QueryReply> simulate_queries(scenario::Scenario setup, const std::st
   return out;
 }
 
+Route route_query(const scenario::Scenario& setup, const std::string& dialect, const Query& query) {
+  const auto none = simulate_query(setup, dialect, query, /*stored_keys=*/0);
+  const auto first = simulate_query(setup, dialect, query, /*stored_keys=*/1);
+  const auto all = query.size() == 1 ? first : simulate_query(setup, dialect, query, query.size());
+  Route route{query, list_distinct_slots(query), {}};
+  for (std::size_t i = 0; i < setup.nodes.size(); ++i) {
+    route.replies.push_back({setup.nodes[i].name.value, none[i].error, first[i].error, all[i].error,
+                             all[i].redirects_to});
+  }
+  return route;
+}
+
+// Names each node by its address, or by its ID if it has no address of its own.
+std::map<std::string, std::string> name_nodes(const std::vector<protocol::NodeLine>& lines) {
+  std::map<std::string, std::string> names;
+  for (const protocol::NodeLine& line : lines) {
+    const auto users = std::ranges::count(lines, line.address(), &protocol::NodeLine::address);
+    names[line.id] = !line.ip.empty() && users == 1 ? line.address() : line.id;
+  }
+  return names;
+}
+
+// Returns the signs in one node's view that other nodes reply differently to a read of `slots`.
+std::vector<std::string> list_unconfirmed(const std::vector<protocol::NodeLine>& lines,
+                                          const std::map<std::string, std::string>& names,
+                                          const std::vector<protocol::Slot>& slots) {
+  std::vector<std::string> reasons;
+  std::size_t assigned = 0;
+  for (const protocol::NodeLine& line : lines) {
+    for (const protocol::SlotRange range : line.slots) assigned += range.last + 1U - range.first;
+    if (!line.slots.empty() && (line.fail || line.pfail || line.no_addr))
+      reasons.push_back(fmt::format("{} owns slots, but may be down", names.at(line.id)));
+    for (const protocol::OpenSlot& open : line.open_slots()) {
+      if (!contains(slots, open.slot)) continue;
+      reasons.push_back(fmt::format("slot {} is being migrated, and only {} shows its own state",
+                                    open.slot, names.at(line.id)));
+    }
+  }
+  if (assigned < protocol::kSlots)
+    reasons.emplace_back("some slots have no owner, which by default takes the cluster down");
+  return reasons;
+}
+
 }  // namespace
 
 Status RoutingResult::status() const {
@@ -122,41 +127,27 @@ Status RoutingResult::status() const {
 }
 
 RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& dialect,
-                         const std::vector<RouteQuery>& queries) {
-  const auto none = simulate_queries(scenario, dialect, queries, /*stored_keys=*/0);
-  const auto first = simulate_queries(scenario, dialect, queries, /*stored_keys=*/1);
-  const auto all = simulate_queries(scenario, dialect, queries, /*stored_keys=*/SIZE_MAX);
+                         const std::vector<Query>& queries) {
+  const scenario::Scenario served = serve::prepare_for_serving(scenario);
   RoutingResult result;
-  std::size_t reply = 0;
-  for (const RouteQuery& query : queries) {
-    Route& route = result.routes.emplace_back(Route{query, list_distinct_slots(query), {}});
-    for (const scenario::NodeSpec& node : scenario.nodes) {
-      route.replies.push_back({node.name.value, none[reply].error, first[reply].error,
-                               all[reply].error, all[reply].redirects_to});
-      ++reply;
-    }
-  }
+  for (const Query& query : queries) result.routes.push_back(route_query(served, dialect, query));
   return result;
 }
 
-RoutingResult route_keys(const Evidence& evidence, const std::vector<RouteQuery>& queries) {
-  const Diagnosis diagnosis = diagnose(evidence);
-  std::vector<protocol::SlotRange> queried;
-  for (const RouteQuery& query : queries) {
-    for (const protocol::Slot slot : list_distinct_slots(query)) queried.push_back({slot, slot});
+RoutingResult route_keys(const scenario::NodesTable& view, const std::string& dialect,
+                         const std::vector<Query>& queries) {
+  scenario::ImportOptions options{
+      .dialect = dialect, .names = name_nodes(view.text.nodes), .keep_unassigned = true};
+  RoutingResult result;
+  std::vector<protocol::Slot> queried;
+  for (const Query& query : queries) {
+    const std::vector<protocol::Slot> slots = list_distinct_slots(query);
+    options.slots = map_to_vector(slots, [](auto slot) { return protocol::SlotRange{slot, slot}; });
+    result.routes.push_back(route_query(scenario::import_tables({view}, options), dialect, query));
+    append_range(queried, slots);
   }
-  const auto imported = import_topology(diagnosis.topology, evidence.dialect, queried);
-  RoutingResult result = route_keys(imported.scenario, evidence.dialect, queries);
-  result.unknown = list_unconfirmed(evidence, diagnosis, queried);
-  // A real node that reports cluster_state:fail refuses every key, whatever the model replies.
-  for (Route& route : result.routes) {
-    for (NodeReplies& replies : route.replies) {
-      if (!diagnosis.impact.refusing.contains(replies.node)) continue;
-      replies.none = replies.first = replies.all = "CLUSTERDOWN The cluster is down";
-      replies.redirects_to.clear();
-    }
-  }
+  result.unknown = list_unconfirmed(view.text.nodes, options.names, queried);
   return result;
 }
 
-}  // namespace slotlab::repair
+}  // namespace slotlab::route

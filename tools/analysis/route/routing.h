@@ -1,18 +1,16 @@
-// Predicts how each node replies to a read of given keys. The commands are sent to model nodes that
-// are initialized from the cluster's state.
+// Predicts how each node replies to a read of given keys, by sending that read to model nodes.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "models/scenario/scenario.h"
+#include "models/scenario/import.h"
 #include "tools/analysis/context.h"
-#include "tools/analysis/diagnose/evidence/evidence.h"
 
-namespace slotlab::repair {
+namespace slotlab::route {
 
 // The keys of one GET or MGET; not empty.
-using RouteQuery = std::vector<std::string>;
+using Query = std::vector<std::string>;
 
 struct NodeReplies {
   std::string node;  // address, or name in a scenario
@@ -25,24 +23,26 @@ struct NodeReplies {
 };
 
 struct Route {
-  RouteQuery keys;
+  Query keys;
   std::vector<protocol::Slot> slots;  // distinct, in the order of the keys
   std::vector<NodeReplies> replies;   // one for each node
 };
 
 struct RoutingResult {
-  std::vector<Route> routes;         // one for each query
+  std::vector<Route> routes;         // one for each query; none depends on the other queries
   std::vector<std::string> unknown;  // reasons why real nodes may not reply as the model does
 
   // Status::failed if some query is served by no node.
   Status status() const;
 };
 
-// Routes the queries in the initial state of a scenario.
-// REQUIRES: a query with several keys shares none with another query.
+// Routes the queries in the initial state of a scenario. The slots that it does not mention have
+// the owners that `slotlab serve` gives them.
 RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& dialect,
-                         const std::vector<RouteQuery>& queries);
-// Routes the queries in a real cluster. ERRORS: as for import_topology().
-RoutingResult route_keys(const Evidence& evidence, const std::vector<RouteQuery>& queries);
+                         const std::vector<Query>& queries);
+// Routes the queries in a cluster whose nodes all agree with the CLUSTER NODES output of one.
+// ERRORS: as for scenario::import_tables().
+RoutingResult route_keys(const scenario::NodesTable& view, const std::string& dialect,
+                         const std::vector<Query>& queries);
 
-}  // namespace slotlab::repair
+}  // namespace slotlab::route

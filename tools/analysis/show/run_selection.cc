@@ -12,7 +12,7 @@
 #include "sim/base/text.h"
 #include "sim/drive/replay.h"
 #include "sim/drive/timed.h"
-#include "sim/explain/shrink.h"
+#include "sim/shrink.h"
 #include "tools/analysis/check/brief_answer.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/trace_replay.h"

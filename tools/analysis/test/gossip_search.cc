@@ -81,7 +81,7 @@ properties::SnapshotResult GossipSearch::search(const ClusterSnapshot& members,
   }
   const scenario::ImportOptions import{.dialect = dialect, .slots = {{slot, slot}}};
   properties::SnapshotResult result =
-      search_gossip(scenario::import_tables(std::move(tables), import).scenario, options_);
+      search_gossip(scenario::import_tables(std::move(tables), import), options_);
   lock.lock();
   return results_.emplace(key, std::move(result)).first->second;
 }

@@ -10,7 +10,6 @@
 #include "sim/base/ranges.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/cause/variants.h"
-#include "tools/analysis/check/initial_orders.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/trace_replay.h"
 #include "tools/cli/commands/command.h"
@@ -21,7 +20,6 @@
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/brief_report.h"
 #include "tools/cli/report/check_summary.h"
-#include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/output.h"
 #include "tools/cli/report/progress.h"
 #include "tools/cli/report/suite_report.h"
@@ -41,7 +39,6 @@ struct CheckOptions {
   std::optional<std::string> property;  // Property whose trace to report.
   std::optional<std::string> goal;      // A state to reach; replaces the properties.
   ReportOptions report;
-  bool explain = false;
   bool quiet = false;
   bool verbose = false;
   bool all_nodes = false;  // Do not prune the masters that the scenario does not involve.
@@ -58,22 +55,11 @@ void save_reported_trace(const std::string& path, const CheckTarget& target,
   }
 }
 
-// Returns the index of the property named by --property, or else of the one that `trace` violates.
-// ERRORS: throws InputError if `trace` is set and is not a run of the target.
 std::optional<std::size_t> select_checked_property(const CheckOptions& options,
-                                                   const CheckTarget& target,
-                                                   const sim::Trace* trace) {
+                                                   const CheckTarget& target) {
   if (options.goal) return 0;  // The goal is then the only property.
-  std::optional<std::size_t> index;
-  if (options.property) index = find_property_index(*target.space, *options.property, "--property");
-  if (trace != nullptr) {
-    const std::string& path = options.paths.front();
-    const std::unique_ptr<sim::Space> full = target.full_space();  // Without reductions.
-    const sim::Run run = resolve_trace_actions(*full, *trace, path);
-    if (!index) index = find_violated_property(*full, run, *trace, path);
-  }
-  if (index && options.explain) require_explainable(target, *index);
-  return index;
+  if (!options.property) return std::nullopt;
+  return find_property_index(*target.space, *options.property, "--property");
 }
 
 ServerReport replay_counterexamples(const CheckOptions& options, const CheckTarget& target,
@@ -119,8 +105,8 @@ void add_advice(const CheckTarget& target, const SearchOptions& search, CheckRes
 
 // Runs the search, and those further analyses whose results the chosen output shows.
 CheckResult search_and_analyze(const CheckOptions& options, CheckTarget& target,
-                               const sim::Trace* trace, AnswerParts& answer) {
-  const std::optional<std::size_t> selected = select_checked_property(options, target, trace);
+                               AnswerParts& answer) {
+  const std::optional<std::size_t> selected = select_checked_property(options, target);
   const Interrupt interrupt;  // In this scope, SIGINT only sets the flag that stops the search.
   ProgressLine progress(!options.quiet);
   AnalysisContext context = progress.make_context();
@@ -138,18 +124,13 @@ CheckResult search_and_analyze(const CheckOptions& options, CheckTarget& target,
   const bool shows_causes = prints_answer || options.report.json;
   if (shows_causes) explain_violations(target, options.search.budget, result);
   if (prints_answer) add_advice(target, options.search, result, answer);
-  if (options.explain) {
-    answer.explanation = explain_result(target, result, options.search, trace, context);
-  }
   return result;
 }
 
-// `trace` is the run for --explain, or null.
-ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
-                            const sim::Trace* trace) {
+ExitStatus check_and_report(const CheckOptions& options, CheckTarget target) {
   AnswerParts answer{.trace = options.trace.value_or(""), .verbose = options.verbose};
-  const CheckResult result = search_and_analyze(options, target, trace, answer);
-  if (options.property && !options.explain && !find_reported_property(result)) {
+  const CheckResult result = search_and_analyze(options, target, answer);
+  if (options.property && !find_reported_property(result)) {
     write_err(fmt::format("slotlab: '{}' has no counterexample or witness\n", *options.property));
   }
   if (options.trace) save_reported_trace(*options.trace, target, result);
@@ -157,8 +138,6 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   if (options.report.json) {
     Report report = summarize_check(target, result);
     if (options.server) add_server_result(report, server);
-    if (options.explain)
-      report.details["explanation"] = explanation_to_json(target, *answer.explanation);
     write_out(format_json(report_to_json(report)));
   } else if (options.quiet) {
     write_out(format_verdicts(target, result) + server.verdicts);
@@ -170,23 +149,6 @@ ExitStatus check_and_report(const CheckOptions& options, CheckTarget target,
   return server.problem.empty() ? to_exit_status(result.status) : ExitStatus::inconclusive;
 }
 
-ExitStatus explain_trace_and_report(const CheckOptions& options) {
-  if (options.dialect) {
-    throw InputError("--dialect: a trace records its dialect; omit the option");
-  }
-  if (options.search.max_delays) {
-    throw InputError("--delays: explaining a trace needs the exhaustive search; omit the option");
-  }
-  const sim::Trace trace = read_trace_file(options.paths.front());
-  CheckTarget target = load_trace_target(trace, SearchKind::exact);  // No node is pruned.
-  // The trace has one order of epochs and IDs, and may exceed `max-delays` in its scenario.
-  if (target.scenario) {
-    fix_initial_order(target);
-    target.scenario->max_delays.reset();
-  }
-  return check_and_report(options, std::move(target), &trace);
-}
-
 // Without a `path`, checks the documented migration.
 ExitStatus check_one(const CheckOptions& options, const std::optional<std::string>& path) {
   if (options.trace) require_writable("--trace", *options.trace);
@@ -195,14 +157,13 @@ ExitStatus check_one(const CheckOptions& options, const std::optional<std::strin
     throw InputError("a trace records its scenario; omit the options that vary or save it");
   }
   if (options.server && is_trace) return replay_trace_and_report(options);
-  if (options.explain && is_trace) return explain_trace_and_report(options);
   CheckTarget target =
       load_varied_target(path, options.variation, options.dialect, options.search.kind);
   save_scenario(options.out, target, options.search.max_delays);
   // Pruning removes uninvolved masters. A goal may name any node, so it needs them all.
   if (options.goal) set_reachability_goal(*options.goal, target);
   if (!options.all_nodes && !options.goal) prune_bystanders(target);
-  return check_and_report(options, std::move(target), nullptr);
+  return check_and_report(options, std::move(target));
 }
 
 CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options) {
@@ -214,12 +175,9 @@ CaseReport check_suite_scenario(const SuiteCase& test_case, CheckOptions options
   CheckTarget target = load_target(test_case.file, test_case.dialect, options.search.kind);
   if (!options.all_nodes) prune_bystanders(target);
   CheckResult result = check_target(target, options.search, context);
-  const bool shows_causes =
-      options.explain || options.report.json || result.status != Status::passed;
+  const bool shows_causes = options.report.json || result.status != Status::passed;
   if (shows_causes) explain_violations(target, options.search.budget, result);
-  AnswerParts answer{.suggests_trace = false, .verbose = options.verbose};
-  if (options.explain)
-    answer.explanation = explain_result(target, result, options.search, /*trace=*/nullptr, context);
+  const AnswerParts answer{.suggests_trace = false, .verbose = options.verbose};
   CaseReport report = make_case_report(test_case, target, result, answer);
   if (options.server)
     add_server_report(report, options.server->replay_counterexamples(target, result));
@@ -295,21 +253,20 @@ void validate_server_options(const CheckOptions& options, bool is_single) {
   if (std::ranges::any_of(options.paths, is_textbook)) {
     throw InputError("--server: a textbook model cannot run on a server; omit the option");
   }
-  const bool selects_run = options.dialect || options.property || options.trace ||
-                           options.explain || options.search.max_delays;
+  const bool selects_run =
+      options.dialect || options.property || options.trace || options.search.max_delays;
   if (selects_run && std::ranges::any_of(options.paths, is_trace_file)) {
     throw InputError(
-        "--server: a trace is replayed as recorded; omit --dialect, --delays, "
-        "--explain, --property and --trace");
+        "--server: a trace is replayed as recorded; omit --dialect, --delays, --property and "
+        "--trace");
   }
 }
 
 // Checks one scenario on each dialect of a list, and prints one line for each.
 ExitStatus check_each_dialect(const CheckOptions& options, const std::optional<std::string>& path) {
-  if (options.out || options.trace || options.property || options.goal || options.explain ||
-      options.verbose) {
+  if (options.out || options.trace || options.property || options.goal || options.verbose) {
     throw InputError(
-        "--dialect: a list gives one line for each; name one dialect to use --explain, --goal, "
+        "--dialect: a list gives one line for each; name one dialect to use --goal, "
         "--out, --property, --trace or --verbose");
   }
   const std::vector<std::string> dialects = split_dialects(*options.dialect);
@@ -332,8 +289,6 @@ ExitStatus check_each_dialect(const CheckOptions& options, const std::optional<s
 ExitStatus run_check(const CheckOptions& given) {
   CheckOptions options = given;
   options.search.allow_bounded = true;  // Permits delay bounding and random walks.
-  options.search.needs_graph = options.explain;
-  if (options.explain) options.search.kind = SearchKind::exact;  // Also for textbook models.
   const bool is_single = options.paths.size() <= 1 && !options.report.junit &&
                          !options.report.sarif &&
                          std::ranges::none_of(options.paths, is_scenario_directory);
@@ -355,7 +310,7 @@ ExitStatus run_check(const CheckOptions& given) {
 void declare(CLI::App& command, CheckOptions& options) {
   command.add_option(
       "PATH", options.paths,
-      "Scenario files, directories or names from slotlab list; with --explain or "
+      "Scenario files, directories or names from slotlab list; with "
       "--server, also a trace. Default: the documented migration of slot 7 from A to "
       "B on three masters and three replicas of Redis 8, with a crash of any node");
   add_dialect(command, options.dialect,
@@ -372,17 +327,14 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_json(command, options.report.json);
   add_fault_options(command, options.variation);
   add_scenario_options(command, options.variation, options.out);
-  auto* explain_flag = command.add_flag("--explain", options.explain,
-                                        "Also compare all violating runs with all safe runs");
   add_property(command, options.property,
-               "Property whose trace to print, explain and save (default: a violated property)");
+               "Property whose trace to print and save (default: a violated property)");
   add_junit(command, options.report.junit);
   add_file_option(command, "--sarif", options.report.sarif, "Write the failures to FILE as SARIF");
   add_enum<SearchKind>(
       command, "--search", "KIND", options.search.kind, kSearchKinds,
       "Search the reduced (exact) or unreduced (full) state space; verdicts are equal "
       "(default: exact, full for textbook models)");
-  explain_flag->excludes(quiet)->excludes("--search");
   command.add_flag("--all-nodes", options.all_nodes,
                    "Search the nodes that the scenario does not involve like all others");
   add_threads(command, options.search.threads);
@@ -392,10 +344,10 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_value(command, "--goal", "GOAL", options.goal,
             "Instead of checking the properties, find a run that reaches a state, such "
             "as 'A.owner(7) = B and B.state = down'")
-      ->excludes("--explain", "--property", "--out");
+      ->excludes("--property", "--out");
   move_to_group(command, kExpertGroup,
-                {"--explain", "--property", "--goal", "--junit", "--sarif", "--all-nodes",
-                 "--stop-at", "--max-depth", "--search"});
+                {"--property", "--goal", "--junit", "--sarif", "--all-nodes", "--stop-at",
+                 "--max-depth", "--search"});
 }
 
 }  // namespace

@@ -15,7 +15,6 @@ namespace slotlab::cli {
 inline constexpr const char* kExploreGroup = "Explore failure orderings";
 inline constexpr const char* kLearnGroup = "Learn the protocol";
 inline constexpr const char* kRegressionGroup = "Regression-test servers, tools and clients";
-inline constexpr const char* kLiveClusterGroup = "A live cluster";
 
 struct CommandHelp {
   std::string name;
@@ -48,8 +47,6 @@ class Program {
 
 void add_check(Program& program);
 void add_compare(Program& program);
-void add_diagnose(Program& program);
-void add_repair(Program& program);
 void add_route(Program& program);
 void add_fuzz(Program& program);
 void add_learn(Program& program);

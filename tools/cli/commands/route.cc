@@ -1,12 +1,14 @@
 // `slotlab route`: shows which node serves each key and how the other nodes reply.
+#include <fmt/format.h>
+
 #include "models/protocol/dialect.h"
 #include "models/scenario/builtin.h"
 #include "models/scenario/load.h"
+#include "models/scenario/tree.h"
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/printable.h"
 #include "tools/analysis/check/target.h"
-#include "tools/cli/commands/cluster_source.h"
 #include "tools/cli/commands/command.h"
 #include "tools/cli/commands/options.h"
 #include "tools/cli/report/output.h"
@@ -17,15 +19,12 @@ namespace {
 
 struct RouteOptions {
   std::vector<std::string> keys;
-  ClusterSource source;
+  std::optional<std::string> nodes;  // a scenario, or CLUSTER NODES output; "-" is standard input
+  std::optional<std::string> dialect;
   bool multi_key = false;
   std::string group_by;  // "slot" or "node"; empty for no grouping
   bool json = false;
 };
-
-bool has_cluster(const RouteOptions& options) {
-  return !options.source.files.empty() || !options.source.from.empty();
-}
 
 // An existing file takes precedence over a built-in scenario of the same name.
 bool names_scenario(const std::string& file) {
@@ -33,32 +32,31 @@ bool names_scenario(const std::string& file) {
   return scenario::find_builtin(file) && !sim::path_exists(file);
 }
 
-repair::RoutingResult compute_routes(const RouteOptions& options) {
-  std::vector<repair::RouteQuery> queries;
+route::RoutingResult compute_routes(const RouteOptions& options) {
+  std::vector<route::Query> queries;
   for (const std::string& key : options.keys) queries.push_back({key});
   if (options.multi_key) queries = {options.keys};
-  const ClusterSource& source = options.source;
-  if (!has_cluster(options)) {
-    if (source.dialect) require_dialect(*source.dialect);
-    return repair::route_keys(scenario::load_text("title: t\ncluster: {masters: 3}\n", ""),
-                              source.dialect.value_or(protocol::kDefaultDialect), queries);
+  if (options.dialect) require_dialect(*options.dialect);
+  const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
+  if (!options.nodes) {
+    return route::route_keys(scenario::load_text("title: t\ncluster: {masters: 3}\n", ""), dialect,
+                             queries);
   }
-  validate_source(source);
-  const std::string file = source.files.empty() ? "" : source.files.front();
-  if (!names_scenario(file)) {
-    return repair::route_keys(collect_evidence(source, repair::ProbeScope::topology), queries);
+  const std::string& file = *options.nodes;
+  if (names_scenario(file)) {
+    const scenario::Scenario scenario = scenario::load_file(file);
+    return route::route_keys(scenario, options.dialect.value_or(scenario.dialects.front().value),
+                             queries);
   }
-  if (source.files.size() > 1) throw InputError("--nodes: a scenario must be the only file");
-  const scenario::Scenario scenario = scenario::load_file(file);
-  return repair::route_keys(scenario, source.dialect.value_or(scenario.dialects.front().value),
-                            queries);
+  const std::string text = scenario::read_file(file == "-" ? "/dev/stdin" : file);
+  return route::route_keys(scenario::NodesTable{file, protocol::parse_nodes_text(text, file)},
+                           dialect, queries);
 }
 
 ExitStatus run_route(const RouteOptions& options) try {
-  const repair::RoutingResult result = compute_routes(options);
-  if (!has_cluster(options)) {
-    write_err("slotlab: without --from or --nodes, A, B and C each own a third of the slots\n");
-  }
+  const route::RoutingResult result = compute_routes(options);
+  if (!options.nodes)
+    write_err("slotlab: without --nodes, A, B and C each own a third of the slots\n");
   if (options.json) {
     write_out(format_json(routes_to_json(result)));
   } else if (options.group_by.empty()) {
@@ -68,14 +66,16 @@ ExitStatus run_route(const RouteOptions& options) try {
   }
   return to_exit_status(result.status());
 } catch (const InputError& error) {
-  throw InputError(printable(error.what()));  // The message can quote a server or a file.
+  throw InputError(printable(error.what()));  // The message can quote the file.
 }
 
 void declare(CLI::App& command, RouteOptions& options) {
   command.add_option("KEY", options.keys, "Key names")->required();
-  add_file_option(command, "--nodes", options.source.files,
-                  "Files with CLUSTER NODES output (- for standard input), or one scenario");
-  add_connection_options(command, options.source);
+  add_file_option(command, "--nodes", options.nodes,
+                  "The CLUSTER NODES output of one node (- for standard input), or a scenario");
+  add_dialect(command, options.dialect,
+              fmt::format("Server version to model (default: from the scenario, else {})",
+                          protocol::kDefaultDialect));
   auto* multi_key =
       command.add_flag("--multi-key", options.multi_key, "Route all keys as one multi-key command");
   command.add_option("--by", options.group_by, "Group the keys by slot or by node")
@@ -91,7 +91,6 @@ void add_route(Program& program) {
                .group = kLearnGroup,
                .description = "Show which node serves a key and how the other nodes reply",
                .examples = "  slotlab route user:1 user:2 '{user:1}:cart' --by slot\n"
-                           "  slotlab route user:1 user:2 --from 10.0.0.1:6379\n"
                            "  slotlab route user:1 user:2 --nodes nodes.txt --by node"},
               declare, run_route);
 }

@@ -7,23 +7,100 @@
 
 #include <set>
 
+#include <algorithm>
+#include <string>
 #include "models/protocol/rules.h"
 #include "models/scenario/budgets.h"
 #include "sim/base/quantities.h"
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+#include "tools/analysis/check/check.h"
 #include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/stop_text.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/analysis/check/violation.h"
 #include "tools/cli/report/answer_banner.h"
 #include "tools/cli/report/colour.h"
-#include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/report.h"
 #include "tools/cli/report/shell_quote.h"
-#include "tools/cli/report/verbose_sections.h"
 #include "tools/cli/report/verdicts.h"
 #include "tools/cli/report/wrap.h"
 
 namespace slotlab::cli {
 namespace {
+
+// Estimates the unexplored states, which is possible only once the BFS levels shrink.
+std::string format_remaining_states(const sim::ExploreResult& result) {
+  if (!result.estimated_states_left)
+    return "remaining states unknown (the frontier is still growing)";
+  return fmt::format("up to about {} left if the frontier keeps shrinking",
+                     format_count(*result.estimated_states_left, "state"));
+}
+
+std::string format_search_counts(const CheckResult& result) {
+  const sim::ExploreResult& search = result.search;
+  std::vector<std::string> parts = {format_count(search.states, "state"),
+                                    format_count(search.transitions, "transition"),
+                                    fmt::format("depth {}", search.depth)};
+  if (search.rounds > 1) parts.push_back(fmt::format("{} search passes", search.rounds));
+  if (search.stopped_by == sim::StopCause::decided) {
+    parts.push_back("stopped because the answer is known");
+  } else if (result.has_stopped_early()) {
+    // The delay bound is left out, because the answer already states it.
+    parts.push_back(fmt::format("INCOMPLETE ({})", format_stop_cause(*search.stopped_by)));
+    if (search.frontier_size > 0) {
+      parts.push_back(format_count(search.frontier_size, "state") + " in the frontier");
+      parts.push_back(format_remaining_states(search));
+    }
+  }
+  return wrap_list("Explored:   ", parts);
+}
+
+std::string format_search_bounds(const sim::ExploreResult& result) {
+  if (result.bounds.empty()) return "";
+  const auto mark_if_hit = [](const sim::Bound& each) { return each.name + (each.hit ? "*" : ""); };
+  std::string text = wrap_list("Bounds:     ", map_to_vector(result.bounds, mark_if_hit));
+  if (std::ranges::none_of(result.bounds, &sim::Bound::hit)) return text;
+  return text + "            (* bound reached: behaviour beyond it was not explored)\n";
+}
+
+std::string format_search_cost(const sim::ExploreResult& result) {
+  const double rate =
+      result.seconds > 0 ? static_cast<double>(result.transitions) / result.seconds : 0;
+  return fmt::format(
+      "Resources:  {}, {} transitions/s, peak memory {}\n", format_seconds(result.seconds),
+      format_number(static_cast<std::uint64_t>(rate)), format_bytes(result.peak_memory_bytes));
+}
+
+std::string format_target_settings(const CheckTarget& target) {
+  std::vector<std::string> parts;
+  for (const auto& [name, value] : target.settings) {
+    if (name == "version") continue;  // Printed with the assumptions.
+    parts.push_back(value.empty() ? name : name + " " + value);
+  }
+  return parts.empty() ? "" : wrap_list("Settings:   ", parts);
+}
+
+// Formats every event of the reported run, and the outcome and delays of a violation. Returns an
+// empty string if there is no such run. REQUIRES: explain_violations() has completed `result`.
+std::string format_run_section(const CheckResult& result) {
+  const std::string events = format_counterexample(result);
+  const auto reported = find_reported_property(result);
+  if (!reported || !result.violations[*reported]) return events;
+  const ViolationSummary& violation = *result.violations[*reported];
+  const sim::Severity severity = *result.search.properties[*reported].severity;
+  const std::string delays = join(violation.delays, ";\n");
+  return events + "\n" +
+         format_labelled_paragraph(
+             "Outcome:", fmt::format("{} ({})", violation.outcome, severity_name(severity))) +
+         format_labelled_paragraph("Delays:", delays.empty() ? "none needed" : delays);
+}
+
+// Formats the size of the search, its bounds, the model's settings and the resources used.
+std::string format_search_section(const CheckTarget& target, const CheckResult& result) {
+  return format_search_counts(result) + format_search_bounds(result.search) +
+         format_target_settings(target) + format_search_cost(result.search);
+}
 
 std::string format_answer_line(const char* label, const std::string& text) {
   return text.empty() ? text : wrap_text(fmt::format("{:<10}", label), text);
@@ -140,8 +217,7 @@ std::string format_labelled_lines(const CheckTarget& target, const CheckResult& 
   text += format_answer_line("Modified:", describe_modified_rules(target));
   // A counterexample is valid whatever the bounds are.
   const bool depends_on_bounds = !shows_violation(result) || result.status == Status::inconclusive;
-  if (depends_on_bounds || parts.verbose || parts.explanation)
-    text += format_checked_lines(target, result);
+  if (depends_on_bounds || parts.verbose) text += format_checked_lines(target, result);
   text += format_answer_line("Expected:", compare_with_expectation(target, result));
   return shown ? text + format_watch_line(target, parts) : text;
 }
@@ -165,7 +241,6 @@ std::string format_answer(const CheckTarget& target, const CheckResult& result,
     sections.push_back(format_run_section(result));
   }
   if (parts.verbose) sections.push_back(format_search_section(target, result));
-  if (parts.explanation) sections.push_back(format_explanation(target, *parts.explanation));
   return join_answer_parts(sections);
 }
 

@@ -1,5 +1,5 @@
 // The text report of `slotlab check` on a scenario or a textbook model: the answer, its cause, the
-// run, and what to do. --verbose and --explain append sections to it.
+// run, and what to do. --verbose appends sections to it.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,6 @@
 
 #include "tools/analysis/cause/variants.h"
 #include "tools/analysis/check/check.h"
-#include "tools/analysis/check/explanation.h"
 
 namespace slotlab::cli {
 
@@ -23,7 +22,6 @@ struct AnswerParts {
   std::string trace = {};               // The file to which the run was saved.
   bool suggests_trace = true;           // If `trace` is empty, suggests the option --trace.
   bool verbose = false;                 // Appends every verdict, event and bound.
-  std::optional<ExplanationReport> explanation = {};  // From explain_result(); appended last.
 };
 
 // Lines have at most 100 columns, unless a single word is longer.

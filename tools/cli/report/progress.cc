@@ -41,7 +41,6 @@ AnalysisContext ProgressLine::make_context(const std::string& prefix) {
   return {.on_search_progress =
               [update](const auto& progress) { update(format_search_progress(progress)); },
           .on_progress = update,
-          .on_warning = [](const auto& text) { write_err("slotlab: warning: " + text + "\n"); },
           .communicator = mpi_communicator()};
 }
 

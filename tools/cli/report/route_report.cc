@@ -14,13 +14,13 @@
 namespace slotlab::cli {
 namespace {
 
-using repair::NodeReplies;
+using route::NodeReplies;
 
-std::string format_route_keys(const repair::Route& route) {
+std::string format_route_keys(const route::Route& route) {
   return printable(join_with_spaces(route.keys));
 }
 
-std::string format_unconfirmed(const repair::RoutingResult& result) {
+std::string format_unconfirmed(const route::RoutingResult& result) {
   std::string text;
   for (const std::string& reason : result.unknown) text += "Unconfirmed: " + reason + "\n";
   return text;
@@ -48,10 +48,10 @@ std::string format_serving_nodes(const std::vector<NodeReplies>& replies) {
 
 }  // namespace
 
-std::string format_key_groups(const repair::RoutingResult& result, bool by_slot) {
+std::string format_key_groups(const route::RoutingResult& result, bool by_slot) {
   std::vector<std::string> headings;  // in the order of their first keys
   std::map<std::string, std::string> keys_by_heading;
-  for (const repair::Route& route : result.routes) {
+  for (const route::Route& route : result.routes) {
     std::string heading = format_serving_nodes(route.replies);
     // Keys that no node serves are grouped by slot: a multi-key command needs a single slot.
     if (by_slot || std::ranges::none_of(route.replies, &NodeReplies::serves))
@@ -64,9 +64,9 @@ std::string format_key_groups(const repair::RoutingResult& result, bool by_slot)
   return text + format_unconfirmed(result);
 }
 
-std::string format_routes(const repair::RoutingResult& result) {
+std::string format_routes(const route::RoutingResult& result) {
   std::string text;
-  for (const repair::Route& route : result.routes) {
+  for (const route::Route& route : result.routes) {
     text += fmt::format("{}  slot{} {}  {}\n", format_route_keys(route),
                         route.slots.size() > 1 ? "s" : "", fmt::join(route.slots, " and "),
                         format_serving_nodes(route.replies));
@@ -84,9 +84,9 @@ std::string format_routes(const repair::RoutingResult& result) {
   return text + format_unconfirmed(result);
 }
 
-Json routes_to_json(const repair::RoutingResult& result) {
+Json routes_to_json(const route::RoutingResult& result) {
   Json json = {{"format", "slotlab-route/2"}, {"routes", Json::array()}};
-  for (const repair::Route& route : result.routes) {
+  for (const route::Route& route : result.routes) {
     Json entry = {{"keys", route.keys}, {"slots", route.slots}, {"replies", Json::array()}};
     for (const NodeReplies& node_replies : route.replies) {
       entry["replies"].push_back({{"node", node_replies.node},

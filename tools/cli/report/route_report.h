@@ -9,10 +9,10 @@
 namespace slotlab::cli {
 
 // One line per query, followed by the reply of each node unless all redirect to the serving node.
-std::string format_routes(const repair::RoutingResult& result);
+std::string format_routes(const route::RoutingResult& result);
 // One line per serving node, or per slot, with its keys in the order of the queries.
-std::string format_key_groups(const repair::RoutingResult& result, bool by_slot);
+std::string format_key_groups(const route::RoutingResult& result, bool by_slot);
 // docs/reference/formats.md describes the object.
-Json routes_to_json(const repair::RoutingResult& result);
+Json routes_to_json(const route::RoutingResult& result);
 
 }  // namespace slotlab::cli

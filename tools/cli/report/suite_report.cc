@@ -11,7 +11,6 @@
 #include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/cli/report/colour.h"
-#include "tools/cli/report/explanation_report.h"
 #include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
@@ -153,9 +152,6 @@ CaseReport make_case_report(const SuiteCase& test_case, const CheckTarget& targe
   report.statistics =
       format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
   report.result = summarize_check(target, check);
-  if (parts.explanation) {
-    report.result->details["explanation"] = explanation_to_json(target, *parts.explanation);
-  }
   if (check.has_bounded_verdict() || (check.bounded && !check.search.complete)) {
     const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
     report.statistics += ", " + extent;
@@ -164,8 +160,8 @@ CaseReport make_case_report(const SuiteCase& test_case, const CheckTarget& targe
   const auto reported = find_reported_property(check);  // the property whose run is printed
   if (check.bounded || reported) report.note += strip_colours(format_verdicts(target, check));
   const bool passed = check.status == Status::passed;
-  report.text = passed && !parts.explanation ? format_assumptions(check.assumptions)
-                                             : format_answer(target, check, parts);
+  report.text =
+      passed ? format_assumptions(check.assumptions) : format_answer(target, check, parts);
   if (passed) return report;
   report.summary = describe_unexpected_result(target, check);
   // The printed violation explains the failure only if the scenario does not expect it.

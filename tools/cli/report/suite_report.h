@@ -11,8 +11,8 @@
 
 namespace slotlab::cli {
 
-// The formatted result of one case. The `text` of a pass has only its assumptions, unless there is
-// an explanation. The `note` has the extent of a delay-bounded search, and expected violations.
+// The formatted result of one case. The `text` of a pass has only its assumptions. The `note` has
+// the extent of a delay-bounded search, and expected violations.
 struct CaseReport : TestReportCase {
   std::string statistics = {};              // State count and time; empty if no search ran.
   std::optional<Report> result = {};        // Unset if no search ran.

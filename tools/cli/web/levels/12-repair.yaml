@@ -12,7 +12,7 @@ lesson: |
   A slot is open only in the views of its source and its destination, so you must ask every master.
   Move the remaining keys first: a source that loses the slot deletes the keys that it still has.
 
-  On a real cluster, `slotlab diagnose --from HOST:PORT` does this and prints a checked plan.
+  For a real cluster, follow "Complete the migration" in the findings, which is checked on servers.
 hide: [state]
 slot: 11879
 scenario: |

@@ -1,6 +1,6 @@
 // Checks the guarantees of shrink() on random scenarios: the result is still a counterexample, is
 // no larger than the input, is deterministic, and has no single removable event.
-#include "sim/explain/shrink.h"
+#include "sim/shrink.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

@@ -1,6 +1,6 @@
 // Each pass removes faults, then chunks of halving length down to single events. Events that become
 // disabled are removed as well. The pass then moves events of the same actor next to each other.
-#include "sim/explain/shrink.h"
+#include "sim/shrink.h"
 
 #include <algorithm>
 #include <map>

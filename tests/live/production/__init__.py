@@ -1,1 +1,0 @@
-"""Production incidents on real clusters. Each is repaired with every key, or refused."""

@@ -5,7 +5,7 @@ include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
 install(TARGETS slotlab RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
+install(DIRECTORY scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab USE_SOURCE_PERMISSIONS)
 install(FILES docs/reference/scenario.schema.json DESTINATION ${CMAKE_INSTALL_DATADIR}/slotlab)
 configure_file(tools/cli/man/slotlab.1.in slotlab.1 @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/slotlab.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)

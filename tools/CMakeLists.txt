@@ -16,15 +16,15 @@ else()
   slotlab_library(slotlab_cluster OPTIMIZE -O1
     SOURCES cluster/*.cc
     LINKS slotlab_process slotlab_scenario nlohmann_json::nlohmann_json OpenSSL::SSL)
-  file(GLOB transcripts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/data/transcripts/*.json)
+  file(GLOB transcripts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/scenarios/transcripts/*.json)
   set(builtin_transcripts ${CMAKE_CURRENT_BINARY_DIR}/builtin_transcripts.cc)
   add_custom_command(OUTPUT ${builtin_transcripts}
     COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUTPUT=${builtin_transcripts}
             -P ${CMAKE_CURRENT_SOURCE_DIR}/analysis/compare/embed_transcripts.cmake
     DEPENDS analysis/compare/embed_transcripts.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake
-            ${transcripts} ${PROJECT_SOURCE_DIR}/tests/data/suite/generated.json
-            ${PROJECT_SOURCE_DIR}/tests/data/suite/directed.yaml
-            ${PROJECT_SOURCE_DIR}/tests/data/suite/timed.yaml
+            ${transcripts} ${PROJECT_SOURCE_DIR}/scenarios/suite/generated.json
+            ${PROJECT_SOURCE_DIR}/scenarios/suite/directed.runs
+            ${PROJECT_SOURCE_DIR}/scenarios/suite/timed.runs
     VERBATIM)
   # The commands for a live cluster.
   set(live analysis/diagnose/*.cc analysis/repair/*.cc analysis/route/*.cc)

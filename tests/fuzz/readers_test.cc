@@ -31,12 +31,15 @@ std::string read_seed_file(const fs::path& file) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-// Reads all files of at most kMaxInputBytes (libFuzzer's input size) under `directories`.
-std::vector<std::string> read_seed_files(const std::vector<std::string>& directories) {
+// Reads the files of at most kMaxInputBytes (libFuzzer's input size) under `directories` whose
+// names end with `suffix`.
+std::vector<std::string> read_seed_files(const std::vector<std::string>& directories,
+                                         const std::string& suffix = "") {
   std::vector<fs::path> files;
   for (const std::string& directory : directories) {
     const auto from = fs::path(directory);
     for (const auto& entry : fs::recursive_directory_iterator(from)) {
+      if (!entry.path().string().ends_with(suffix)) continue;
       if (entry.is_regular_file() && entry.file_size() <= kMaxInputBytes)
         files.push_back(entry.path());
     }
@@ -65,13 +68,13 @@ std::string make_seed_trace() {
 }
 
 std::vector<std::string> load_seeds(const std::string& reader) {
-  if (reader == "scenario") return read_seed_files({"scenarios", "tests/data/bad"});
+  if (reader == "scenario") return read_seed_files({"scenarios", "tests/data/bad"}, ".yaml");
   if (reader == "dumps") return read_seed_files({"tests/data/dumps"});
   if (reader == "pasted") return read_seed_files({"tests/data/dumps"});
   if (reader == "requests") return {"*2\r\n$3\r\nGET\r\n$3\r\nfoo\r\n", "SET k \"a b\"\r\nPING\n"};
   if (reader == "replies")
     return {"*3\r\n$2\r\nab\r\n*1\r\n:-7\r\n$-1\r\n", "+OK\r\n-ERR x\r\n*0\r\n"};
-  if (reader == "transcript") return read_seed_files({"tests/data/transcripts"});
+  if (reader == "transcript") return read_seed_files({"scenarios/transcripts"});
   return {make_seed_trace()};
 }
 

@@ -14,6 +14,8 @@ import sys
 import rules
 
 DIRECTORIES = ("sim", "models", "tools", "tests", "docs", "scenarios", "cmake", ".ci", ".github")
+# Recorded, generated, or invalid by design.
+DATA = ("tests/data/", "scenarios/suite/", "scenarios/transcripts/")
 PRODUCT = ("sim/", "models/", "tools/")
 ARCHITECTURE = "docs/internals/architecture.md"
 MAX_COLUMNS = 100
@@ -35,12 +37,12 @@ MEMBER_INITIALIZER = re.compile(r"(?:\)[\w\s]*:(?!:)|[)}]\s*,)\s*[\w:]+(?:<[^{]*
 
 
 def list_files(root):
-    """Returns the text files to check, relative to `root`. Test data is often invalid by design."""
+    """Returns the text files to check, relative to `root`."""
     paths = [path for path in root.iterdir() if path.name != ".git"]
     paths += [path for directory in DIRECTORIES for path in (root / directory).rglob("*")]
     names = [path.relative_to(root).as_posix() for path in paths
              if path.is_file() and path.suffix not in (".pyc", ".png")]
-    return sorted(name for name in names if not name.startswith("tests/data/"))
+    return sorted(name for name in names if not name.startswith(DATA))
 
 
 def strip_comments_and_literals(lines):

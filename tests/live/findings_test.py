@@ -137,7 +137,7 @@ def test_model_and_binary_name_the_same_mechanism(slotlab, finding, release):
 
 @pytest.mark.parametrize("name", ["two-reshards-at-once", "moves-both-ways"])
 def test_campaign_trigger_passes_with_the_atomic_option(slotlab, write_file, name):
-    text = (ROOT / catalog.DIRECTORY / name / "trigger.yaml").read_text(encoding="utf-8")
+    text = (ROOT / catalog.DIRECTORY / name / "trigger.scenario").read_text(encoding="utf-8")
     text = re.sub(r"--cluster-slots \d+", r"\g<0> --cluster-use-atomic-slot-migration", text)
     assert_harmless(slotlab, write_file(text), ["--server", install_server(CURRENT[1])], 1)
 
@@ -197,7 +197,8 @@ def test_workaround(slotlab, write_file, finding, release, fault):
 
 def test_workaround_needs_the_final_poll(slotlab, write_file):
     """The poll in step 6 of docs/howto/migrate-under-failover.md."""
-    text = (ROOT / catalog.DIRECTORY / "workarounds/old-election.yaml").read_text(encoding="utf-8")
+    path = ROOT / catalog.DIRECTORY / "workarounds/old-election.scenario"
+    text = path.read_text(encoding="utf-8")
     servers = ["--server", install_server(CURRENT[0])]
     report = run_to_verdict(slotlab, "fuzz", write_file(text), *servers, "--runs", 1)
     (finding,) = report["findings"]
@@ -276,7 +277,7 @@ CAMPAIGN_CASES = [
 @pytest.mark.parametrize("name, release", CAMPAIGN_CASES)
 def test_campaign(slotlab, write_file, name, release):
     symptom, *replacement = CAMPAIGN[name]
-    text = (ROOT / catalog.DIRECTORY / "campaign" / f"{name}.yaml").read_text(encoding="utf-8")
+    text = (ROOT / catalog.DIRECTORY / "campaign" / f"{name}.scenario").read_text(encoding="utf-8")
     if release in catalog.REDIS:
         text = text.replace("CANCELSLOTMIGRATIONS", "MIGRATION CANCEL ALL")
     servers = ["--server", install_server(release)]
@@ -342,7 +343,7 @@ def test_page_is_current(pytestconfig):
     if pytestconfig.getoption("accept"):
         catalog.PAGE.write_text(expected, encoding="utf-8")
     assert catalog.PAGE.read_text(encoding="utf-8") == expected
-    triggers = (ROOT / catalog.DIRECTORY).glob("*/trigger.yaml")
+    triggers = (ROOT / catalog.DIRECTORY).glob("*/trigger.scenario")
     assert {path.parent.name for path in triggers} == {each.name for each in catalog.FINDINGS}
     for name, results in catalog.read_results().items():
         assert "yes" in results.values(), name

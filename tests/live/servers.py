@@ -37,7 +37,7 @@ def find_port():
     """
     locks = open_port_locks()
     for number in itertools.islice(PORT_NUMBERS, 9000):
-        port = 12000 + number % 9000  # findings/standalone starts at 21000
+        port = 12000 + number % 9000  # evidence/standalone starts at 21000
         with contextlib.suppress(OSError):
             fcntl.lockf(locks, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
             for each in port, port + 10000:

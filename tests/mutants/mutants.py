@@ -74,7 +74,7 @@ class Runner:
                 yield "unit tests", suite + name
             else:
                 suite = name
-        for path in sorted(ROOT.glob("tests/data/transcripts/**/*.json")):
+        for path in sorted(ROOT.glob("scenarios/transcripts/**/*.json")):
             servers = json.loads(path.read_text(encoding="utf-8"))["server"]
             for server in [servers] if isinstance(servers, str) else servers:
                 run = f"{server.replace(' ', '-')}/{path.relative_to(ROOT).as_posix()}"

@@ -12,8 +12,8 @@ import tomllib
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-GENERATED = ROOT / "tests/data/suite/generated.json"
-UNTAKEN = ROOT / "tests/data/suite/untaken.toml"
+GENERATED = ROOT / "scenarios/suite/generated.json"
+UNTAKEN = ROOT / "scenarios/suite/untaken.toml"
 # The first dialect of a product gets most attempts. The others need runs only for their own code.
 DIALECTS = {
     "redis": ("redis-8.8.0", "redis-7.0", "redis-6.2.6", "redis-3.0"),

@@ -6,7 +6,7 @@ import xml.etree.ElementTree as xml
 
 from harness import ROOT, TRANSCRIPT, assert_rejected
 
-TRANSCRIPTS = ROOT / "tests/data/transcripts"
+TRANSCRIPTS = ROOT / "scenarios/transcripts"
 
 
 def test_modified_transcript_fails(slotlab, tmp_path):

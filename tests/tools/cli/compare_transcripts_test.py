@@ -61,7 +61,7 @@ def test_unknown_wait_for_a_task_is_an_error(slotlab, write_file, transcript):
 
 
 def test_order_of_the_keys_of_a_fault_does_not_matter(slotlab, write_file):
-    path = ROOT / "tests/data/transcripts/redis-8.6.2/asm-write-pause.json"
+    path = ROOT / "scenarios/transcripts/redis-8.6.2/asm-write-pause.json"
     transcript = json.loads(path.read_text())
     step = next(step for step in transcript["steps"] if "when" in step)
     step["pause"] = step.pop("pause")

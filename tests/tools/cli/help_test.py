@@ -42,7 +42,7 @@ STATUSES = {
     "compare src/valkey-server --against old/valkey-server": 0,
     "compare redis-7.2.11 --against redis-7.2.4": 1,
     "compare redis-server --against model": 0,
-    "compare tests/data/transcripts": 0,
+    "compare scenarios/transcripts": 0,
     "test serve/three-nodes --goal 'owner(0) = B' -- redis-cli --cluster reshard {A} "
     "--cluster-from {A.id} --cluster-to {B.id} --cluster-slots 1 --cluster-yes": 0,
     "test serve/six-nodes --server redis-server "
@@ -69,7 +69,7 @@ SUBSTITUTIONS = {
     "--against model": "--against model --only walk --walks 1",
     "--server redis-server --runs 10": "findings/two-reshards-at-once --server redis-server",
     " --port 7000": "",
-    "tests/data/transcripts": "tests/data/transcripts/bumpepoch-alone.json",
+    "scenarios/transcripts": "scenarios/transcripts/bumpepoch-alone.json",
 }
 
 

@@ -53,7 +53,7 @@ PATCH_RULES = {
     "pause-timeout-names-limit": "redis-8.8",
 }
 TURN_ON_IN = ("redis-3.0", "redis-7.2")  # not all dialects, to limit the run time
-TRANSCRIPTS = ROOT / "tests/data/transcripts"
+TRANSCRIPTS = ROOT / "scenarios/transcripts"
 # The recorded server of each dialect in which rules are flipped.
 SERVERS = {
     "redis-3.0": "redis-3.0.7",

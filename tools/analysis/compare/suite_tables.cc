@@ -1,4 +1,4 @@
-// Reads the runs of directed.yaml and timed.yaml in tests/data/suite, and parses the events of a
+// Reads the runs of directed.runs and timed.runs in scenarios/suite, and parses the events of a
 // timed run, such as "A: GET k; kill A; wait 3 B is ok; look".
 #include "tools/analysis/compare/suite_tables.h"
 
@@ -139,11 +139,11 @@ std::vector<SuiteEntry> parse_suite_file(const char* text, const char* file_name
 }  // namespace
 
 std::vector<SuiteEntry> list_directed_runs() {
-  return parse_suite_file(read_directed_runs(), "directed.yaml");
+  return parse_suite_file(read_directed_runs(), "directed.runs");
 }
 
 std::vector<Transcript> list_timed_runs(const protocol::Dialect& dialect) {
-  std::vector<SuiteEntry> entries = parse_suite_file(read_timed_runs(), "timed.yaml");
+  std::vector<SuiteEntry> entries = parse_suite_file(read_timed_runs(), "timed.runs");
   if (!dialect.descends_from(protocol::Release::valkey_9))
     std::erase_if(entries, [](const SuiteEntry& each) { return each.needs_valkey_9; });
   return map_to_vector(entries, make_timed_transcript);

@@ -19,18 +19,18 @@ struct SuiteEntry {
 };
 
 // Runs of the model through migrations, claims, elections and failure detection. They come from
-// tests/data/suite/directed.yaml. Any node may crash, and may suspect any other.
+// scenarios/suite/directed.runs. Any node may crash, and may suspect any other.
 std::vector<SuiteEntry> list_directed_runs();
 const char* read_directed_runs();  // the text of that file
 
-// Runs in virtual time, for what the model lacks. They come from tests/data/suite/timed.yaml, which
+// Runs in virtual time, for what the model lacks. They come from scenarios/suite/timed.runs, which
 // explains its notation. Those with options that `dialect` lacks are omitted.
 std::vector<Transcript> list_timed_runs(const protocol::Dialect& dialect);
 const char* read_timed_runs();  // the text of that file
 
 // The JSON text of recorded transcripts; see embed_transcripts.cmake.
 std::span<const char* const> list_builtin_transcripts();
-// The text of tests/data/suite/generated.json, which `./dev mutants --generate` writes. Its runs
+// The text of scenarios/suite/generated.json, which `./dev mutants --generate` writes. Its runs
 // extend the directed ones to the remaining branches of the node (docs/internals/conformance.md).
 const char* read_generated_runs();
 

@@ -165,7 +165,7 @@ void add_compare(Program& program) {
                .examples = "  slotlab compare src/valkey-server --against old/valkey-server\n"
                            "  slotlab compare redis-7.2.11 --against redis-7.2.4\n"
                            "  slotlab compare redis-server --against model\n"
-                           "  slotlab compare tests/data/transcripts"},
+                           "  slotlab compare scenarios/transcripts"},
               declare_compare_options, run_compare);
 }
 

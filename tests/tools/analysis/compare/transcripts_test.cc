@@ -10,7 +10,7 @@
 namespace slotlab::compare {
 namespace transcripts_test {
 
-const std::string kTranscriptDirectory = "tests/data/transcripts";
+const std::string kTranscriptDirectory = "scenarios/transcripts";
 
 std::string test_name(const testing::TestParamInfo<std::string>& info) {
   std::string name = info.param.substr(kTranscriptDirectory.size() + 1);

@@ -1,9 +1,9 @@
 """The findings of docs/findings.md, and the generated parts of that page.
 
-A finding NAME consists of an entry here, NAME/trigger.yaml and NAME/control.yaml for server
-binaries, scenarios/findings/NAME.yaml for the model, and a section of the page.
-findings_test.py measures each finding on each release; with --accept, it updates results.json and
-the text between the page's <!-- begin NAME --> and <!-- end --> comments.
+A finding NAME consists of an entry here, trigger.scenario and control.scenario in
+scenarios/evidence/NAME for server binaries, scenarios/findings/NAME.yaml for the model, and a
+section of the page. findings_test.py measures each finding on each release; with --accept, it
+updates findings.json and the text between the page's <!-- begin NAME --> and <!-- end --> comments.
 """
 
 import dataclasses
@@ -12,9 +12,9 @@ import re
 
 from harness import ROOT
 
-DIRECTORY = "tests/live/findings"
+DIRECTORY = "scenarios/evidence"
 PAGE = ROOT / "docs/findings.md"
-RESULTS = ROOT / DIRECTORY / "results.json"
+RESULTS = ROOT / "tests/live/findings.json"
 RUNS = 20  # per command
 
 REDIS = tuple(f"redis-{v}" for v in ("6.2.6", "7.0.15", "7.2.11", "7.4.7", "8.6.2", "8.8.0"))
@@ -24,8 +24,8 @@ RELEASES = REDIS + VALKEY
 OLDER = dict(zip(REDIS[1:], REDIS)) | dict.fromkeys(VALKEY, "redis-7.2.11")
 
 GUARDED = "scenarios/failover/guarded.yaml"
-COMPLETE = f"{DIRECTORY}/workarounds/complete-the-migration.yaml"
-ONE_AT_A_TIME = f"{DIRECTORY}/workarounds/one-at-a-time.yaml"
+COMPLETE = f"{DIRECTORY}/workarounds/complete-the-migration.scenario"
+ONE_AT_A_TIME = f"{DIRECTORY}/workarounds/one-at-a-time.scenario"
 LOST_SLOT = "ha(s|ve) no owner|no node lists the key"
 LOST_WRITE = "acknowledged by .*, is lost"
 
@@ -43,7 +43,7 @@ class Finding:
     model_severity: str = "permanent"
 
     def script(self, kind):
-        return f"{DIRECTORY}/{self.name}/{kind}.yaml"
+        return f"{DIRECTORY}/{self.name}/{kind}.scenario"
 
     @property
     def scenario(self):
@@ -67,7 +67,7 @@ FINDINGS = [
     Finding(
         "failover-before-first-sync", "A manual failover to a new replica empties a shard",
         "is 2', but A replied 0", "no-key-loss",
-        f"{DIRECTORY}/workarounds/sync-then-failover.yaml",
+        f"{DIRECTORY}/workarounds/sync-then-failover.scenario",
     ),
     Finding(
         "fix-under-traffic", "`--cluster fix` under traffic loses writes",
@@ -101,7 +101,7 @@ FINDINGS = [
     Finding(
         "reshard-during-atomic-migration", "A reshard during an atomic migration loses writes",
         LOST_WRITE, "procedure-terminates",
-        f"{DIRECTORY}/workarounds/atomic-then-reshard.yaml", REDIS[-2:],
+        f"{DIRECTORY}/workarounds/atomic-then-reshard.scenario", REDIS[-2:],
     ),
     Finding(
         "moves-both-ways", "Opposite reshards block two masters",
@@ -122,12 +122,12 @@ FINDINGS = [
     Finding(
         "new-masters-epoch-goes-back", "A migration right after a failover loses the slot",
         f"is 1', but B1 replied 0|{LOST_SLOT}", "slot-has-owner",
-        f"{DIRECTORY}/workarounds/migrate-after-failover.yaml",
+        f"{DIRECTORY}/workarounds/migrate-after-failover.scenario",
     ),
     Finding(
         "atomic-migration-back", "An immediate atomic migration back loses the slot",
         "is 3', but A replied 0", "slot-has-owner",
-        f"{DIRECTORY}/workarounds/reshard-then-atomic.yaml", VALKEY,
+        f"{DIRECTORY}/workarounds/reshard-then-atomic.scenario", VALKEY,
     ),
 ]
 

@@ -1,4 +1,5 @@
-# An image that contains only the static binary. After `./dev release`, run in build/download:
+# An image that contains only the static binary. After `./dev nightly release`, run in
+# build/download:
 #   docker build -t slotlab .
 #   docker run --rm -v "$PWD:/here" slotlab check scenarios
 FROM scratch

@@ -9,10 +9,10 @@ permissions: {contents: read}
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 60
     container:
       image: mambaorg/micromamba:debian12
-      # `slotlab test` and the sanitizers use system calls that the default profile denies.
+      # `slotlab test` uses system calls that the default profile denies.
       options: --user root --init --shm-size 1g --security-opt seccomp=unconfined
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates

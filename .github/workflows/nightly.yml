@@ -1,4 +1,4 @@
-# Runs the checks that are too slow for every push.
+# Runs the checks that need a further build, real time or long searches.
 name: nightly
 on:
   schedule:
@@ -9,11 +9,12 @@ permissions: {contents: read}
 jobs:
   nightly:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        shard: [sanitize, fuzz, lint, conda, slow, servers, exhaustive, mutants]
+        shard: [slow, realtime, servers, exhaustive, clients, mpi, wasm, release, sanitize, fuzz,
+                lint, conda, mutants]
     container:
       image: mambaorg/micromamba:debian12
       # `slotlab test` and the sanitizers use system calls that the default profile denies.

@@ -15,9 +15,9 @@ jobs:
       - uses: actions/checkout@v4
       - name: Check that the tag matches the project version
         run: grep -F "project(slotlab VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
-      - run: ./dev wasm
+      - run: ./dev nightly wasm
       - run: ./dev test
-      - run: ./dev release
+      - run: ./dev nightly release
       - uses: actions/upload-artifact@v4
         with: {name: release, path: build/download, if-no-files-found: error}
 

@@ -12,7 +12,6 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git ca-certificates binaryen
       - uses: actions/checkout@v4
-      - run: ./dev wasm
       - run: ./dev site
       - uses: actions/upload-pages-artifact@v3
         with: {path: build/site}

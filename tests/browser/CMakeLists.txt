@@ -1,5 +1,7 @@
-# Tests the page and the documentation site in Chromium. `./dev browser` installs Selenium and
-# axe-core and builds the WebAssembly engine and the site, without which these tests fail.
-foreach(name page site)
-  slotlab_pytest(browser_${name}_test FILE ${name}_test.py LABELS slow browser)
-endforeach()
+# Tests the page and the documentation site in Chromium. Those with the label `site` also need the
+# WebAssembly engine, the site and axe-core, which `./dev nightly wasm` provides.
+set(needs_site "wasm or accessibility")
+slotlab_pytest(browser_page_test FILE page_test.py LABELS slow browser
+  ARGS -k "not (${needs_site})")
+slotlab_pytest(site_page_test FILE page_test.py LABELS slow site ARGS -k "${needs_site}")
+slotlab_pytest(site_test LABELS slow site)

@@ -73,7 +73,7 @@ class Browser(webdriver.Chrome):
 @pytest.fixture(scope="session")
 def chromium():
     binary, driver = shutil.which("chromium"), shutil.which("chromedriver")
-    assert binary and driver, "chromium and chromedriver must be on PATH; run ./dev browser"
+    assert binary and driver, "chromium and chromedriver must be on PATH; run ./dev test browser"
     options = webdriver.ChromeOptions()
     options.binary_location = binary
     options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})

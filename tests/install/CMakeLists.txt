@@ -1,4 +1,4 @@
-# Tests of the installed files. ./dev release runs download_test.py.
+# Tests of the installed files. ./dev nightly release runs download_test.py.
 slotlab_pytest(install_test LABELS slow
   ARGS --build-dir=${PROJECT_BINARY_DIR} -k "not debian_package")
 find_program(DPKG_DEB dpkg-deb)

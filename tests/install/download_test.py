@@ -1,6 +1,6 @@
 """Tests the release artifacts: the static binary, the Debian package and the GitHub action.
 
---download-dir is the output of `./dev release`. The chroot needs root or user namespaces.
+--download-dir is the output of `./dev nightly release`. The chroot needs root or user namespaces.
 """
 
 import os

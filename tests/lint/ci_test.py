@@ -64,10 +64,16 @@ def test_pytest_requires_a_complete_pass(tmp_path, source, status):
 
 
 def test_failed_stage_fails_the_run_but_does_not_stop_it():
-    assert run(DEV, "stages", "help").returncode == 0
-    result = run(DEV, "stages", "no-such-command", "help")
+    assert run(ROOT / ".ci/stages", "help").returncode == 0
+    result = run(ROOT / ".ci/stages", "no-such-command", "help")
     assert result.returncode == 1
     assert re.search(r"FAILED .* no-such-command\npassed .* help\n", result.stdout)
+
+
+def test_the_nightly_workflow_runs_every_shard():
+    shards = re.search(r"expected (.*)", run(DEV, "nightly", "no-such-shard").stderr)[1]
+    matrix = re.search(r"shard: \[([^]]*)", (ROOT / ".github/workflows/nightly.yml").read_text())[1]
+    assert re.findall(r"\w+", matrix) == shards.split()
 
 
 def test_servers_names_the_missing_package_manager(tmp_path):

@@ -1,5 +1,4 @@
-# Tests against real servers, registered once for each binary in SLOTLAB_SERVERS. They run alone:
-# servers that are starved of CPU time flag each other as failing.
+# Tests against real servers, registered once for each binary in SLOTLAB_SERVERS.
 set(SLOTLAB_SERVERS "" CACHE STRING
   "Absolute paths of redis-server or valkey-server binaries (default: the one on PATH)")
 set(servers ${SLOTLAB_SERVERS})
@@ -12,9 +11,10 @@ if(NOT servers)
   set(servers ${REDIS_SERVER})
 endif()
 
-# Registers a pytest file, with any further options, for the current `server`.
+# Registers a pytest file, with any further options, for the current `server`. It runs in real time,
+# and alone: servers that are starved of CPU time flag each other as failing.
 function(live_test name file)
-  slotlab_pytest(live_${name}_${release} FILE ${file} LABELS slow live
+  slotlab_pytest(live_${name}_${release} FILE ${file} LABELS slow live realtime
     ARGS --server=${server} --tool=${tool} ${ARGN})
   set_tests_properties(live_${name}_${release} PROPERTIES RUN_SERIAL ON)
 endfunction()
@@ -90,7 +90,8 @@ if(SLOTLAB_SIMULATES_PROCESSES)
     LABELS slow live exhaustive)
 endif()
 
-slotlab_pytest(live_runtimes FILE runtimes_test.py ARGS -k "not all_faults" LABELS slow live)
+slotlab_pytest(live_runtimes FILE runtimes_test.py ARGS -k "not all_faults"
+  LABELS slow live realtime)
 slotlab_pytest(live_runtime_faults FILE runtimes_test.py ARGS -k all_faults
   LABELS slow live exhaustive)
 set_tests_properties(live_runtime_faults PROPERTIES TIMEOUT 3600)

@@ -30,7 +30,8 @@ slotlab_pytest(redirections_test LABELS slow long)
 slotlab_pytest(repair_test LABELS sanitize)
 slotlab_pytest(report_test)
 slotlab_pytest(route_test)
-slotlab_pytest(scenarios_test LABELS slow long)
+slotlab_pytest(scenarios_test LABELS slow long ARGS -k "not every_dialect")
+slotlab_pytest(every_dialect_test FILE scenarios_test.py LABELS slow huge ARGS -k every_dialect)
 slotlab_pytest(serve_test LABELS sanitize)
 slotlab_pytest(severity_test)
 slotlab_pytest(show_scenarios_test LABELS slow long)
@@ -41,7 +42,7 @@ slotlab_pytest(tool_test LABELS sanitize)
 slotlab_pytest(unchecked_input_test)
 slotlab_pytest(version_rules_test LABELS slow huge)
 slotlab_pytest(versions_test)
-# ./dev clients installs the client libraries.
+# ./dev nightly clients installs the client libraries.
 slotlab_pytest(client_pages_test LABELS slow clients)
 set_tests_properties(client_pages_test PROPERTIES
   ENVIRONMENT NODE_PATH=${PROJECT_SOURCE_DIR}/build/clients/node_modules)

@@ -1,4 +1,4 @@
-"""Runs the examples of docs/howto/clients unchanged. ./dev clients installs their libraries."""
+"""Runs the examples of docs/howto/clients unchanged. The shard `clients` has their libraries."""
 
 import os
 import re

@@ -89,7 +89,7 @@ def test_output_matching():
 
 
 def find_blocks(document, backend):
-    """The output of the examples on a server is that of Redis 7.0.15, so ./dev live checks them."""
+    """The output of the examples on a server is that of Redis 7.0.15, so they are live tests."""
     return [
         block
         for block in find_examples(document)
@@ -174,7 +174,7 @@ def test_dev_commands_and_presets_exist():
     commands = set(re.findall(r"^  ([a-z]+) ", usage.stdout, re.MULTILINE))
     presets = json.loads((ROOT / "CMakePresets.json").read_text(encoding="utf-8"))
     names = {item["name"] for kind in presets.values() if isinstance(kind, list) for item in kind}
-    assert {"demo", "test", "browser"} <= commands
+    assert {"demo", "test", "nightly"} <= commands
     for page in [*list_documents(), *sorted((ROOT / "docs").rglob("*.yml"))]:
         text = page.read_text(encoding="utf-8")
         for command in re.findall(r"\./dev ([a-z]+)", text):

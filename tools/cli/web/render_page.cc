@@ -65,7 +65,7 @@ Json make_page_catalog(bool has_engine) {
 
 std::string render_learn_page(bool is_served) {
   if (!is_served && page_engine().empty()) {
-    throw InputError("this program was built without the WebAssembly engine; run ./dev wasm");
+    throw InputError("this program was built without the WebAssembly engine; run ./dev site");
   }
   Json data = make_page_catalog(/*has_engine=*/true);  // in the page or in the server
   data["served"] = is_served;

@@ -95,7 +95,8 @@ set(slow *Slow*:RandomHistories.*:Drivers.*:*Transcripts.*:TranscriptDirectories
 slotlab_gtest(sim_test sim_test -${slow} LABELS sanitize)
 slotlab_gtest(sim_slow_test sim_test ${slow} LABELS slow)
 slotlab_gtest(models_test models_test -${slow}:*Huge* LABELS sanitize)
-slotlab_gtest(models_slow_test models_test ${slow} LABELS slow)
+slotlab_gtest(models_slow_test models_test ${slow}-*MigrateCoreCountsSlow* LABELS slow)
+slotlab_gtest(migrate_core_counts_test models_test *MigrateCoreCountsSlow* LABELS slow long)
 # live/ registers Soak.*, *Faults.*, GeneratedRepairs.* and RedisImports.* for each server.
 slotlab_gtest(tools_test tools_test
   -${slow}:Soak.*:SampledFaults.*:AllFaults.*:GeneratedRepairs.*:RedisImports.*

@@ -20,7 +20,7 @@ def default(slotlab):
 @pytest.mark.parametrize(
     "args",
     [
-        ["crash-points", "--max-states", 1, "--process", "operator"],
+        ["crash-points", "--max-states", 1, "--delays", 0, "--process", "operator"],
         ["crash-points", "reshard", "--max-states", 1, "--process", "operator"],
         ["fuzz", "--count", 1, "--runs", 1],
         ["test", THREE_NODES, "--", "true"],

@@ -36,7 +36,7 @@ def assert_violations_have_causes(cases, minimum):
 
 
 def test_each_scenario_meets_its_expectations(slotlab, tmp_path):
-    listed = slotlab.json("check", "scenarios", "--max-states", 1, status=3)["cases"]
+    listed = slotlab.json("check", "scenarios", "--max-states", 1, "--delays", 0, status=3)["cases"]
     files = collections.defaultdict(list)
     for case in listed:
         files[case["dialect"]].append(case["file"])

@@ -7,7 +7,7 @@ from harness import compare_show_with_check
 SCENARIOS = [
     "atomic/late-takeover",
     "failover/documented",
-    "network/permanent-link-failure",
+    "network/split-brain",
     "redirections/source-first",
     "upgrade/old-master-is-replaced",
 ]

@@ -33,16 +33,9 @@ void add_value_checks(Scenario& scenario) {
                      "checked; use another key, or list the properties under 'check'");
   }
   const std::set<std::string> client_keys = list_client_keys(scenario);
-  bool has_values = !client_keys.empty();
+  bool has_values = !client_keys.empty() || may_write_keys(scenario);
   for (const NodeSpec& node : scenario.nodes) {
     for (const KeysInSlot& slot : node.keys) has_values = has_values || !slot.names.empty();
-  }
-  for (const ScriptStep& step : script_steps(scenario)) {
-    const auto* send = std::get_if<SendAction>(&step.action);
-    if (send == nullptr) continue;
-    const std::vector<oper::CommandArg>& args = send->command.args;
-    if (!may_write_keys(args.front().text)) continue;
-    has_values = has_values || args.size() > 1;
   }
   if (has_values) add_check(scenario, sim::Modality::always, properties::kNoLostWrites);
   if (!client_keys.empty()) add_check(scenario, sim::Modality::always, properties::kLinearizable);

@@ -6,23 +6,33 @@
 #include "models/scenario/build.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
+#include "models/scenario/key_writes.h"
 #include "sim/base/text.h"
 
 namespace slotlab::scenario {
+namespace {
 
-bool may_write_keys(const std::string& command) {
-  const std::string name = to_upper(command);
-  return name != "GET" && name != "MGET" && name != "EXISTS" && name != "MIGRATE" &&
-         name != "CLUSTER" && name != "CLIENT" && name != "CONFIG" && name != "INFO";
+KeyWrite classify_step(const ScriptStep& step) {
+  const auto* send = std::get_if<SendAction>(&step.action);
+  if (send == nullptr) return {};
+  protocol::Args args;
+  for (const oper::CommandArg& arg : send->command.args) args.push_back(arg.text);
+  return classify_write(args);
+}
+
+}  // namespace
+
+bool may_write_keys(const Scenario& scenario) {
+  return std::ranges::any_of(script_steps(scenario), &KeyWrite::may_write, classify_step);
 }
 
 std::optional<Sourced<std::string>> find_shared_key(const Scenario& scenario) {
   const std::set<std::string> client_keys = list_client_keys(scenario);
   for (const ScriptStep& step : script_steps(scenario)) {
-    const auto* send = std::get_if<SendAction>(&step.action);
-    if (send == nullptr || !may_write_keys(send->command.args.front().text)) continue;
-    for (const oper::CommandArg& arg : send->command.args) {
-      if (client_keys.contains(arg.text)) return {{arg.text, send->command.command_text.at}};
+    const KeyWrite write = classify_step(step);
+    for (const std::string& key : client_keys) {
+      if (write.kind == KeyWrite::any_key || write.keys.contains(key))
+        return {{key, std::get<SendAction>(step.action).command.command_text.at}};
     }
   }
   return std::nullopt;

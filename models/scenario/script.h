@@ -105,8 +105,8 @@ struct Script {
 // Returns the steps of the scenario's script, or none.
 const std::vector<ScriptStep>& script_steps(const Scenario& scenario);
 
-// Returns false for the commands that are known not to change the keys among their arguments.
-bool may_write_keys(const std::string& command);
+// Returns whether any step sends a command that may write a key.
+bool may_write_keys(const Scenario& scenario);
 std::set<std::string> list_client_keys(const Scenario& scenario);
 // Returns a key of the clients that the script may write, with the position of that command.
 std::optional<Sourced<std::string>> find_shared_key(const Scenario& scenario);

@@ -34,31 +34,13 @@ def test_promoted_replica_trims_a_completed_export(slotlab):
     slotlab.expect(1, "violation confirmed", "check", trace, "--server", install_server(REDIS))
 
 
-@pytest.mark.parametrize("database, status", [(0, 0), (1, 3)])
-def test_write_of_a_program_outside_database_0(slotlab, write_file, database, status):
+@pytest.mark.parametrize("database", [0, 1])
+def test_write_of_a_program_outside_database_0(slotlab, write_file, database):
     path = write_file(
         "title: Two databases\ncluster: {A: {slots: [0-16383], keys: {3300: [b]}}}\n"
         "servers: {options: {cluster-databases: 2}}\n"
     )
     args = ["--server", install_server(VALKEY), "--faults", 0, "--goal", "owner(3300) = A"]
     program = ["redis-cli", "-p", "{A.port}", "-n", database, "SET", "f", 1]
-    text = " ".join(slotlab.output("test", path, *args, "--", *program, status=status).split())
+    text = " ".join(slotlab.output("test", path, *args, "--", *program).split())
     assert ("outside database 0" in text) == (database != 0)
-
-
-@pytest.mark.parametrize("release", [REDIS, VALKEY])
-@pytest.mark.parametrize(
-    "command, status",
-    [
-        ("HSETEX b FIELDS 1 f 2", 1),
-        ("HPEXPIRE b 100 FIELDS 1 f", 1),
-        ("HEXPIRE b 9999 FIELDS 2 f g", 1),
-        ("HPEXPIRE b 100 FIELDS 2 f g", 0),
-    ],
-)
-def test_hash_must_exist_until_its_last_field_ends(slotlab, write_file, release, command, status):
-    path = write_file(
-        "title: t\ncluster: {masters: 3}\nscript:\n  - {to: A, send: HSET b f 1 g 1}\n"
-        f"  - {{to: A, send: {command}}}\n  - {{to: A, send: FLUSHALL, after: 1s}}\n"
-    )
-    slotlab.output("fuzz", path, "--server", install_server(release), "--runs", 1, status=status)

@@ -234,7 +234,7 @@ script:
 """ % moves)
     args = ["fuzz", path, "--server", install_server(catalog.VALKEY[-1]), "--runs", 1]
     if 1 in databases:
-        slotlab.expect(3, "the keys outside database 0", *args)  # the assertions hold
+        slotlab.expect(0, "'b' after SET outside database 0", *args)  # the assertions hold
     else:
         slotlab.expect(1, "'DBSIZE: is 1', but D replied 0", *args)
 

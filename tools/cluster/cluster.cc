@@ -94,15 +94,4 @@ void check_process_fault(const sim::Fault& fault, sim::Status status) {
   if (!applies) throw FaultError(fault.actor + " is " + format_status(status));
 }
 
-bool is_flush(const protocol::Args& args) {
-  return is_call_of(args, "FLUSHALL") || is_call_of(args, "FLUSHDB");
-}
-
-std::optional<sim::Instant> to_expiry(std::int64_t ttl_ms, sim::Instant now) {
-  constexpr std::int64_t kMaxTtlMs = std::int64_t{1} << 50;  // fits in a sim::Instant
-  if (ttl_ms == -1) return std::nullopt;
-  const auto ms = std::clamp<std::int64_t>(ttl_ms, 0, kMaxTtlMs);
-  return now + sim::milliseconds(static_cast<std::uint64_t>(ms));
-}
-
 }  // namespace slotlab::cluster

@@ -44,10 +44,6 @@ struct StoredKey {
 };
 using StoredKeys = std::map<std::string, StoredKey>;
 
-bool is_flush(const protocol::Args& args);  // FLUSHALL or FLUSHDB
-// Converts a reply to PTTL that arrives at `now`. -1 gives nullopt, and -2 (no such key) `now`.
-std::optional<sim::Instant> to_expiry(std::int64_t ttl_ms, sim::Instant now);
-
 // A restart, a change of role or a similar event of a node, which periodic snapshots could miss.
 struct NodeEvent {
   enum class Kind : std::uint8_t {

@@ -348,7 +348,7 @@ def test_generated_procedures(slotlab, on_server, live_options, write_file, pyte
 
 LOSSES = [
     ["{to: A, send: DEL b}"],
-    [WRITES, '{to: A, send: "LPOP {f}list1"}'],
+    [WRITES, '{to: A, send: "DEL {f}list1"}'],
     [f"{{{STEPS[0]}}}", f"{{{STEPS[3]}}}"],
 ]
 SYNCED = '{to: A1, send: INFO replication, assert: "contains link_status:up", within: 20s}'

@@ -105,7 +105,7 @@ def expect_tool(slotlab, write_file):
     "commands, status, message",
     [
         ([send("B", "PING")], 0, "NO FAILURE FOUND"),
-        ([send("B", "PEXPIRE b 3600000"), send("B", "PING")], 1, "has been given a TTL"),
+        ([send("B", "PEXPIRE b 3600000"), send("B", "PING")], 3, "keys: 'b' after PEXPIRE"),
         ([send("B", "CONFIG SET min-replicas-to-write 5")], 1, "can be read but not written"),
         ([send("B1", command) for command in BREAK_REPLICATION], 3, "B1 is not in sync with B"),
     ],
@@ -132,7 +132,7 @@ def test_tool_opens_a_slot_on_its_error_path(expect_tool):
     "slot, damage, status, message",
     [
         (3300, ["SET b bad"], 1, "GET b returned 'bad'"),
-        (100, ["DEL b", "LPUSH b x"], 3, "a key cannot be read from its owner"),
+        (100, ["DEL b", "LPUSH b x"], 3, "keys: 'b' after LPUSH"),
     ],
     ids=["overwritten", "other type"],
 )

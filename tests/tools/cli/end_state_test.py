@@ -129,28 +129,15 @@ def test_condition_that_skips_the_move_in_every_run(answer):
     assert "moved the slot in step 3" in answer(text.replace(":ok", ":OK"), 3)
 
 
-@pytest.mark.parametrize(
-    "commands, is_lost",
-    [
-        (["HSET c x 1"], True),
-        (["SET c 1 EX 86400"], True),
-        (["MULTI", "INCR c", "EXEC"], True),
-        (["SET c 1 PX 100", "PERSIST c"], True),
-        (["SET c 1 EX 86400", "PEXPIRE c 100"], False),
-        (["LPUSH c x", "LPOP c"], False),
-    ],
-)
-def test_any_key_of_the_script_must_survive(answer, commands, is_lost):
-    """The key c is in slot 7365."""
-    cluster = "title: t\ncluster: {masters: 3}\n"
-    writes = [f"to: B, send: {command}" for command in commands]
-    steal = [f"to: A, send: CLUSTER SETSLOT 7365 {each}" for each in ("IMPORTING B", "NODE A")]
-    answer(script(*writes, *steal, cluster=cluster), int(is_lost))
-    assert answer(script(*writes, "migrate: 7365, to: A", cluster=cluster), 0).startswith(NONE)
+def test_unchecked_keys_are_named_below_the_verdict(slotlab, live_options, write_file):
+    path = write_file(script("to: B, send: HSET c x 1", "to: A, send: INCR f"))
+    lines = slotlab.output("fuzz", path, "--server", live_options.server, "--runs", 1).splitlines()
+    assert lines[0].startswith(NONE)
+    assert lines[1] == "Unchecked keys: 'c' after HSET, 'f' after INCR"
 
 
-def test_failover_excuses_an_unreplicated_hash(answer):
-    steps = ["partition: [B, B1]", "to: B, send: HSET c x 1 y 2", "crash: B", "sleep: 10s"]
+def test_failover_excuses_an_unreplicated_write(answer):
+    steps = ["partition: [B, B1]", "to: B, send: SET c 1", "crash: B", "sleep: 10s"]
     assert answer(script(*steps, cluster=REPLICATED), 0).startswith("DOCUMENTED LOSS")
 
 
@@ -172,7 +159,7 @@ def test_script_that_stops_in_some_runs(answer):
 def test_script_that_stops_is_still_judged(answer):
     error = "to: A, send: RENAME f f"
     assert answer(script(error), 3).startswith("INCONCLUSIVE")
-    assert answer(script("to: A, send: FLUSHALL", error), 1).startswith("FAIL")
+    assert answer(script("to: A, send: DEL b", error), 1).startswith("FAIL")
 
 
 def test_replica_of_a_replica_in_the_model(slotlab, write_file):

@@ -325,8 +325,8 @@ def test_script_that_expects_a_violation_cannot_pass(run):
 
 def test_command_that_deletes_nothing_is_no_cause(run):
     steal = [f"{{to: B, send: CLUSTER SETSLOT 3300 {rest}}}" for rest in ("IMPORTING A", "NODE B")]
-    report = run(*steal, "{to: C, send: FLUSHALL, after: 1s}", status=1)
-    assert "FLUSHALL" not in str(report["findings"][0]["cause"])
+    report = run(*steal, "{to: A, send: DEL f, after: 1s}", status=1)
+    assert "DEL" not in str(report["findings"][0]["cause"])
 
 
 def test_refused_removal_leaves_the_node_a_member(run):
@@ -337,9 +337,10 @@ def test_refused_removal_leaves_the_node_a_member(run):
 
 def test_keys_that_were_migrated_are_not_missing_writes_of_a_replica(run):
     """The failover comes last, so that it would be blamed if A still counted as having the key."""
-    steps = ["{migrate: 3300, to: B, last-step: 3}", "{to: B, send: FLUSHALL, after: 1s}"]
+    steps = ["{migrate: 3300, to: B, last-step: 3}", "{to: B, send: ASKING, after: 1s}"]
+    steps.append("{to: B, send: DEL b}")
     report = run(*steps, "{to: A1, send: CLUSTER FAILOVER, after: 1s}", status=1)
-    assert report["findings"][0]["cause"] == "B receives FLUSHALL."
+    assert report["findings"][0]["cause"] == "B receives DEL b."
 
 
 @pytest.mark.parametrize("command, status", [("PING", 0), ("DEBUG RELOAD NOSAVE", 1)])
@@ -365,7 +366,7 @@ OPEN = [
 ]
 
 
-@pytest.mark.parametrize("write", ["SET f x", "SET b x", "APPEND b x", "PERSIST b", "MSET b x"])
+@pytest.mark.parametrize("write", ["SET f x", "SET b x", "APPEND f x", "TTL b", "MSET b x"])
 @pytest.mark.parametrize("end, status", [("NODE B", 0), ("STABLE", 1)])
 def test_write_of_the_script_does_not_hide_a_stranded_key(run, write, end, status):
     steps = [f"{{to: A, send: {write}}}", *OPEN, "{to: A, send: MIGRATE B b 0 1000}"]
@@ -393,8 +394,8 @@ def test_write_of_the_script_must_survive(run, key, is_copied_later):
 @pytest.mark.parametrize(
     "commands, status",
     [
-        (["A MULTI", "A SET b x", "A EXEC"], 1),
-        (["A MULTI", "A SET b x", "A DISCARD"], 0),
+        (["A MULTI", "A INCR f", "A EXEC", "A SET b x"], 1),
+        (["A MULTI", "A DISCARD", "A SET b x"], 1),
         (["A SELECT 0", "A SET b x"], 1),
         (["A SET {b}2 x", "A MIGRATE B {b}2 0 1000 COPY", "B ASKING", "B DEL {b}2"], 1),
         (["A SET {b}2 x", "A MIGRATE B {b}2 0 1000 COPY", "A DEL {b}2"], 1),
@@ -405,63 +406,56 @@ def test_write_after_the_copy_is_lost(run, commands, status):
     assert_lost_write(run, status == 1, "{to: A, send: MIGRATE B b 0 1000 COPY}", *steps)
 
 
-@pytest.mark.parametrize(
-    "commands",
-    [
-        ["SET f x", "PEXPIRE f 90000"],
-        ["PEXPIRE b 90000", "PERSIST b"],
-        ["MULTI", "SET b x", "APPEND b y", "EXEC"],
-        ["SET f x", "DEL f"],
-        ["SET f QUEUED", "GETDEL f"],
-        ["MULTI", "SET f x", "PEXPIRE f 10", "EXEC"],
-        ["SET f x EX 900", "EXPIRE f 90", "SET f y"],
-        ["SET f x", "SADD {f}2 m", "SUNIONSTORE f {f}2"],
-        ["SET f x", "EVAL redis.call([[set]],[[f]],1) 1 {f}2"],
-    ],
-)
-def test_other_writes_of_the_script_raise_no_alarm(run, commands):
-    assert run(*(f"{{to: A, send: '{each}'}}" for each in commands))["tolerated"] == []
-
-
 def send(node, *commands):
     return [f"{{to: {node}, send: '{each}'}}" for each in commands]
 
 
-# Before Redis 7.4, pcall ignores the unknown command.
-EXPIRE_FIELD = "EVAL redis.pcall([[hpexpire]],KEYS[1],100,[[FIELDS]],1,[[a]]) 1 f"
+@pytest.mark.parametrize(
+    "commands, keys",
+    [
+        (["SET f x", "PEXPIRE f 10"], "'f' after PEXPIRE"),
+        (["APPEND b x", "SET b y"], "'b' after APPEND"),
+        (["SET f 1", "SET f b PX 10"], "'f' after SET with options"),
+        (["SET f x", "RENAME f {f}2"], "'f' after RENAME, '{f}2' after RENAME"),
+        (["MULTI", "SET b x", "DISCARD"], "'b' after SET in a transaction"),
+        (["SET f x", "EVAL redis.call([[set]],[[f]],1) 1 {f}2"], "every key after EVAL"),
+    ],
+)
+def test_key_of_another_write_is_unchecked(run, commands, keys):
+    report = run(*send("A", *commands), "{sleep: 1s}")
+    assert (report["tolerated"], report["unchecked"]) == ([], [f"keys: {keys}"])
 
 
-@pytest.mark.parametrize("commands", [[EXPIRE_FIELD], ["MULTI", EXPIRE_FIELD, "EXEC"]])
-def test_hash_whose_fields_expire_is_not_lost(run, commands):
-    steps = send("A", "HSET f a 1", *commands)
-    assert run(*steps, "{sleep: 1s}")["tolerated"] == []
+def test_harmless_commands_leave_a_key_checked(run):
+    reads = ["GET b", "TTL b", "STRLEN b", "DUMP b", "CLUSTER KEYSLOT b", "INFO", "WAIT 0 1"]
+    assert run(*send("A", *reads, "MSET f 1 {f}2 2", "DEL f"))["unchecked"] == []
 
 
-@pytest.mark.parametrize("other", ["GET b", "MULTI"])
-def test_other_command_in_a_transaction_does_not_hide_a_lost_write(run, other):
-    steps = send("A", "MIGRATE B b 0 1000 COPY", "MULTI", "SET b x")
-    steps.append(f"{{to: A, send: {other}, on-error: continue}}")
-    assert_lost_write(run, True, *steps, *send("A", "EXEC"))
+def test_write_by_a_tool_is_unchecked(run):
+    report = run(*send("A", "SET f 1"), "{cli: call A SET f 2}")
+    assert report["unchecked"] == ["keys: 'f' after SET by --cluster call"]
+
+
+@pytest.mark.parametrize("command", ["FLUSHALL", "UNLINK b"])
+def test_unchecked_key_of_the_scenario_that_is_gone_is_not_a_pass(run, command):
+    assert run(*send("A", command), status=3)["findings"] == []
+
+
+def test_write_in_a_transaction_of_the_clients_is_checked(run):
+    clients = "clients: {sessions: {c: {program: [{transaction: [SET b new]}]}}}\n"
+    assert run("{sleep: 1s}", cluster=CLUSTER + clients)["unchecked"] == []
 
 
 NO_KEYS = "title: t\ncluster: {masters: 3}\n"
+STABLE = "CLUSTER SETSLOT 3300 STABLE"
 CLOSE = [*send("B", "CLUSTER SETSLOT 3300 NODE B"), "{sleep: 2s}"]
 CLOSE += send("A", "CLUSTER SETSLOT 3300 NODE B")
 
 
-@pytest.mark.parametrize(
-    "first, later",
-    [
-        ("SET b 1", ["SET b 2"]),
-        ("SET b 1", ["INCR b", "DEL b"]),
-        ("SET b 1", ["SET b 2 PX 1"]),
-        ("SET b 1", ["MULTI", "APPEND b 2", "EXEC"]),
-        ("RPUSH b 1", ["RPUSH b 2"]),
-    ],
-)
+@pytest.mark.parametrize("later", ["SET b 2", "DEL b"])
 @pytest.mark.parametrize("move, status", [("MIGRATE B b 0 1000", 0), ("PING", 1)])
-def test_later_write_does_not_hide_a_loss(run, first, later, move, status):
-    steps = [*send("A", first), *OPEN, *send("A", move), *CLOSE, *send("B", *later)]
+def test_later_write_does_not_hide_a_loss(run, later, move, status):
+    steps = [*send("A", "SET b 1"), *OPEN, *send("A", move), *CLOSE, *send("B", later)]
     report = run(*steps, cluster=NO_KEYS, status=status)
     assert [each["property"] for each in report["findings"]] == ["no-lost-writes"] * status
 
@@ -475,12 +469,6 @@ def test_write_of_a_key_of_the_clients_is_not_a_pass(run, slotlab, live_options,
     slotlab.expect_error("a key of the clients", "fuzz", path, "--server", live_options.server)
 
 
-def test_flush_in_a_transaction_loses_a_write(run):
-    run(*send("A", "SET b 1", "MULTI", "DEL b", "EXEC"), cluster=NO_KEYS)
-    for other in "PING", "STRLEN b":
-        run(*send("A", "SET b 1", "MULTI", other, "FLUSHALL", "EXEC"), cluster=NO_KEYS, status=1)
-
-
 def test_deletion_before_a_write_is_not_the_cause_of_its_loss(run):
     steps = [*send("A", "SET b 1", "DEL b", "SET b 2"), *OPEN, *CLOSE]
     (finding,) = run(*steps, cluster=NO_KEYS, status=1)["findings"]
@@ -488,71 +476,30 @@ def test_deletion_before_a_write_is_not_the_cause_of_its_loss(run):
 
 
 def test_loss_before_a_write_keeps_its_excuse(run):
-    steps = [*send("B", "SET c 1"), "{crash: B, for: 10ms}", "{sleep: 5s}", *send("B", "INCR c")]
+    steps = [*send("B", "SET c 1"), "{crash: B, for: 10ms}", "{sleep: 5s}", *send("B", "SET c 2")]
     (loss,) = run(*steps, servers="persist-keys: false")["tolerated"]
     assert "GET c returned nil" in str(loss)
 
 
-@pytest.mark.parametrize("end, status", [("PING", 0), ("FLUSHALL", 1)])
+@pytest.mark.parametrize("end, status", [(CLOSE, 0), (send("[B, A]", STABLE), 1)])
 def test_key_that_is_copied_and_deleted_must_survive(run, end, status):
     move = send("A", "MIGRATE B b 0 1000 COPY", "DEL b")
-    steps = [*send("A", "SET b 1"), *OPEN, *move, *CLOSE, *send("B", end)]
-    run(*steps, cluster=NO_KEYS, status=status)
-
-
-@pytest.mark.parametrize("old, new", [("EXPIRE b 90", "EXPIRE b 900"), ("PING", "EXPIRE b 900")])
-@pytest.mark.parametrize("end", ["PING", "PERSIST b"])
-@pytest.mark.parametrize("copy, status", [("MIGRATE B b 0 1000 REPLACE", 0), ("PING", 1)])
-def test_ttl_must_survive(run, old, new, end, copy, status):
-    writes = send("A", "SET b 1", old, "MIGRATE B b 0 1000 COPY", new, copy)
-    report = run(OPEN[0], *writes, *CLOSE, *send("B", end), cluster=NO_KEYS, status=status)
-    assert ["TTL" in each["outcome"] for each in report["findings"]] == [True] * status
-
-
-def test_write_to_another_cluster_does_not_hide_a_lost_ttl(run):
-    cluster = CLUSTER.replace("A1: {replica-of: A}", "X: {joined: false}")
-    writes = send("A", "MIGRATE B b 0 1000 COPY", "EXPIRE b 900")
-    steps = ["{to: X, send: SET b 1, on-error: continue}", OPEN[0], *writes, *CLOSE]
-    (finding,) = run(*steps, *send("B", "PERSIST b"), cluster=cluster, status=1)["findings"]
-    assert "TTL" in finding["outcome"]
+    run(*send("A", "SET b 1"), *OPEN, *move, *end, cluster=NO_KEYS, status=status)
 
 
 def test_write_that_races_with_a_migration_raises_no_alarm(slotlab, live_options, write_file):
     steps = [*send("A", "SET b 1"), "{migrate: 3300, to: B, background: true}"]
-    for ttl in range(900, 100, -100):
-        for write in "SET b 1", "INCR b", f"EXPIRE b {ttl}":
+    for value in range(8):
+        for write in f"SET b {value}", "DEL b", f"MSET b {value}":
             steps.append(f"{{to: [A, B], send: {write}, on-error: continue}}")
     path = write_file(f"{NO_KEYS}script: [{', '.join(steps)}]\n")
     slotlab.output("fuzz", path, "--server", live_options.server, "--runs", 100, "--threads", 1)
 
 
-def test_node_without_the_key_does_not_make_it_expire(run):
-    steps = [
-        *send("A", "INCR b"),
-        *send("[B, C, D]", "CLUSTER SETSLOT 3300 IMPORTING A"),
-        OPEN[1],
-        *send("A", "MIGRATE B b 0 1000 COPY", "MIGRATE C b 0 1000"),
-        *send("D", "ASKING", "PERSIST b"),
-        *send("[B, C]", "FLUSHALL"),
-        *send("[A, B, C, D]", "CLUSTER SETSLOT 3300 STABLE"),
-    ]
-    (finding,) = run(*steps, cluster=NO_KEYS.replace("3", "4"), status=1)["findings"]
-    assert finding["property"] == "no-lost-writes"
-
-
-def test_unanswered_write_is_not_a_pass(run):
-    steps = [*send("B", "SET c 1"), "{crash: B}", "{to: B, send: INCR c, on-error: continue}"]
-    assert "unanswered INCR" in str(run(*steps, "{restart: B}", status=3)["unchecked"])
-
-
-def test_initial_key_must_not_get_a_ttl(run):
-    (finding,) = run("{to: A, send: PEXPIRE b 90000}", status=1)["findings"]
-    assert finding["property"] == "no-key-loss" and "given a TTL" in finding["outcome"]
-
-
-def test_unreadable_ttl_is_not_a_pass(run):
-    steps = ["{to: A, send: PEXPIRE b 9000000}", "{to: A, send: ACL SETUSER default -pttl}"]
-    assert "no-key-loss: a key cannot be read" in " ".join(run(*steps, status=3)["unchecked"])
+def test_unanswered_write_may_or_may_not_take_effect(run):
+    steps = [*send("B", "SET c 1"), "{crash: B}", "{to: B, send: DEL c, on-error: continue}"]
+    report = run(*steps, "{restart: B}")
+    assert report["tolerated"] == [] and "keys:" not in str(report["unchecked"])
 
 
 def test_saved_key_is_not_volatile(run):

@@ -74,10 +74,11 @@ def test_failure_of_the_old_binary_is_only_counted(fuzz, script, live_options, t
 
 @pytest.mark.parametrize("old, other", [("b", "{b}2"), ("{f}string1", "{f}list1")])
 def test_old_lost_key_does_not_hide_another(fuzz, write_file, live_options, tmp_path, old, other):
-    new = patch_server(live_options.server, "+PONG\r\n", "+PANG\r\n", tmp_path)
-    delete = "if(redis.call('ping').ok=='PONG')then(redis.call)('del',KEYS[1])end"
+    """The patched binary cannot restore the right to DEL, so it loses only the first key."""
+    new = patch_server(live_options.server, "allcommands", "allcommandz", tmp_path)
     steps = [WRITES % "[string, list]", f'{{to: A, send: "DEL {old}"}}']
-    steps.append(f'{{to: A, send: "EVAL {delete} 1 {other}"}}')
+    for command in "ACL SETUSER default -del", "ACL SETUSER default allcommands", f"DEL {other}":
+        steps.append(f'{{to: A, send: "{command}", on-error: continue}}')
     path = write_file(CLUSTER.replace("[b]", '[b, "{b}2"]') + f"script: [{', '.join(steps)}]\n")
     fuzz(path, "--runs", 1, "--against", live_options.server)
     fuzz(path, "--runs", 1, "--against", new, status=1)
@@ -112,9 +113,7 @@ def test_crash_is_shrunk(fuzz, script, tmp_path):
     [
         (["{to: A, send: GET b, assert: is other}"], "script-assertion", "A replied"),
         (["{to: A, send: CLUSTER SETSLOT 7 NODE B}"], "slot-has-owner", "slot 7 has no owner"),
-        ([WRITES % "list", '{to: A, send: "LPOP {f}list1"}'], "workload-values", "is lost"),
-        ([WRITES % "list", '{to: A, send: "RPUSH {f}list1 1"}'], "workload-values", "more often"),
-        ([WRITES % "set", '{to: A, send: "EXPIRE {f}set1 999"}'], "workload-values", "an expiry"),
+        ([WRITES % "list", '{to: A, send: "DEL {f}list1"}'], "workload-values", "is lost"),
     ],
 )
 def test_checks_can_fail(fuzz, script, steps, check, outcome):
@@ -146,12 +145,17 @@ def test_failover_excuses_an_old_master_that_is_not_demoted(fuzz, script):
     assert (tolerated["property"], tolerated["severity"]) == ("workload-values", "documented")
 
 
+def test_other_write_to_a_key_of_a_workload_is_inconclusive(fuzz, script):
+    path = script(WRITES % "list", '{to: A, send: "LPOP {f}list1"}')
+    assert "keys: '{f}list1' after LPOP" in fuzz(path, "--runs", 1, status=3)["unchecked"]
+
+
 def test_first_replica_does_not_excuse_a_lost_write(fuzz, script):
     """B changes its replication ID when A1 connects."""
     path = script(
         "{pause: C, for: 5ms}",
         "{workload: list, tags: c, for: 10ms}",
-        '{to: B, send: "LPOP {c}list1"}',
+        '{to: B, send: "DEL {c}list1"}',
         "{to: A1, send: CLUSTER REPLICATE B}",
     )
     (finding,) = fuzz(path, "--runs", 1, status=1)["findings"]
@@ -205,7 +209,7 @@ def test_script_that_stops_in_some_runs(fuzz, script):
         (["{to: A, send: DEL b}", "{crash: C}"], "no-key-loss"),
         (["{to: A, send: DEL b}", "{pause: C}", "{crash: C}"], "no-key-loss"),
         (
-            [WRITES % "list", '{to: A, send: "LPOP {f}list1"}', "{after: 3s, crash: A}"],
+            [WRITES % "list", '{to: A, send: "DEL {f}list1"}', "{after: 3s, crash: A}"],
             "workload-values",
         ),
     ],

@@ -544,8 +544,15 @@ def test_missed_goal_shows_the_final_state(slotlab):
     expect_script(slotlab, 1, state, RESHARD, "--goal", "owner(1) = B")
 
 
-def test_key_that_gains_a_ttl(slotlab):
-    expect_script(slotlab, 1, "given a TTL", f"{CLI} expire {{06S}}1 86400; {RESHARD}")
+def test_changed_key_of_the_scenario_is_not_a_pass(slotlab):
+    line = "Unchecked keys: '{06S}1' after EXPIRE"
+    expect_script(slotlab, 3, line, f"{CLI} expire {{06S}}1 86400; {RESHARD}")
+
+
+@pytest.mark.parametrize("ttl, status, message", [(0, 0, ""), (86400000, 1, "given a TTL")])
+def test_restored_key_of_the_scenario_is_checked(slotlab, ttl, status, message):
+    restore = f"{CLI} dump {{06S}}1 | head -c -1 | {CLI} -X v restore {{06S}}1 {ttl} v replace"
+    assert "Unchecked" not in expect_script(slotlab, status, message, f"{restore}; {RESHARD}")
 
 
 @pytest.mark.parametrize(
@@ -627,19 +634,19 @@ def test_key_that_the_program_wrote_must_remain(slotlab):
     def run(status, *commands):
         script = "; ".join(f"redis-cli -u redis://{each}" for each in commands)
         args = (THREE_NODES, "--faults", 0, "--seeds", 1, "--goal", "owner(3300) = A")
-        return slotlab.output("test", *args, "--", "sh", "-c", script, status=status)
+        report = slotlab.json("test", *args, "--", "sh", "-c", script, status=status)
+        return [each for each in report["unchecked"] if each.startswith("keys: ")]
 
-    run(0, "{A} SET f 1")  # in slot 3168
-    run(0, "{A} SET f 1", "{A} DEL f")
+    assert run(0, "{A} SET f 1", "{A} TTL f") == []  # in slot 3168
+    assert run(0, "{A} SET f 1", "{A} DEL f") == []
     move = ("{B} CLUSTER SETSLOT 3168 IMPORTING {A.id}", "{A} MIGRATE 127.0.0.1 {B.port} f 0 1000")
     close = "{B} CLUSTER SETSLOT 3168 STABLE"
-    assert "but it is gone" in run(3, "{A} SET f 1", *move, close)
-    for write in "{A} MSET " + "{{f}}2 1 " * 20 + "f 1", "{A} GETSET f 1", "{A} SET f 1 NX":
-        assert "but it is gone" in run(3, write, *move, close)
-    assert "but it is gone" in run(3, "{A} SET f 1 EX 9999", *move, close)
+    for write in "{A} SET f 1", "{A} MSET " + "{{f}}2 1 " * 20 + "f 1":
+        run(1, write, *move, close)
     for other in "{A} DEL f", "{B} SET c f":  # Neither deletes the key.
-        assert "but it is gone" in run(3, "{A} SET f 1", *move, close, other)
-    run(0, "{A} SET f 1 PX 100", "{A} INCR f")  # It keeps its TTL, and expires.
+        run(1, "{A} SET f 1", *move, close, other)
+    assert run(0, "{A} SET f 1", "{A} PEXPIRE f 100") == ["keys: 'f' after PEXPIRE"]
+    assert run(0, "{A} SET f 1", "{A} INCR f") == ["keys: 'f' after INCR"]
 
 
 def test_recorded_migrate_without_keys_moves_none(slotlab, tmp_path):

@@ -381,7 +381,7 @@ TEST(RedisLogs, TimelineMissesNoLineWhenTheLogShrinks) {
   EXPECT_EQ(std::ranges::count(timeline.changes(), line, &cause::Change::log_line), 300);
 }
 
-TEST(Binaries, WorkloadReportsADuplicatedElementOnce) {
+TEST(Binaries, WorkloadReportsADuplicatedElementOnceAndAnExpiry) {
   ProcessCluster cluster = start(kTwoMasters);
   EventLoop loop(cluster);
   Workload workload(loop, {.types = {scenario::DataType::list}, .tags = {"b"}}, "", sim::Random(1));
@@ -390,6 +390,8 @@ TEST(Binaries, WorkloadReportsADuplicatedElementOnce) {
   ASSERT_TRUE(loop.run(seconds(10), [&] { return is_done; }));
   cluster.send("A", {"RPUSH", "{b}list", "1"});
   EXPECT_EQ(workload.check_values().anomalies.size(), 1u);
+  cluster.send("A", {"EXPIRE", "{b}list", "999"});
+  EXPECT_EQ(workload.check_values().anomalies.size(), 2u);
 }
 
 TEST(Binaries, ReportFailuresAsValues) {

@@ -56,6 +56,7 @@ bool ClusterObserver::may_last_mutation_affect_keys() const {
 
 void ClusterObserver::record_command(std::uint64_t number, const ToolCommand& command,
                                      const protocol::Args& args) {
+  writes_.record_command(args);
   if (!command.is_mutating) return;
   position_ = {TestViolation::Origin::command, number};
   last_slot_ = find_command_slot(args);
@@ -86,6 +87,7 @@ void ClusterObserver::record_exit() {
 
 cluster::FinalJudgement ClusterObserver::finish(bool must_finish) {
   participants_.set_interrupted(!must_finish);
+  writes_.record_missing_replies();
   return monitor_.finish();
 }
 

@@ -3,9 +3,47 @@
 #pragma once
 
 #include "tools/analysis/test/command_log.h"
-#include "tools/analysis/test/participants.h"
+#include "tools/analysis/test/program_writes.h"
+#include "tools/analysis/test/traffic.h"
 
 namespace slotlab::test {
+
+// cluster::Monitor decides whether the properties hold, but sees only the servers. This class
+// answers its questions about the program under test and the clients.
+class TestParticipants final : public cluster::Participants {
+ public:
+  TestParticipants(const InvariantMonitor& violations, Traffic& traffic, bool builds_cluster)
+      : violations_(violations), traffic_(traffic), builds_cluster_(builds_cluster) {}
+
+  // An interrupted program need not have finished its task.
+  void set_interrupted(bool was_interrupted) { was_interrupted_ = was_interrupted; }
+
+  // A violation is unfinished work rather than damage if the program was started to repair it,
+  // builds a new cluster, or has yet to move a replica.
+  properties::LossFacts describe_task(const std::string& property) const override {
+    const TestViolation* violation = violations_.find_active(property);
+    const bool is_initial = violation && violation->origin == TestViolation::Origin::initial_state;
+    return {.is_unfinished =
+                is_initial || builds_cluster_ || property == properties::kReplicasHaveMaster,
+            .was_interrupted = was_interrupted_};
+  }
+  // A slot must have an owner if it has ever had one.
+  cluster::SlotRanges list_slots(const ClusterSnapshot&) const override {
+    return violations_.slots();
+  }
+  cluster::RoutingClient& prepare_reads() override { return traffic_.finish(); }
+  // The properties of clients hold here, because Traffic reports each wrong read itself.
+  properties::SnapshotResult evaluate(const properties::PropertyInfo&,
+                                      const ClusterSnapshot&) const override {
+    return {sim::Verdict::holds};
+  }
+
+ private:
+  const InvariantMonitor& violations_;
+  Traffic& traffic_;
+  bool builds_cluster_;  // no slot was assigned at the start
+  bool was_interrupted_ = false;
+};
 
 class ClusterObserver {
  public:
@@ -17,6 +55,7 @@ class ClusterObserver {
   // These two advance position(). Call the first just before a node executes the command.
   void record_command(std::uint64_t number, const ToolCommand& command, const protocol::Args& args);
   void record_exit();
+  void record_reply(const serve::LogEntry& entry) { writes_.record_reply(entry); }
 
   // These two update violations(). The members are the nodes that belong to the cluster.
   ClusterSnapshot observe_views();  // returns the views of the members
@@ -43,6 +82,7 @@ class ClusterObserver {
   cluster::Monitor monitor_;
   InvariantMonitor violations_;
   Traffic traffic_;
+  ProgramWrites writes_{server_, monitor_};
   ClusterSnapshot initial_state_;
   TestParticipants participants_;
   std::optional<protocol::Slot> last_slot_;  // of the last mutating command

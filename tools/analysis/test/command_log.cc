@@ -4,7 +4,7 @@
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
-#include "models/scenario/script.h"
+#include "models/scenario/key_writes.h"
 #include "sim/base/printable.h"
 
 namespace slotlab::test {
@@ -18,10 +18,6 @@ using cluster::is_call_of;
 
 // Returns false for commands that are known to change neither the topology nor a key.
 bool may_mutate(const protocol::Args& args) {
-  static const std::set<std::string> kReadOnly = {
-      "asking",    "auth",  "client", "command", "config", "dbsize", "dump", "echo", "exists",
-      "get",       "hello", "info",   "keys",    "mget",   "ping",   "pttl", "quit", "readonly",
-      "readwrite", "role",  "scan",   "select",  "time",   "ttl",    "type", "wait"};
   static const std::set<std::string> kReadOnlySubcommands = {"count-failure-reports",
                                                              "countkeysinslot",
                                                              "getkeysinslot",
@@ -43,7 +39,9 @@ bool may_mutate(const protocol::Args& args) {
   }
   if (is_call_of(args, "FUNCTION", 1))
     return !equals_ignore_case(args[1], "DUMP") && !equals_ignore_case(args[1], "LIST");
-  if (!equals_ignore_case(args[0], "CLUSTER")) return !kReadOnly.contains(to_lower(args[0]));
+  if (is_call_of(args, "CLIENT") || is_call_of(args, "CONFIG")) return false;
+  if (!is_call_of(args, "CLUSTER"))
+    return scenario::classify_write(args).kind != scenario::KeyWrite::read;
   if (is_call_of(args, "CLUSTER MIGRATION", 1)) return !equals_ignore_case(args[2], "STATUS");
   return args.size() > 1 && !kReadOnlySubcommands.contains(to_lower(args[1]));
 }
@@ -95,12 +93,6 @@ const ToolCommand& CommandLog::append(std::size_t node, const protocol::Args& ar
     command.args.push_back(peer ? peer->name : substitute_names(args[i]));
     if (peer) i += is_call_of(args, "CLUSTER MEET") ? 2U : 1U;  // skip the port and MEET's bus port
   }
-  Request& request = unanswered_[commands_.size() + 1] = {args};
-  const auto keys = filter_to_vector(args, [&](auto& arg) { return stored_keys_.contains(arg); });
-  if (command.is_mutating && !keys.empty()) {
-    if (const auto held = server_.cluster().read_stored_keys(command.node, keys))
-      request.held = *held;
-  }
   return commands_.emplace_back(std::move(command));
 }
 
@@ -110,44 +102,6 @@ void CommandLog::record_reply(const serve::LogEntry& entry) {
   command.is_unmodelled = entry.is_unmodelled;
   if (entry.reply.starts_with('-'))
     command.error = printable(substitute_names(entry.reply.substr(1)));
-  const auto request = unanswered_.extract(entry.number);
-  if (request.empty()) return;
-  const protocol::Args& args = request.mapped().args;
-  Connection& connection = connections_[entry.connection];
-  if (is_call_of(args, "SELECT", 1) && command.error.empty())
-    connection.is_in_database_0 = args[1] == "0";
-  // An error does not rule out a write: a Lua script can fail after one.
-  if (!command.is_mutating || !scenario::may_write_keys(args[0])) return;
-  if (!connection.is_in_database_0) has_unobserved_write_ = true;
-  connection.writes.push_back(request.mapped());
-  if (entry.reply == "+QUEUED") return;
-  const bool has_flush = std::ranges::any_of(connection.writes, cluster::is_flush, &Request::args);
-  for (Request& write : std::exchange(connection.writes, {})) {
-    if (has_flush) write.held.clear();  // What is gone now was not deleted by name.
-    if (write.args.size() > 1) update_stored_keys(command.node, write);
-  }
-}
-
-bool CommandLog::has_expired(const std::string& key) const {
-  const std::optional<sim::Instant> expiry = stored_keys_.at(key);
-  return expiry && *expiry <= server_.cluster().now();
-}
-
-// Any operand may be a key. A key that the node lacked before the write was not deleted by it.
-void CommandLog::update_stored_keys(const std::string& node, const Request& write) {
-  const std::vector<std::string> keys(write.args.begin() + 1, write.args.end());
-  const std::optional<cluster::StoredKeys> stored = server_.cluster().read_stored_keys(node, keys);
-  if (!stored) {
-    has_unobserved_write_ = true;
-    return;
-  }
-  for (const auto& [key, content] : write.held) stored_keys_.erase(key);
-  for (const auto& [key, content] : *stored) {
-    server_.cluster().query(node, {"ASKING"});
-    const auto ttl = server_.cluster().query(node, {"PTTL", key});  // A model node does not reply.
-    const std::int64_t ttl_ms = ttl && !ttl->is_error() ? ttl->number : content.ttl_ms;
-    stored_keys_[key] = cluster::to_expiry(ttl_ms, server_.cluster().now());
-  }
 }
 
 }  // namespace slotlab::test

@@ -146,16 +146,13 @@ void EndState::check_moved_slots_have_keys(const ClusterSnapshot& snapshot) cons
   }
 }
 
-// The monitor does not know the program's own keys, so it cannot rate their loss.
-void EndState::check_program_keys() const {
-  if (log.has_unobserved_write())
-    run.outcome.add_inconclusive("a write of the program is outside database 0, or was unreadable");
-  for (const auto& [key, expiry] : log.stored_keys()) {
-    if (observer.monitor().values().registers.contains(key)) continue;  // not the program's own
-    const auto count = observer.traffic().finish().read_even_if_down({"EXISTS", key});
-    if ((count && count->number == 1) || log.has_expired(key)) continue;
-    run.outcome.add_inconclusive("the program wrote " + quote_input(key) + ", but it is gone");
-  }
+// The test exists to show that the scenario's keys survive, so it cannot pass without them.
+void EndState::report_unchecked_keys() const {
+  const cluster::Values& values = observer.monitor().values();
+  run.outcome.unchecked_keys = values.describe_unchecked_keys();
+  const auto is_unchecked = [&](const std::string& key) { return values.is_unchecked(key); };
+  if (std::ranges::any_of(values.scenario_keys, is_unchecked))
+    run.outcome.add_inconclusive("the program may have changed a key of the scenario");
 }
 
 void EndState::check_all(bool must_finish) const {
@@ -175,10 +172,8 @@ void EndState::check_all(bool must_finish) const {
     if (is_slot_unserved && run.outcome.severity() > sim::Severity::transient) continue;
     run.outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
   }
-  if (run.request.faults.empty()) {
-    check_moved_slots_have_keys(all_nodes);
-    check_program_keys();
-  }
+  if (run.request.faults.empty()) check_moved_slots_have_keys(all_nodes);
+  report_unchecked_keys();
 
   run.resolved = observer.violations().resolved();
   run.final_masters = list_masters(all_nodes);

@@ -34,7 +34,7 @@ struct EndState {
   TestViolation attribute_to_command(properties::Violation violation) const;
   void add_violations(const cluster::FinalJudgement& judgement, bool must_finish) const;
   void check_moved_slots_have_keys(const ClusterSnapshot& snapshot) const;
-  void check_program_keys() const;
+  void report_unchecked_keys() const;
 };
 
 }  // namespace slotlab::test

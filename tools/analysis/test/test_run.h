@@ -72,11 +72,12 @@ struct TestViolation : properties::Violation {
 };
 
 struct TestOutcome {
-  std::vector<TestViolation> violations;  // at most one per property
-  std::vector<std::string> causes;        // see causes.h
-  std::string termination;                // how the program ended: "status 0"
-  std::vector<std::string> inconclusive;  // reasons why the run was not fully checked
-  std::vector<std::string> inapplicable;  // generated faults that were impossible in their state
+  std::vector<TestViolation> violations;    // at most one per property
+  std::vector<std::string> causes;          // see causes.h
+  std::string termination;                  // how the program ended: "status 0"
+  std::vector<std::string> inconclusive;    // reasons why the run was not fully checked
+  std::vector<std::string> inapplicable;    // generated faults that were impossible in their state
+  std::vector<std::string> unchecked_keys;  // see Values::describe_unchecked_keys()
   bool timed_out = false;
   bool search_skipped = false;      // GossipSearch did not cover the whole cluster
   std::uint64_t real_wait_us = 0;   // how long the cluster followed the wall clock
@@ -106,8 +107,8 @@ struct TestOutcome {
     return !timed_out && inconclusive.empty() ? Status::passed : Status::inconclusive;
   }
   auto members() {
-    return std::tie(violations, causes, termination, inconclusive, inapplicable, timed_out,
-                    search_skipped, real_wait_us, stopped_at, client_writes, output);
+    return std::tie(violations, causes, termination, inconclusive, inapplicable, unchecked_keys,
+                    timed_out, search_skipped, real_wait_us, stopped_at, client_writes, output);
   }
 };
 

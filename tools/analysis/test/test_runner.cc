@@ -255,7 +255,9 @@ void TestRunner::prepare_cluster(std::uint64_t seed) {
     execution_->supervisor.prepare_command(args);
   };
   options.on_reply = [this](const serve::LogEntry& entry) {
-    if (execution_) execution_->log.record_reply(entry);
+    if (!execution_) return;
+    execution_->log.record_reply(entry);
+    execution_->observer.record_reply(entry);
   };
   frontend_.emplace(std::move(options), serve::FrontendOptions{});
   args_ = expand_placeholders(options_.program, frontend_->server(), directory_.path().string());

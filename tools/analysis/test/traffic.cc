@@ -48,7 +48,7 @@ Traffic::Traffic(const ToolTestOptions& options, cluster::Cluster& cluster,
     }
   }
   // Neither the scenario nor its clients set a TTL, so every key is checked for having none.
-  for (const auto& entry : values_.registers) values_.ttl_suspects.insert(entry.first);
+  values_.ttl_suspects = values_.scenario_keys;
   key_slots_ = values_.list_slots();
 }
 
@@ -78,6 +78,7 @@ void Traffic::add_command(protocol::Args command) {
   const bool is_write = !command[0].ends_with("GET");  // neither GET nor MGET
   for (std::size_t i = 1; i < command.size(); i += count_args_per_key(command)) {
     values_.registers.try_emplace(command[i]);
+    values_.scenario_keys.insert(command[i]);
     if (!is_write) commands_.push_back({"GET", command[i]});
   }
   if (is_write) commands_.push_back(std::move(command));
@@ -124,7 +125,7 @@ void Traffic::on_reply(const cluster::Exchange& exchange) {
   is_pending_ = false;
   has_succeeded_ = exchange.succeeded();
   const protocol::Args& args = exchange.args;
-  if (args[0] == "PTTL") return report(cluster::Values::check_ttl(args[1], exchange.reply));
+  if (args[0] == "PTTL") return report(values_.check_ttl(args[1], exchange.reply));
   if (args[0] == "GET") {
     if (!exchange.succeeded()) return;
     auto violation = values_.check_read(args[1], *exchange.reply, /*is_final=*/false);
@@ -162,8 +163,9 @@ void Traffic::report_unwritable_slots() {
 }
 
 std::optional<std::string> Traffic::find_missing_key(const ClusterSnapshot& snapshot) const {
-  for (const auto& [key, history] : values_.registers) {
-    const bool must_exist = !history.possible_values().contains(std::nullopt);
+  for (const std::string& key : values_.scenario_keys) {
+    if (values_.is_unchecked(key)) continue;
+    const bool must_exist = !values_.registers.at(key).possible_values().contains(std::nullopt);
     if (must_exist && count_copies_on_masters(key, snapshot) == 0) return key;
   }
   return std::nullopt;

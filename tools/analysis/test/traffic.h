@@ -33,7 +33,7 @@ class Traffic {
   void report_unwritable_slots();
 
   const std::vector<protocol::Slot>& key_slots() const { return key_slots_; }  // ascending
-  // Returns a key that must exist but that no master lists.
+  // Returns a key of the scenario that must exist but that no master lists.
   std::optional<std::string> find_missing_key(const ClusterSnapshot& snapshot) const;
   std::uint64_t acknowledged_writes() const { return acknowledged_writes_; }
 

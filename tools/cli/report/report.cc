@@ -51,6 +51,18 @@ std::string format_sample_banner(Status status, const std::string& damage,
   return format_banner(yellow("INCONCLUSIVE"), text);
 }
 
+std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases) {
+  constexpr std::size_t kMaxShown = 5;
+  if (phrases.empty()) return "";
+  std::vector<std::string> shown(phrases.begin(), phrases.end());
+  report.unchecked.push_back("keys: " + join(shown, ", "));
+  if (shown.size() > kMaxShown) {
+    shown.resize(kMaxShown);
+    shown.push_back(fmt::format("and {} more", phrases.size() - kMaxShown));
+  }
+  return "Unchecked keys: " + join(shown, ", ") + "\n";
+}
+
 std::string format_early_stop(std::optional<sim::StopCause> cause) {
   if (!cause) return "";
   if (cause == sim::StopCause::interrupt) return " (interrupted)";

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -65,6 +66,9 @@ Json tolerated_to_json(const properties::Violation& violation);
 //         Tested 20 runs.         <- one line for each of `clauses`
 std::string format_sample_banner(Status status, const std::string& damage,
                                  const std::vector<std::string>& clauses);
+// Adds the keys that no automatic check has judged, as phrases like "'k' after INCR", to `report`.
+// Returns the line that names them below the verdict, or "" if there are none.
+std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases);
 // Returns a suffix for the verdict, such as " (interrupted)", or "" if there is no cause.
 std::string format_early_stop(std::optional<sim::StopCause> cause);
 

@@ -216,6 +216,7 @@ Report make_server_fuzz_report(const std::optional<std::string>& file,
   for (const auto& [reason, occurrences] : result.unchecked) {
     report.unchecked.push_back(reason + ", in " + format_occurrences(occurrences));
   }
+  const std::string unchecked_keys = add_unchecked_keys(report, result.unchecked_keys);
   const std::string verdict = describe_campaign_verdict(result);
   std::vector<std::string> clauses = {verdict};
   for (const auto& [error, occurrences] : result.errors) {  // A script or operator has failed.
@@ -223,7 +224,8 @@ Report make_server_fuzz_report(const std::optional<std::string>& file,
     if (result.findings.empty()) clauses.push_back(printable(report.unchecked.back()));
   }
   report.text = format_sample_banner(result.status, describe_campaign_damage(result), clauses) +
-                "\n" + wrap_text("Scenario:   ", printable(result.title) + ", " + result.server);
+                unchecked_keys + "\n" +
+                wrap_text("Scenario:   ", printable(result.title) + ", " + result.server);
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     report.findings.push_back(report_server_finding(result.findings[i], commands[i]));
     report.text += report.findings.back().text;

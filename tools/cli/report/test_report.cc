@@ -513,9 +513,14 @@ Report make_test_report(const ToolTestOptions& options, const CampaignResult& re
                 .cases = make_test_cases(options, result)};
   if (const std::string reason = describe_missing_runs(result); !reason.empty())
     report.unchecked = {reason};
-  for (const TestRun* run : list_all_runs(result)) add_test_run(options, *run, report);
+  std::set<std::string> unchecked_keys;
+  for (const TestRun* run : list_all_runs(result)) {
+    add_test_run(options, *run, report);
+    unchecked_keys.insert(run->outcome.unchecked_keys.begin(), run->outcome.unchecked_keys.end());
+  }
   append_range(report.unchecked, list_unchecked(options, result));
-  report.text = format_test_banner(result, report) + format_campaign(options, result);
+  report.text = format_test_banner(result, report);
+  report.text += add_unchecked_keys(report, unchecked_keys) + format_campaign(options, result);
   return report;
 }
 

@@ -150,13 +150,14 @@ struct FinalChecks {
     return result;
   }
 
-  // A TTL suspect is a key that must never expire, but to which a command may have given a TTL.
+  // A TTL suspect is a key that must never expire, but to which RESTORE may have given a TTL.
   Judgement check_ttls() const {
     Judgement result;
     for (const std::string& key : monitor.values().ttl_suspects) {
+      if (monitor.values().is_unchecked(key)) continue;
       RoutingClient& client = verdicts.participants().prepare_reads();
       if (const auto ttl = client.read_even_if_down({"PTTL", key})) {  // in spite of CLUSTERDOWN
-        result.add(Values::check_ttl(key, ttl));
+        result.add(monitor.values().check_ttl(key, ttl));
       } else {
         result.unchecked.insert(explain_failed_read(properties::kNoKeyLoss, key, members,
                                                     verdicts.do_down_nodes_stay_down()));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "models/scenario/key_writes.h"
 #include "sim/base/text.h"
 #include "tools/cluster/workload/workload.h"
 
@@ -138,18 +139,12 @@ void History::record_reply(const Exchange& exchange) {
       const protocol::Reply& value = i <= reply->items.size() ? reply->items[i - 1] : *reply;
       last_reads_[args[i]] = {.node = node, .is_nil = value.type == protocol::Reply::Type::nil};
     }
-  } else if (command == "DEL") {
-    for (std::size_t i = 1; i < args.size(); ++i) record_write(node, {"GET", args[i]}, kKeyAbsent);
-  } else if (command == "MSET" || (command == "SET" && args.size() == 3)) {
-    for (std::size_t i = 2; i < args.size(); i += 2)
-      record_write(node, {"GET", args[i - 1]}, args[i]);
+  } else if (const auto write = scenario::classify_write(args);
+             write.kind == scenario::KeyWrite::plain) {
+    for (const auto& [key, value] : write.keys) record_write(node, {"GET", key}, value);
   } else if (const auto element = parse_element_write(args)) {  // such as SADD k x
     record_write(node, element->read_command, element->element);
   }
-}
-
-void History::record_key(const std::string& node, const std::string& key) {
-  if (!observer_.node(node).holds(key, kKeyExists)) record_write(node, {"GET", key}, kKeyExists);
 }
 
 // `read_command` names the key and reads it back, as in "GET k" or "SMEMBERS k".

@@ -30,8 +30,6 @@ class History final : private ClusterListener {
   void record_command(const std::string& node, const protocol::Args& args);
   // Call as soon as a client has received a reply. It records SET, MSET, DEL and workload writes.
   void record_reply(const Exchange& exchange);
-  // Call when an arbitrary command has written `key`. Only the existence of the key is recorded.
-  void record_key(const std::string& node, const std::string& key);
   // Call when an operator has stopped a node. That is no fault, so its absence excuses nothing.
   void record_shutdown(const std::string& node) { shut_down_.insert(node); }
   bool is_shut_down(const std::string& node) const { return shut_down_.contains(node); }

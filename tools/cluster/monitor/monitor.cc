@@ -22,7 +22,7 @@ Monitor::Monitor(Cluster& cluster, const scenario::Scenario& scenario, Subcomman
       checks_(std::move(named)),
       history_(cluster, scenario),
       values_(scenario, history_),
-      verdicts_(scenario, history_, subcommand) {
+      verdicts_(scenario, history_, values_, subcommand) {
   for (const std::string& name : properties::list_default_checks(subcommand)) {
     const properties::PropertyInfo& property = *properties::find_property(name);
     // finish() has its own code for cluster_state:ok and for the properties of a whole run.

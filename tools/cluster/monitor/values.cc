@@ -5,6 +5,8 @@
 #include "models/client/program.h"
 #include "models/properties/violation_kinds.h"
 #include "models/protocol/key_slot.h"
+#include "models/scenario/script.h"
+#include "sim/base/printable.h"
 
 namespace slotlab::cluster {
 namespace {
@@ -45,42 +47,74 @@ std::optional<bool> has_copy(const std::string& key, const properties::ClusterSn
   return is_known ? std::optional(false) : std::nullopt;
 }
 
-Values::Values(const scenario::Scenario& scenario, History& history) : history_(history) {
+Values::Values(const scenario::Scenario& scenario, History& history)
+    : scenario_keys(scenario::list_client_keys(scenario)), history_(history) {
   for (const scenario::NodeSpec& node : scenario.nodes) {
-    for (const auto& key : node.key_names()) registers.try_emplace(key, client::kInitialValue);
+    for (const auto& key : node.key_names()) {
+      registers.try_emplace(key, client::kInitialValue);
+      scenario_keys.insert(key);
+    }
   }
+}
+
+void Values::record_request(const scenario::KeyWrite& write) {
+  if (write.kind == scenario::KeyWrite::plain) return;
+  if (write.kind == scenario::KeyWrite::any_key && !writer_of_any_key_)
+    writer_of_any_key_ = write.command;
+  for (const auto& [key, value] : write.keys) {
+    if (write.kind == scenario::KeyWrite::restore && scenario_keys.contains(key)) {
+      ttl_suspects.insert(key);
+    } else {
+      stop_checking(key, write.command);
+    }
+  }
+}
+
+void Values::stop_checking(const std::string& key, const std::string& command) {
+  unchecked_keys_.try_emplace(key, command);
+}
+
+bool Values::is_unchecked(const std::string& key) const {
+  return writer_of_any_key_ || unchecked_keys_.contains(key);
+}
+
+std::vector<std::string> Values::describe_unchecked_keys() const {
+  if (writer_of_any_key_) return {"every key after " + printable(*writer_of_any_key_)};
+  std::vector<std::string> phrases;
+  for (const auto& [key, command] : unchecked_keys_)
+    phrases.push_back(quote_input(key) + " after " + command);
+  return phrases;
 }
 
 std::vector<protocol::Slot> Values::list_slots() const {
   std::set<protocol::Slot> slots;
   for (const auto& entry : registers) slots.insert(protocol::key_slot(entry.first));
-  for (const std::string& key : ttl_suspects) slots.insert(protocol::key_slot(key));
   return {slots.begin(), slots.end()};
 }
 
 std::optional<Violation> Values::check_read(const std::string& key, const protocol::Reply& reply,
                                             bool is_final) {
+  if (is_unchecked(key)) return std::nullopt;
   const bool is_nil = reply.type == protocol::Reply::Type::nil;
   const std::set<client::RegisterValue> valid = registers.at(key).possible_values();
   if (valid.contains(is_nil ? std::nullopt : client::RegisterValue(reply.text)))
     return std::nullopt;
-  if (!is_nil && valid.contains(kKeyExists)) return std::nullopt;  // any value is valid
   std::string expected;
   for (const client::RegisterValue& value : valid) {
     expected += (expected.empty() ? "" : " or ") + (value ? quote_input(*value) : "nil");
   }
-  Violation violation{
-      .property = properties::kNoLostWrites,
-      .kind = is_nil ? Violation::Kind::nil_read : Violation::Kind::wrong_read,
-      .key = key,
-      .values = {quote_input(reply.text), valid.contains(kKeyExists) ? "a value" : expected}};
-  if (valid.size() == 1 && !valid.contains(kKeyExists)) violation.expected_value = *valid.begin();
+  Violation violation{.property = properties::kNoLostWrites,
+                      .kind = is_nil ? Violation::Kind::nil_read : Violation::Kind::wrong_read,
+                      .key = key,
+                      .values = {quote_input(reply.text), expected}};
+  if (valid.size() == 1) violation.expected_value = *valid.begin();
   violation.set_rating(history_.rate_wrong_read(key, valid, is_final));
   return violation;
 }
 
 std::optional<Violation> Values::check_ttl(const std::string& key,
-                                           const std::optional<protocol::Reply>& ttl) {
+                                           const std::optional<protocol::Reply>& ttl) const {
+  if (is_unchecked(key)) return std::nullopt;
   if (!ttl || ttl->is_error() || ttl->number < 0) return std::nullopt;  // no TTL, or no key
   return Violation{
       .property = properties::kNoKeyLoss, .kind = Violation::Kind::expiring_key, .key = key};
@@ -90,10 +124,6 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
                       const properties::ClusterSnapshot& members, bool is_final,
                       Judgement& result) {
   const std::set<client::RegisterValue> valid = registers.at(key).possible_values();
-  if (valid.contains(kKeyExists)) {  // any value is valid, so it suffices that the key exists
-    const auto count = reader.read_even_if_down({"EXISTS", key});
-    if (count && count->number == 1) return;
-  }
   if (const auto reply = reader.read_even_if_down({"GET", key})) {
     return result.add(check_read(key, *reply, is_final));
   }
@@ -117,6 +147,7 @@ Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnaps
                            bool is_final) {
   Judgement result;
   for (const auto& [key, key_register] : registers) {
+    if (is_unchecked(key)) continue;
     if (wrong_reads.contains(key)) result.violations.push_back(wrong_reads.at(key));
     if (!key_register.is_exact()) {  // it may have missed a wrong read
       result.unchecked.emplace(properties::kNoLostWrites, "a key's history is too ambiguous");

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "models/client/history.h"
+#include "models/scenario/key_writes.h"
 #include "tools/cluster/monitor/history.h"
 
 namespace slotlab::cluster {
@@ -47,19 +48,28 @@ class Values {
   // Starts with the initial keys. `history` decides how severe a loss is, and must outlive this.
   Values(const scenario::Scenario& scenario, History& history);
 
-  // Returns the slots of all keys in `registers` and `ttl_suspects`, ascending.
+  // Call before a script or a program sends a command. Unless that is a plain write, or RESTORE of
+  // one of `scenario_keys`, the keys that it may write are unchecked for the rest of the run.
+  void record_request(const scenario::KeyWrite& write);
+  void stop_checking(const std::string& key, const std::string& command);
+  bool is_unchecked(const std::string& key) const;
+  // Returns printable phrases such as "'k' after INCR" and "every key after EVAL".
+  std::vector<std::string> describe_unchecked_keys() const;
+
+  // Returns the slots of all keys in `registers`, ascending.
   std::vector<protocol::Slot> list_slots() const;
   // Checks the reply to a successful GET.
   std::optional<Violation> check_read(const std::string& key, const protocol::Reply& reply,
                                       bool is_final);
   // Checks a reply to PTTL for a key that should never expire.
-  static std::optional<Violation> check_ttl(const std::string& key,
-                                            const std::optional<protocol::Reply>& ttl);
+  std::optional<Violation> check_ttl(const std::string& key,
+                                     const std::optional<protocol::Reply>& ttl) const;
   // Evaluates the property no-lost-writes by reading every key in `registers` with `reader`.
   Judgement read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,
                      bool is_final);
 
-  // Clients record their writes here, by key. The value kKeyExists stands for any value.
+  std::set<std::string> scenario_keys;  // the initial keys, and those of the clients
+  // Clients record their writes here, by key.
   std::map<std::string, client::Register> registers;
   // By key, the first non-linearizable result that a client of the scenario saw during the run.
   std::map<std::string, Violation> wrong_reads;
@@ -70,6 +80,8 @@ class Values {
                 const properties::ClusterSnapshot& members, bool is_final, Judgement& result);
 
   History& history_;
+  std::map<std::string, std::string> unchecked_keys_;  // each with the first command to write it
+  std::optional<std::string> writer_of_any_key_;       // such as EVAL
 };
 
 }  // namespace slotlab::cluster

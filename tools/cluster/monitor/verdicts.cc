@@ -1,6 +1,7 @@
 #include "tools/cluster/monitor/verdicts.h"
 
 #include "models/properties/violation_kinds.h"
+#include "sim/base/printable.h"
 
 namespace slotlab::cluster {
 
@@ -96,13 +97,18 @@ SnapshotResult Verdicts::find_open_slot(const ClusterSnapshot& members) const {
 // Finds an initial key of which no member has a copy. Prefers a loss without an excuse.
 SnapshotResult Verdicts::find_lost_key(const ClusterSnapshot& members) const {
   SnapshotResult worst{sim::Verdict::holds};
-  bool is_known = true;
+  std::string unknown;
   for (const scenario::NodeSpec& node : scenario_.nodes) {
     if (!node.joined && !is_member(node.name.value, members)) continue;
     for (const std::string& key : node.key_names()) {
       const std::optional<bool> exists = has_copy(key, members);
-      if (!exists.has_value()) is_known = false;
+      if (!exists.has_value()) unknown = kUnknownKeys;
       if (exists.value_or(true)) continue;
+      // The model judges every command of an operator, and binaries must give the same verdict.
+      if (scenario_.script && values_.is_unchecked(key)) {
+        unknown = "the key " + printable(key) + " is gone, but the script may have removed it";
+        continue;
+      }
       Violation lost{.property = properties::kNoKeyLoss,
                      .kind = Violation::Kind::unlisted_key,  // "no node lists the key k"
                      .key = key};
@@ -111,7 +117,7 @@ SnapshotResult Verdicts::find_lost_key(const ClusterSnapshot& members) const {
       if (is_satisfied(worst)) worst = {sim::Verdict::violated, lost};
     }
   }
-  return is_known ? worst : SnapshotResult{.unknown = kUnknownKeys};
+  return unknown.empty() ? worst : SnapshotResult{.unknown = unknown};
 }
 
 }  // namespace slotlab::cluster

@@ -52,8 +52,9 @@ class Participants {
 
 class Verdicts {
  public:
-  Verdicts(const scenario::Scenario& scenario, const History& history, Subcommand subcommand)
-      : scenario_(scenario), history_(history), subcommand_(subcommand) {}
+  Verdicts(const scenario::Scenario& scenario, const History& history, const Values& values,
+           Subcommand subcommand)
+      : scenario_(scenario), history_(history), values_(values), subcommand_(subcommand) {}
   void set_participants(Participants& participants) { participants_ = &participants; }
   Participants& participants() const { return *participants_; }
   bool is_tool_test() const { return subcommand_ == properties::kToolTest; }
@@ -78,6 +79,7 @@ class Verdicts {
 
   const scenario::Scenario& scenario_;
   const History& history_;  // knows whether a crash or a failover excuses the loss of a key
+  const Values& values_;
   const Subcommand subcommand_;
   Participants* participants_ = nullptr;
   std::set<std::string> awaited_;  // the checks whose P has held, but whose Q has not since

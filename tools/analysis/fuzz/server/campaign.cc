@@ -37,13 +37,13 @@ struct RunSummary {  // the parts of a RunOutcome that the campaign needs, in a 
   std::uint64_t seed = 0;
   sim::Duration duration;
   std::vector<FailingRun> failures;
-  std::vector<std::string> operations, unchecked, errors;
+  std::vector<std::string> operations, unchecked, unchecked_keys, errors;
   std::vector<Goal> achieved;
   std::vector<std::string> ignored_errors;  // by script step; "" if it had none
   bool has_verdict = false;
   auto members() {
-    return std::tie(seed, duration, failures, operations, unchecked, errors, achieved,
-                    ignored_errors, has_verdict);
+    return std::tie(seed, duration, failures, operations, unchecked, unchecked_keys, errors,
+                    achieved, ignored_errors, has_verdict);
   }
 };
 
@@ -83,6 +83,7 @@ RunSummary run_seed(const CampaignOptions& options, Runner& runner, std::uint64_
     summary.ignored_errors = outcome.ignored_errors;
   }
   summary.unchecked.assign(outcome.unchecked.begin(), outcome.unchecked.end());
+  summary.unchecked_keys = outcome.unchecked_keys;
   summary.achieved.assign(outcome.achieved.begin(), outcome.achieved.end());
   return summary;
 } catch (const InputError& error) {
@@ -210,6 +211,7 @@ class Campaign {
     for (const std::string& kind : run.operations) ++result_.operations[kind];
     for (const std::string& reason : run.unchecked)
       find_counter(result_.unchecked, reason, "further checks").add(run.seed);
+    result_.unchecked_keys.insert(run.unchecked_keys.begin(), run.unchecked_keys.end());
     for (const std::string& error : run.errors)
       find_counter(result_.errors, error, "other errors").add(run.seed);
     result_.achieved.insert(run.achieved.begin(), run.achieved.end());

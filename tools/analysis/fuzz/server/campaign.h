@@ -99,6 +99,7 @@ struct CampaignResult {
   std::map<std::string, std::uint64_t> operations;  // by kind
   std::map<std::string, Occurrences> unchecked;     // checks without a result, by the reason
   std::map<std::string, Occurrences> errors;        // the failed steps of a scenario from a file
+  std::set<std::string> unchecked_keys;             // of any run: "'k' after INCR"
   std::vector<std::string> checks;
   std::vector<scenario::Assumption> assumptions;
 };

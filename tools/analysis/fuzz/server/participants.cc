@@ -59,6 +59,10 @@ void check_workload(cluster::Workload& workload, cluster::Monitor& monitor,
   if (values.unreadable_keys > 0)
     result.unchecked.emplace(properties::kWorkloadValues, "no node serves a key");
   for (Violation& anomaly : values.anomalies) {
+    if (monitor.values().is_unchecked(anomaly.key)) {
+      result.unchecked.emplace(properties::kWorkloadValues, "the script may have changed a key");
+      continue;
+    }
     if (anomaly.kind == Violation::Kind::lost_element) {
       const std::string& element = anomaly.values[0];
       const bool down_nodes_stay_down = true;  // The run is over.
@@ -168,6 +172,10 @@ properties::SnapshotResult RunParticipants::evaluate(const properties::PropertyI
                                                      const ClusterSnapshot& members) const {
   if (property.input != properties::Input::actors)
     return properties::evaluate_reachability(property.name, members, roles_);
+  const auto is_unchecked = [&](const auto& key) { return monitor_.values().is_unchecked(key); };
+  if (property.name == std::string_view(properties::kLinearizable) && context_.scenario.script &&
+      std::ranges::any_of(scenario::list_client_keys(context_.scenario), is_unchecked))
+    return {.unknown = "the script may have changed a key of the clients"};
   if (const auto violation = find_actor_violation(property.name))
     return {Verdict::violated, *violation};
   // The check of linearizability can miss a violation if, say, several clients write equal values.

@@ -5,10 +5,6 @@
 // if another run achieves that goal. Only "P leads to Q" needs a result in every run.
 #include "tools/analysis/fuzz/server/property_checks.h"
 
-#include <fmt/format.h>
-
-#include "sim/base/printable.h"
-
 namespace slotlab::fuzz::server {
 namespace {
 
@@ -46,21 +42,6 @@ void record_coverage(RunContext& context, const cluster::FinalJudgement& result)
   }
   for (const std::string& name : evaluated)
     context.outcome.achieved.insert({Goal::check_evaluated, name});
-}
-
-// Tells the user what no check covers. These notes do not affect the verdict.
-void note_limits_of_checks(RunContext& context, const cluster::FinalJudgement& result) {
-  RunOutcome& outcome = context.outcome;
-  if (context.monitor.is_checked(properties::kNoLostWrites)) {
-    for (const auto& [key, tracked] : context.direct_writes.keys()) {
-      if (!tracked.has_unknown_value()) continue;
-      outcome.unchecked.insert(fmt::format("no-lost-writes: the value of {} after {}",
-                                           printable(key), printable(tracked.command)));
-    }
-  }
-  for (const std::string& node : result.foreign_nodes) {
-    outcome.unchecked.insert(node + ", which belongs to another cluster");
-  }
 }
 
 bool has_undecided_leads_to(const RunContext& context, const cluster::FinalJudgement& result) {
@@ -120,12 +101,8 @@ cluster::FinalJudgement judge_end_state(RunContext& context) {
     for (const auto& node : context.monitor.take_members().nodes) avoided.erase(node.name);
   }
   cluster::FinalJudgement result = context.monitor.finish();
-  std::erase_if(result.violations, [&](const Violation& each) {  // An expired key is not lost.
-    return each.detected_by() == properties::kNoLostWrites &&
-           context.direct_writes.may_have_expired(each.key);
-  });
   if (context.monitor.is_checked(properties::kNoLostWrites))
-    result.merge(context.direct_writes.finish());
+    result.merge(context.direct_writes.judgement());
   return result;
 }
 
@@ -194,7 +171,9 @@ void check_end_state(RunContext& context, const cluster::Participants& participa
 
   context.outcome.is_complete = !has_undecided_leads_to(context, result);
   record_coverage(context, result);
-  note_limits_of_checks(context, result);
+  // These notes do not affect the verdict.
+  for (const std::string& node : result.foreign_nodes)
+    context.outcome.unchecked.insert(node + ", which belongs to another cluster");
   if (participants.list_slots(result.members).empty())
     context.outcome.unchecked.insert("the owners of slots: none was assigned");
 }

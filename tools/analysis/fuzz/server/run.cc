@@ -185,6 +185,7 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
     context.add_violation({describe_server_failure(cluster_.failures().front())});
   }
   explain_violations(context);
+  context.outcome.unchecked_keys = context.monitor.values().describe_unchecked_keys();
   context.outcome.duration = context.elapsed();
   work_ += cluster_.simulation().event_count() - earlier_work;
   for (const std::string& node : scenario.node_names()) {

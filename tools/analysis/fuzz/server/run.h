@@ -71,8 +71,9 @@ inline constexpr const char *kManualMigration = "migration", *kAtomicMigration =
 inline std::string name_step(std::size_t index) { return "step " + std::to_string(index + 1); }
 
 struct RunOutcome {
-  std::vector<RunViolation> violations;  // no two are alike
-  std::set<std::string> unchecked;       // the checks without a result, each with the reason
+  std::vector<RunViolation> violations;     // no two are alike
+  std::set<std::string> unchecked;          // the checks without a result, each with the reason
+  std::vector<std::string> unchecked_keys;  // see Values::describe_unchecked_keys()
   std::set<Goal> achieved;
   std::vector<std::string> operations;  // the kind of each one that has started
   sim::Duration duration;               // virtual time

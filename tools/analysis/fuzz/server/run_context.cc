@@ -47,7 +47,7 @@ RunContext::RunContext(const scenario::Scenario& run_scenario,
       loop(servers),
       monitor(servers, run_scenario, properties::kServerFuzz, run_scenario.checks),
       timeline(servers, run_scenario, monitor.history().keys()),
-      direct_writes(servers, run_scenario, monitor.values(), monitor.history()),
+      direct_writes(servers, run_scenario, monitor),
       start_(servers.now()),
       node_timeout_(sim::milliseconds(scenario.servers.node_timeout_ms)) {
   binding.nodes = compiled.roles->directory;
@@ -112,7 +112,10 @@ void RunContext::call(const std::string& caller, const std::string& node,
     trace({sim::EventKind::command, caller, node, args},
           fmt::format("{} -> {}: {}", caller, node, summarize(join_with_spaces(shown))));
   }
-  const NodeBefore before = before_send(node, args);
+  const sim::ActorId clients = compiled.roles->clients;  // They keep the history of their own keys.
+  const bool is_client = clients != sim::kNoActor && caller == compiled.system->name(clients);
+  const scenario::KeyWrite write = scenario::classify_write(args, connections_[{node, connection}]);
+  const NodeBefore before = before_send(node, args, is_client ? scenario::KeyWrite{} : write);
   loop.call(node, args, connection, cluster::kCommandTimeout, [=, this](const auto& reply) {
     if (request.records) {
       const std::string text = reply ? summarize(protocol::to_text(*reply)) : "no reply";
@@ -121,16 +124,20 @@ void RunContext::call(const std::string& caller, const std::string& node,
     }
     track_admin_command({node, args, reply}, before);
     observe_reply({node, args, reply});
-    if (scenario::may_write_keys(args[0])) track_writes({node, args, reply}, connection, before);
+    track_writes({node, args, reply}, before);
+    connections_[{node, connection}].record_reply(args, reply && reply->is_error());
     on_reply(reply);
   });
 }
 
-RunContext::NodeBefore RunContext::before_send(const std::string& node,
-                                               const protocol::Args& args) {
-  NodeBefore before{.keys = direct_writes.record_request(node, args), .was_up = is_up(node)};
-  if (scenario::may_write_keys(args[0]) && loop.foreign_nodes.contains(node))
+RunContext::NodeBefore RunContext::before_send(const std::string& node, const protocol::Args& args,
+                                               const scenario::KeyWrite& write) {
+  NodeBefore before{.was_up = is_up(node)};
+  if (write.may_write() && is_member(node)) {
+    before.write = direct_writes.record_request(node, write);
+  } else if (write.may_write()) {
     before.key_count = query_key_count(cluster, node).value_or(0);
+  }
   monitor.record_command(node, args);
   timeline.record_request(node, args);
   if (is_call_of(args, "CLUSTER SETSLOT", /*min_operands=*/1)) {
@@ -156,20 +163,14 @@ void RunContext::track_admin_command(const cluster::Exchange& exchange, const No
 }
 
 // Records which keys a command has written, so that the monitor can later detect their loss.
-void RunContext::track_writes(const cluster::Exchange& exchange, std::uint32_t connection,
-                              const NodeBefore& before) {
+void RunContext::track_writes(const cluster::Exchange& exchange, const NodeBefore& before) {
   const std::string& node = exchange.node;
-  if (is_member(node)) {
-    for (const std::string& key : direct_writes.record_reply(exchange, connection, before.keys)) {
-      monitor.history().record_key(node, key);
-      timeline.record_write(node, key, /*element=*/"");
-    }
-    return;
-  }
+  for (const std::string& key : direct_writes.record_reply(before.write, exchange.reply))
+    timeline.record_write(node, key, /*element=*/"");
   // Outside the tested cluster, it only matters whether writes have left any keys on the node.
-  direct_writes.forget_request(before.keys);
+  if (!before.key_count) return;
   const std::size_t key_count = query_key_count(cluster, node).value_or(0);
-  if (key_count > before.key_count) nodes_with_untracked_keys_.insert(node);
+  if (key_count > *before.key_count) nodes_with_untracked_keys_.insert(node);
   if (exchange.reply && key_count == 0) nodes_with_untracked_keys_.erase(node);
 }
 

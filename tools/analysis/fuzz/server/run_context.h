@@ -106,15 +106,15 @@ class RunContext {
 
  private:
   struct NodeBefore {  // the receiver of a command, at the time when that is sent
-    DirectWrites::KeysBefore keys;
-    std::size_t key_count = 0;  // only if it may be outside the tested cluster
+    DirectWrites::Request write = {};
+    std::optional<std::size_t> key_count = {};  // only for a write outside the tested cluster
     bool was_up = false;
   };
 
-  NodeBefore before_send(const std::string& node, const protocol::Args& args);
+  NodeBefore before_send(const std::string& node, const protocol::Args& args,
+                         const scenario::KeyWrite& write);
   void track_admin_command(const cluster::Exchange& exchange, const NodeBefore& before);
-  void track_writes(const cluster::Exchange& exchange, std::uint32_t connection,
-                    const NodeBefore& before);
+  void track_writes(const cluster::Exchange& exchange, const NodeBefore& before);
   bool is_member(const std::string& node);  // false while it is outside the tested cluster
   void update_node_timeout(const std::string& option, const std::string& value);
   void update_id(const std::string& node);  // in `binding`
@@ -126,6 +126,8 @@ class RunContext {
   std::vector<sim::Fault> active_faults_;
   std::optional<sim::Instant> last_fault_;
   std::set<std::string> exiting_nodes_;  // the nodes that got SIGTERM and have not exited
+  // By node and connection.
+  std::map<std::pair<std::string, std::uint32_t>, scenario::ConnectionState> connections_;
   std::set<std::string> nodes_with_untracked_keys_;
   std::size_t traced_changes_ = 0;  // how many of the timeline's changes are in the trace
 };

@@ -21,12 +21,8 @@ void add_file_assumptions(const CampaignOptions& options, std::vector<scenario::
     list.push_back({"untracked-keys", "no-key-loss covers only the initial keys"});
   if (contains(checks, properties::kNoKeyLoss) && !has_keys)
     list.push_back({"no-keys", "no-key-loss covers only the initial keys, and there are none"});
-  if (options.scenario->script) {
-    const char* const scope = "no-lost-writes covers the keys that the script names in database 0";
-    list.push_back({"untracked-writes", contains(checks, properties::kNoLostWrites)
-                                            ? scope
-                                            : "no-lost-writes is not checked"});
-  }
+  if (options.scenario->script && !contains(checks, properties::kNoLostWrites))
+    list.push_back({"untracked-writes", "no-lost-writes is not checked"});
   if (options.scenario->clients.sessions.empty() && contains(checks, properties::kLinearizable)) {
     list.push_back({"no-clients", "no clients exist"});
   }

@@ -67,8 +67,13 @@ struct ToolRun {
     await_exit();
   }
 
-  // The replies to a `call` are not visible, so its command is assumed to be accepted.
+  // The replies to a `call` are not visible, so its command is assumed to be accepted, and even a
+  // plain write cannot be judged.
   void expect_effect_on_all_nodes(const protocol::Args& command) {
+    scenario::KeyWrite write = scenario::classify_write(command);
+    if (write.kind == scenario::KeyWrite::plain) write.kind = scenario::KeyWrite::other;
+    write.command += " by --cluster call";
+    context.monitor.values().record_request(write);
     step.script.effects.expect_effect_of(step, /*node=*/std::nullopt, command);
     if (const auto* peer = find_meet_peer(context.cluster, command))
       named_nodes.push_back(peer->name);

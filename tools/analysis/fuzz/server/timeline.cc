@@ -11,9 +11,23 @@
 #include "models/scenario/involvement.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/analysis/fuzz/server/key_reads.h"
 
 namespace slotlab::fuzz::server {
+namespace {
+
+// Returns the numbers of the databases other than 0 in which the node has keys.
+std::vector<std::string> list_other_databases(cluster::Cluster& cluster, const std::string& node) {
+  const std::optional<protocol::Reply> reply = cluster.query(node, {"INFO", "keyspace"});
+  if (!reply) return {};
+  std::vector<std::string> databases;
+  for (const std::string_view line : split(reply->text, '\n')) {  // "db1:keys=2,..."
+    if (!line.starts_with("db") || line.starts_with("db0:")) continue;
+    databases.emplace_back(line.substr(2, line.find(':') - 2));
+  }
+  return databases;
+}
+
+}  // namespace
 
 Timeline::Timeline(cluster::ProcessCluster& cluster, const scenario::Scenario& scenario,
                    const std::vector<std::string>& keys)

@@ -1,0 +1,95 @@
+// SOURCE: the command references of Redis 8 and Valkey 9. A command that is missing from these
+// lists leaves every key unchecked, so an omission cannot cause a false alarm.
+#include "models/scenario/key_writes.h"
+
+#include <string_view>
+
+#include "sim/base/ranges.h"
+#include "sim/base/text.h"
+
+namespace slotlab::scenario {
+namespace {
+
+constexpr std::string_view kReadCommands =
+    "ASKING AUTH BITCOUNT BITFIELD_RO BITPOS COMMAND DBSIZE DUMP ECHO EVALSHA_RO EVAL_RO EXISTS "
+    "EXPIRETIME FCALL_RO GEODIST GEOHASH GEOPOS GEOSEARCH GET GETBIT GETRANGE HELLO HEXISTS "
+    "HEXPIRETIME HGET HGETALL HKEYS HLEN HMGET HPEXPIRETIME HPTTL HRANDFIELD HSCAN HSTRLEN HTTL "
+    "HVALS INFO KEYS LASTSAVE LCS LINDEX LLEN LPOS LRANGE MGET OBJECT PEXPIRETIME PFCOUNT PING "
+    "PTTL PUBSUB QUIT RANDOMKEY READONLY READWRITE ROLE SCAN SCARD SDIFF SELECT SINTER SINTERCARD "
+    "SISMEMBER SMEMBERS SMISMEMBER SORT_RO SRANDMEMBER SSCAN STRLEN SUNION TIME TOUCH TTL TYPE "
+    "WAIT WAITAOF XINFO XLEN XPENDING XRANGE XREAD XREVRANGE ZCARD ZCOUNT ZDIFF ZINTER ZINTERCARD "
+    "ZLEXCOUNT ZMSCORE ZRANDMEMBER ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZRANK ZREVRANGE ZREVRANGEBYLEX "
+    "ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE ZUNION";
+// EXEC is among these, because the commands of a transaction count when they are queued.
+constexpr std::string_view kControlCommands =
+    "ACL BGREWRITEAOF BGSAVE CLIENT CLUSTER COMMANDLOG CONFIG DEBUG DISCARD EXEC FAILOVER FUNCTION "
+    "LATENCY MEMORY MIGRATE MODULE MONITOR MULTI PSUBSCRIBE PUBLISH PUNSUBSCRIBE REPLICAOF RESET "
+    "SAVE SCRIPT SHUTDOWN SLAVEOF SLOWLOG SPUBLISH SSUBSCRIBE SUBSCRIBE SUNSUBSCRIBE UNSUBSCRIBE "
+    "UNWATCH WATCH";
+constexpr std::string_view kWritingSubcommands = "DELKEYSINSLOT FLUSHALL FLUSHSLOT POPULATE";
+constexpr std::string_view kWritersOfFirstOperand =
+    "APPEND BITFIELD DECR DECRBY DELEX DELIFEQ EXPIRE EXPIREAT GEOADD GEOSEARCHSTORE GETDEL GETEX "
+    "GETSET HDEL HEXPIRE HEXPIREAT HGETDEL HGETEX HINCRBY HINCRBYFLOAT HMSET HPERSIST HPEXPIRE "
+    "HPEXPIREAT HSET HSETEX HSETNX INCR INCRBY INCRBYFLOAT LINSERT LPOP LPUSH LPUSHX LREM LSET "
+    "LTRIM MOVE PERSIST PEXPIRE PEXPIREAT PFADD PFMERGE PSETEX RPOP RPUSH RPUSHX SADD SDIFFSTORE "
+    "SETBIT SETEX SETNX SETRANGE SINTERSTORE SPOP SREM SUNIONSTORE XACK XADD XAUTOCLAIM XCLAIM "
+    "XDEL XSETID XTRIM ZADD ZDIFFSTORE ZINCRBY ZINTERSTORE ZPOPMAX ZPOPMIN ZRANGESTORE ZREM "
+    "ZREMRANGEBYLEX ZREMRANGEBYRANK ZREMRANGEBYSCORE ZUNIONSTORE";
+constexpr std::string_view kWritersOfAnyOperand =
+    "BITOP BLMOVE BLMPOP BLPOP BRPOP BRPOPLPUSH BZMPOP BZPOPMAX BZPOPMIN COPY LMOVE LMPOP MSETEX "
+    "MSETNX RENAME RENAMENX RPOPLPUSH SMOVE SORT UNLINK XGROUP XREADGROUP ZMPOP";
+
+bool has_word(std::string_view list, std::string_view name) {
+  return contains(split(list, ' '), name);
+}
+
+// Assumes a connection in database 0, outside a transaction.
+KeyWrite classify_arguments(const protocol::Args& args) {
+  const std::string name = to_upper(args[0]);
+  const auto write_operands = [&](KeyWrite::Kind kind, std::size_t count) {
+    KeyWrite write{.kind = kind, .command = name};
+    for (std::size_t i = 1; i <= count && i < args.size(); ++i) write.keys.try_emplace(args[i]);
+    return write;
+  };
+  if (name == "SET" && args.size() > 3)
+    return {KeyWrite::other, {{args[1], std::nullopt}}, "SET with options"};
+  if (name == "SET" || name == "MSET") {
+    KeyWrite write{.kind = KeyWrite::plain, .command = name};
+    for (std::size_t i = 2; i < args.size(); i += 2) write.keys[args[i - 1]] = args[i];
+    return write;
+  }
+  if (name == "DEL") return write_operands(KeyWrite::plain, args.size());
+  if (name == "RESTORE" || name == "RESTORE-ASKING") return write_operands(KeyWrite::restore, 1);
+  const std::string subcommand = args.size() > 1 ? to_upper(args[1]) : "";
+  if ((name == "CLUSTER" || name == "DEBUG") && has_word(kWritingSubcommands, subcommand))
+    return {.kind = KeyWrite::any_key, .command = name + " " + subcommand};
+  if (has_word(kControlCommands, name)) return {KeyWrite::control};
+  if (has_word(kReadCommands, name)) return {KeyWrite::read};
+  if (has_word(kWritersOfFirstOperand, name)) return write_operands(KeyWrite::other, 1);
+  if (has_word(kWritersOfAnyOperand, name)) return write_operands(KeyWrite::other, args.size());
+  return {.kind = KeyWrite::any_key, .command = name};
+}
+
+}  // namespace
+
+void ConnectionState::record_reply(const protocol::Args& args, bool is_error) {
+  const std::string name = to_upper(args[0]);
+  if (name == "EXEC") is_in_transaction = false;  // even if it is refused
+  if (is_error) return;
+  if (name == "MULTI" || name == "DISCARD") is_in_transaction = name == "MULTI";
+  if (name == "RESET") *this = {};
+  // A queued SELECT 0 may never execute.
+  if (name == "SELECT")
+    is_in_database_0 = args.back() == "0" && (is_in_database_0 || !is_in_transaction);
+}
+
+KeyWrite classify_write(const protocol::Args& args, const ConnectionState& connection) {
+  KeyWrite write = classify_arguments(args);
+  const bool is_default_state = connection.is_in_database_0 && !connection.is_in_transaction;
+  if (write.kind != KeyWrite::plain || is_default_state) return write;
+  write.kind = KeyWrite::other;
+  write.command += connection.is_in_transaction ? " in a transaction" : " outside database 0";
+  return write;
+}
+
+}  // namespace slotlab::scenario

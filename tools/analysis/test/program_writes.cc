@@ -1,0 +1,58 @@
+#include "tools/analysis/test/program_writes.h"
+
+#include "models/protocol/key_slot.h"
+#include "tools/analysis/test/topology.h"
+#include "tools/cluster/workload/workload.h"
+
+namespace slotlab::test {
+
+using scenario::KeyWrite;
+
+void ProgramWrites::record_command(const protocol::Args& args) {
+  const serve::LogEntry& entry = server_.log().back();
+  KeyWrite write = scenario::classify_write(args, connections_[entry.connection]);
+  monitor_.values().record_request(write);
+  if (write.kind != KeyWrite::plain) write = {};
+  std::erase_if(write.keys, [&](const auto& each) {
+    return monitor_.values().scenario_keys.contains(each.first);
+  });
+  unanswered_[entry.number] = {args, std::move(write)};
+}
+
+void ProgramWrites::record_reply(const serve::LogEntry& entry) {
+  if (entry.injected) return;  // The reply is not that of the node.
+  const auto request = unanswered_.extract(entry.number);
+  if (request.empty()) return;
+  const auto& [args, write] = request.mapped();
+  const bool is_error = entry.reply.starts_with('-');
+  connections_[entry.connection].record_reply(args, is_error);
+  const bool has_deleted_nothing = entry.reply == ":0";
+  if (write.keys.empty() || is_error || has_deleted_nothing) return;
+  const std::string& node = server_.name(entry.node);
+  monitor_.history().record_reply({node, args, protocol::Reply::ok()});  // A fault may undo it.
+  record_plain_write(write, node);
+}
+
+void ProgramWrites::record_plain_write(const KeyWrite& write, const std::string& node) {
+  cluster::Values& values = monitor_.values();
+  // All keys of a command are in one slot.
+  const auto members = monitor_.take_members({protocol::key_slot(write.keys.begin()->first)});
+  for (const auto& [key, value] : write.keys) {
+    if (!cluster::is_member(node, members)) {
+      values.stop_checking(key, write.command + " outside the cluster");
+    } else if (!value && count_copies_on_masters(key, members) > 0) {
+      values.stop_checking(key, "DEL of one of its copies");
+    } else {
+      values.registers[key] = client::Register(value);
+    }
+  }
+}
+
+void ProgramWrites::record_missing_replies() {
+  for (const auto& [number, request] : std::exchange(unanswered_, {})) {
+    for (const auto& [key, value] : request.write.keys)
+      cluster::record_write(monitor_.values().registers[key], value, /*reply=*/std::nullopt);
+  }
+}
+
+}  // namespace slotlab::test

@@ -72,10 +72,10 @@ def test_cluster_is_formed_again_from_its_data(run, last, status):
     )
 
 
-def test_cause_is_the_flush_and_not_the_later_reset(run):
-    steps = ["{to: A, send: FLUSHALL}", "{to: A, send: CLUSTER RESET}"]
+def test_cause_is_the_deletion_and_not_the_later_reset(run):
+    steps = ["{to: A, send: DEL b}", "{to: A, send: CLUSTER RESET}"]
     cluster = CLUSTER + "check: {always: [no-key-loss]}\nexpect: {no-key-loss: holds}\n"
-    assert run(*steps, cluster=cluster, status=1)["findings"][0]["cause"] == "A receives FLUSHALL."
+    assert run(*steps, cluster=cluster, status=1)["findings"][0]["cause"] == "A receives DEL."
 
 
 def test_two_nodes_swap_addresses(run):
@@ -340,7 +340,7 @@ def test_keys_that_were_migrated_are_not_missing_writes_of_a_replica(run):
     steps = ["{migrate: 3300, to: B, last-step: 3}", "{to: B, send: ASKING, after: 1s}"]
     steps.append("{to: B, send: DEL b}")
     report = run(*steps, "{to: A1, send: CLUSTER FAILOVER, after: 1s}", status=1)
-    assert report["findings"][0]["cause"] == "B receives DEL b."
+    assert report["findings"][0]["cause"] == "B receives DEL."
 
 
 @pytest.mark.parametrize("command, status", [("PING", 0), ("DEBUG RELOAD NOSAVE", 1)])

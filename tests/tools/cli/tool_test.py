@@ -634,8 +634,8 @@ def test_key_that_the_program_wrote_must_remain(slotlab):
     def run(status, *commands):
         script = "; ".join(f"redis-cli -u redis://{each}" for each in commands)
         args = (THREE_NODES, "--faults", 0, "--seeds", 1, "--goal", "owner(3300) = A")
-        report = slotlab.json("test", *args, "--", "sh", "-c", script, status=status)
-        return [each for each in report["unchecked"] if each.startswith("keys: ")]
+        text = slotlab.output("test", *args, "--json", "--", "sh", "-c", script, status=status)
+        return [each for each in json.loads(text)["unchecked"] if each.startswith("keys: ")]
 
     assert run(0, "{A} SET f 1", "{A} TTL f") == []  # in slot 3168
     assert run(0, "{A} SET f 1", "{A} DEL f") == []

@@ -51,7 +51,6 @@
   X(revived_key, "client {0}'s {1} {key} returns {2}, although the key should be gone") \
   X(nil_read, "GET {key} returned nil, expected {1}") \
   X(wrong_read, "GET {key} returned {0}, expected {1}") \
-  X(wrong_ttl, "{key} has {0} on {node}, contrary to its last write") \
   X(lost_element, "{key}: write {0}, acknowledged by {node}, is lost") \
   X(surplus_element, "{key} contains {0} more often than it was written") \
   X(gained_expiry, "{key} has gained an expiry") \

@@ -200,7 +200,7 @@ def test_step_or_check_that_never_works(fuzz, script, steps, gap):
 
 def test_script_that_stops_in_some_runs(fuzz, script):
     path = script("""{to: A, send: "EVAL assert(redis.call('time')[2]%2==0) 0"}""")
-    assert "the script stopped at step 1" in fuzz(path, "--runs", 12, status=0)["unchecked"][0]
+    assert "the script stopped at step 1" in fuzz(path, "--runs", 12, status=0)["unchecked"][-1]
 
 
 @pytest.mark.parametrize(

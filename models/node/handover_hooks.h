@@ -4,18 +4,20 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "models/node/context.h"
 #include "models/node/ownership/setslot.h"
-#include "models/protocol/packet.h"
+#include "models/protocol/handover.h"
 
 namespace slotlab::node::handover {
 
 // Converts an initial view. `owners` has the actual owner of each slot, whose record wins.
 protocol::HandoverState make_state(const DurableState& config, const SlotMap& owners);
-// Returns 40 hexadecimal digits: for the first shard that a node creates, the ID of that node.
-std::string format_shard_id(const protocol::Directory& directory, protocol::ShardId shard);
+// Describes a change of members or shards that this node was to make, or returns "". The dialect
+// models none, apart from CLUSTER FORGET of a member that has stopped permanently.
+std::string describe_omission(const NodeState& state, const NodeSettings& settings);
 // Sends an entry of the replication stream, or its acknowledgement. Under `handover`, a receiver
 // with another replication ID ignores it, as if its connection had been closed.
 void send_in_stream(Context& context, NodeId to, sim::MessagePtr message);
@@ -28,28 +30,21 @@ void reconcile(Context& context);
 
 // The cluster bus. `sender` is a known node.
 protocol::HandoverGossip make_gossip(const NodeState& state);
-void process_packet(Context& context, NodeId sender, const protocol::Packet& packet);
+void receive_gossip(Context& context, NodeId sender, const protocol::HandoverGossip& gossip);
 
 // Replication.
 protocol::ShardUpdate make_snapshot(const NodeState& state);
 void apply_update(Context& context, const protocol::ShardUpdate& update);
-// Adds a replica to the roster before its sync. Returns false if the sync must be refused.
-bool enroll(Context& context, NodeId replica, const protocol::HandoverGossip& gossip);
+// Returns false unless this node is still the master, and `replica` is a member of its shard.
+bool accept_sync(Context& context, NodeId replica, const protocol::HandoverGossip& gossip);
 // Reports that the shard has not acknowledged a command, which is no longer pending.
 void fail_wait(Context& context, const PendingSetslot& pending);
-
-// Membership.
-bool is_electable(const NodeState& state, const NodeSettings& settings);
-// Call after a node is removed. It may have sent the others something since they acknowledged.
-void restart_waits(Context& context);
-// Call after CLUSTER RESET. Makes this node the only member of a new shard.
-void reset_shard(Context& context);
 
 // Commands. Returns nullopt if the handler of the subcommand, such as "cluster|forget", is to run.
 std::optional<Reply> intercept(Context& context, std::string_view subcommand, const Args& args);
 Reply set_slot(Context& context, const SetslotRequest& request);
-// ADDSLOTS. ERRORS: returns an error reply if a node of a slot's shard is still known.
-Reply assign_slots(Context& context, const SlotSet& slots);
+// Returns the error for ADDSLOTS or DELSLOTS, neither of which can succeed.
+Reply reject_slot_change(Context& context, const SlotSet& slots);
 // Appends the slot's record and target to a RESTORE-ASKING of MIGRATE.
 void append_migration(const NodeState& state, SlotClass slot, Args& args);
 // Runs such a command. `restore` is the handler of the plain command.

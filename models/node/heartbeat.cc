@@ -72,7 +72,7 @@ void choose_successors(NodeId from, std::size_t wanted, const Context& context, 
 // Merged heartbeats list the failing nodes, or all nodes if membership is partial. Other heartbeats
 // list the failing nodes plus as many nodes as a server samples randomly. The model picks the
 // sender's successors in the table and the receiver's successor. Every node is thus gossiped to its
-// predecessor, which gossips it to all peers. Under `handover`, both kinds list all nodes.
+// predecessor, which gossips it to all peers.
 std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   const auto& nodes = context.state.config.nodes;
   const bool merged = context.settings.heartbeats == Heartbeats::merged;
@@ -83,7 +83,7 @@ std::vector<GossipEntry> build_gossip(const Context& context, NodeId to) {
   for (const auto& [id, record] : nodes) {
     if (record.pfail || record.fail) chosen.insert(id);
   }
-  if (context.uses_handover() || (merged && context.settings.partial_membership)) {
+  if (merged && context.settings.partial_membership) {
     choose_successors(context.state.config.me, nodes.size(), context, to, chosen);
   } else if (!merged) {
     const std::size_t wanted = std::max<std::size_t>(3, nodes.size() / 10);

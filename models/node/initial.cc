@@ -77,6 +77,10 @@ void apply_view(NodeState& state, const InitialView& view) {
   }
 }
 
+bool changes_shards(const InitialView& view) {
+  return !view.owners.empty() || !view.masters_of.empty() || !view.unknown.empty();
+}
+
 }  // namespace
 
 NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCluster& cluster) {
@@ -97,6 +101,10 @@ NodeState initial_state(const NodeSettings& settings, NodeId me, const InitialCl
   if (view != cluster.views.end()) apply_view(state, view->second);
   if (settings.dialect.has(Rule::slot_records)) {
     state.config.handover = handover::make_state(state.config, owners);
+    if (view != cluster.views.end() && changes_shards(view->second)) {
+      state.config.handover->omission =
+          "a view with other owners, roles or nodes is not modelled in the dialect handover";
+    }
   }
   const ClusterHealth status = evaluate_cluster(state, settings);
   state.memory.size = status.size;

@@ -160,9 +160,7 @@ void write_data(FactWriter& out) {
   }
   if (!state.memory.waits.empty()) out.plain("waiting for replicas: WAIT");
   for (const PendingSetslot& pending : state.memory.pending) {
-    const bool needs_all = pending.purpose == PendingSetslot::Purpose::reassign;
-    out.plain((needs_all ? "waiting for all nodes: " : "waiting for replicas: ") +
-              join_with_spaces(pending.args));
+    out.plain("waiting for replicas: " + join_with_spaces(pending.args));
   }
 }
 

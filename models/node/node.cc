@@ -38,12 +38,6 @@ void notify_disconnected(Context& context) {
   for (const auto& [id, record] : context.config().nodes) {
     if (id != context.me()) context.effects.reply(context.actor_of(id), message);
   }
-  if (!context.uses_handover()) return;
-  // After a reset, the node table can lack the source of a MIGRATE.
-  std::set<sim::ActorId> others;
-  for (const auto& identity : context.settings.directory.identities) others.insert(identity.actor);
-  for (const auto& [id, record] : context.config().nodes) others.erase(context.actor_of(id));
-  for (const sim::ActorId other : others) context.effects.reply(other, message);
 }
 
 }  // namespace
@@ -83,6 +77,7 @@ void Node::encode(sim::Encoder& out) const {
 // it changes shards.
 // SOURCE: Redis 8.8.0, clusterHandleManualFailover in src/cluster_legacy.c.
 std::string Node::describe_omission() const {
+  if (state_.config.handover) return handover::describe_omission(state_, *settings_);
   const ManualFailover& manual = state_.memory.manual;
   if (!manual.offset_known || manual.can_start || !settings_->has_writers ||
       settings_->dialect.descends_from(Release::valkey_8_0)) {

@@ -104,9 +104,6 @@ bool apply_identity(const IncomingPacket& in) {
     record.no_addr = true;
     context.todo.save = true;
     context.effects.note("another node replies at this address: the old node is flagged noaddr");
-    if (!context.uses_handover() || record.fail) continue;
-    on_fail_packet(context, context.me(), id);  // SOURCE: valkey#1191
-    broadcast_fail(context, id);
   }
   if (sender_record != nullptr) return true;
   context.effects.note("heartbeat ignored: the sender is not known");
@@ -243,7 +240,6 @@ void apply_collision(const IncomingPacket& in) {
 void handle_ping_or_meet(const IncomingPacket& in) {
   Context& context = in.context;
   const PacketType type = in.header().type;
-  const bool is_for_former_id = context.uses_handover() && in.packet.subject != in.header().sender;
   if (type == PacketType::meet && in.sender == kNoNode) {
     const bool is_first = context.find(in.header().sender) == nullptr;
     start_handshake(context, in.header().sender, PacketType::ping);
@@ -252,8 +248,7 @@ void handle_ping_or_meet(const IncomingPacket& in) {
     if (is_first && context.rule(Rule::meet_without_inbound_link)) {
       process_gossip(context, in.header().sender, in.packet);
     }
-  } else if (context.rule(Rule::meet_without_inbound_link) &&
-             (in.packet.subject == context.me() || is_for_former_id) &&
+  } else if (context.rule(Rule::meet_without_inbound_link) && in.packet.subject == context.me() &&
              context.find(in.header().sender) == nullptr &&
              context.settings.heartbeats == Heartbeats::merged) {
     update_peer_state(context, in.header().sender,
@@ -362,7 +357,7 @@ void receive_packet(Context& context, Sender from, const Packet& packet) {
       update_peer_state(context, in.sender, [](PeerState& memory) { memory.no_link = true; });
     }
     apply_header(in);
-    if (context.uses_handover()) handover::process_packet(context, in.sender, packet);
+    if (context.uses_handover()) handover::receive_gossip(context, in.sender, *packet.handover);
   }
   is_heartbeat(packet.header.type) ? apply_heartbeat(in) : apply_other(in);
 }

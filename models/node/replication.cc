@@ -199,7 +199,8 @@ void on_sync_request(Context& context, Sender from, const protocol::SyncRequest&
     context.effects.note("full sync refused: not a master");
     return;
   }
-  if (context.uses_handover() && !handover::enroll(context, request.replica, *request.handover)) {
+  if (context.uses_handover() &&
+      !handover::accept_sync(context, request.replica, *request.handover)) {
     return context.effects.note("full sync refused: not the master of that shard");
   }
   if (try_partial_resync(context, from, request)) return;

@@ -134,15 +134,7 @@ struct PendingSetslot {
   std::uint8_t needed = 0;       // number of acknowledgements required
   NodeSet acknowledged;
   // The dialect `handover` also waits for other reasons; see handover/waits.cc.
-  enum class Purpose : std::uint8_t {
-    setslot,
-    hand_over,
-    restore,
-    prepare,
-    admit,
-    reassign,
-    promise
-  };
+  enum class Purpose : std::uint8_t { setslot, hand_over, restore, prepare };
   Purpose purpose = Purpose::setslot;
   SlotSet slots = {};  // those whose record has not changed since
   auto members() const {

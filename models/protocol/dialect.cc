@@ -252,8 +252,7 @@ constexpr VersionRow kHandover = {
     Release::valkey_9,
     make_rule_set({Rule::slot_records, Rule::epochs_per_shard, Rule::source_hands_over,
                    Rule::target_pinned, Rule::setslot_waits_for_shard,
-                   Rule::restore_waits_for_shard, Rule::destination_promises,
-                   Rule::join_waits_for_shard, /*without*/ Rule::forget_gossiped})};
+                   Rule::restore_waits_for_shard, /*without*/ Rule::forget_gossiped})};
 
 // The wording of a server string from release `since` onwards. Braces are format placeholders.
 struct TextRow {

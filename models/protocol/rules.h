@@ -219,12 +219,7 @@ namespace slotlab::protocol {
     "Proposal: SETSLOT succeeds only after every member of the shard has it on disk.") \
   X(restore_waits_for_shard, "restore-waits-for-shard", kOwner, \
     "Proposal: the source deletes a migrated key only after every member of the destination " \
-    "shard has it.") \
-  X(destination_promises, "destination-promises", kOwner, \
-    "Proposal: a slot is handed over only to a shard whose members have promised to take it.") \
-  X(join_waits_for_shard, "join-waits-for-shard", kOwner, \
-    "Proposal: a new replica can be promoted only after it has synced and every member of the " \
-    "shard knows it.")
+    "shard has it.")
 // clang-format on
 
 enum class Rule : std::uint8_t {
@@ -235,7 +230,8 @@ enum class Rule : std::uint8_t {
 // The rules of released servers come first.
 inline constexpr std::size_t kReleasedRuleCount = static_cast<std::size_t>(Rule::slot_records);
 // Must refer to the last enumerator.
-inline constexpr std::size_t kRuleCount = static_cast<std::size_t>(Rule::join_waits_for_shard) + 1;
+inline constexpr std::size_t kRuleCount =
+    static_cast<std::size_t>(Rule::restore_waits_for_shard) + 1;
 static_assert(kRuleCount <= kMaxRules);
 
 }  // namespace slotlab::protocol

@@ -1,4 +1,4 @@
-// Generates and runs one case of the ownership claim without preconditions. See docs/handover.md.
+// Generates and runs one case of the claim in handover_test.cc. See docs/handover.md.
 #pragma once
 
 #include <cstdint>
@@ -9,8 +9,8 @@ namespace slotlab::generators {
 struct HandoverOutcome {
   enum class Verdict {
     passed,
-    outside_assumptions,  // a shard has no electable member left, which the case did not intend
-    lost_slot,            // it has no owner, or the nodes disagree
+    not_modelled,  // a node has rejected a command as such
+    lost_slot,     // it has no owner, or the nodes disagree
     lost_key,
     two_owners,  // the current masters of two shards accept new keys in one slot
     undone_failover,
@@ -22,12 +22,7 @@ struct HandoverOutcome {
   // What happened while faults were injected.
   bool has_overlap = false;    // a failover in the source or destination of a migrating slot
   bool has_migration = false;  // a slot ended on another shard
-  bool has_member_change = false;
-  bool has_dissolved_shard = false;  // its last member left
-  bool has_lost_shard = false;  // all of its members failed, and the operator reassigned its slots
-  bool has_removed_node = false;  // it was reset and forgotten, and rejoined
-  bool has_seized_slot = false;   // FORGET named a running owner, so only the keys were checked
-  bool has_taken_seized_slot = false;  // and ADDSLOTS succeeded
+  bool has_forget = false;     // a master removed a member of its shard
   std::size_t refined_changes = 0;
 };
 

@@ -20,8 +20,8 @@ class Refinement {
   Refinement(const std::vector<const node::NodeState*>& nodes, protocol::SlotClass slot,
              std::string key);
 
-  // Returns false if the abstract model does not permit this next state of node `i`. After a change
-  // of a shard's members, which that model lacks, nothing is checked.
+  // Returns false if the abstract model does not permit this next state of node `i`. After a
+  // member is forgotten, which that model lacks, nothing is checked.
   bool observe(std::uint8_t i, const node::NodeState& state);
   std::size_t checked_changes() const { return checked_changes_; }
 

@@ -1,5 +1,5 @@
-// The ownership claim without preconditions holds for the dialect `handover`, and for neither a
-// released server nor the proposal without one of its rules. See docs/handover.md.
+// The claim below holds for the dialect `handover`, and for neither a released server nor the
+// proposal without one of its rules. See docs/handover.md.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -18,20 +18,29 @@ namespace handover_test {
 
 using Verdict = HandoverOutcome::Verdict;
 
+// README.md and docs/handover.md have the same words, which a test of the program requires.
+constexpr const char* kClaim = R"(
+Under `handover`, every slot ends with one owner on which all nodes agree, no migration loses a
+stored key, and the six steps complete any open migration once every node is reachable or forgotten.
+This holds for any order of the steps, and with concurrent migrations, equal config epochs, delays,
+crashes and failovers. It assumes that keys are persisted, that an electable member of each shard
+and a majority of the masters with slots remain, and that the members are fixed, except for `FORGET`
+of a replica or replaced master that has stopped permanently.
+)";
+
 constexpr const char* kFailureFile = "build/handover-failure.txt";
 
 const rc::detail::TestParams& get_parameters() { return rc::detail::configuration().testParams; }
 
-TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
+TEST(SlotOwnership, HandoverKeepsEverySlotAndKey) {
   sim::Random seeds(get_parameters().seed);
   HandoverOptions options{.dialect = "handover", .checks_refinement = true};
-  int cases = 0, discarded = 0, overlaps = 0, migrations = 0, member_changes = 0;
-  int dissolved_shards = 0, lost_shards = 0, seizures = 0, taken_slots = 0, removals = 0;
+  int cases = 0, discarded = 0, overlaps = 0, migrations = 0, forgets = 0;
   std::size_t refined_changes = 0;
   while (cases < get_parameters().maxSuccess) {
     const std::uint64_t seed = seeds.bits();
     const HandoverOutcome outcome = run_handover_case(seed, options);
-    if (outcome.verdict == Verdict::outside_assumptions) {
+    if (outcome.verdict == Verdict::not_modelled) {
       ASSERT_LT(++discarded, 10 + cases / 50);
       continue;
     }
@@ -40,41 +49,28 @@ TEST(SlotOwnership, HandoverNeedsNoPreconditions) {
       std::ofstream(kFailureFile) << run_handover_case(seed, options).log;
       FAIL() << "case " << seed << " fails; its scenario and events are in " << kFailureFile;
     }
-    seizures += outcome.has_seized_slot;
-    taken_slots += outcome.has_taken_seized_slot;
-    if (outcome.has_seized_slot) continue;
     ++cases;
     overlaps += outcome.has_overlap;
     migrations += outcome.has_migration;
-    member_changes += outcome.has_member_change;
-    dissolved_shards += outcome.has_dissolved_shard;
-    removals += outcome.has_removed_node;
-    lost_shards += outcome.has_lost_shard;
+    forgets += outcome.has_forget;
     refined_changes += outcome.refined_changes;
   }
   fmt::print(
-      "The handover proposal keeps every slot and key, and can finish, in {} cases.\n"
-      "{} had a failover during a handover, {} a completed migration, and {} a change of members.\n"
-      "In {}, a shard was dissolved. In {}, one was lost, and only its own keys with it.\n"
-      "In {}, a destination was reset and forgotten, and rejoined.\n"
+      "The claim of the handover proposal holds in {} cases:{}"
+      "{} cases had a failover during a handover, {} a completed migration, and {} a FORGET of a "
+      "member during the faults.\n"
       "The abstract model permits {} changes of nodes during the faults, and rejects none.\n"
-      "{} more cases sent FORGET and ADDSLOTS for a running shard, and deleted no key.\n"
-      "In {} of them, ADDSLOTS took the slot.\n"
-      "{} more cases were discarded, because a shard had no electable member left.\n",
-      cases, overlaps, migrations, member_changes, dissolved_shards, lost_shards, removals,
-      refined_changes, seizures, taken_slots, discarded);
+      "{} more cases were discarded, because they sent a command that is not modelled.\n",
+      cases, kClaim, overlaps, migrations, forgets, refined_changes, discarded);
   if (cases < 200) return;
   EXPECT_GT(overlaps, cases / 20);
   EXPECT_GT(migrations, cases / 10);
-  EXPECT_GT(dissolved_shards, 0);
-  EXPECT_GT(lost_shards, 0);
-  EXPECT_GT(removals, 0);
-  EXPECT_GT(taken_slots, 0);
+  EXPECT_GT(forgets, cases / 20);
 }
 
 bool is_refuted(const HandoverOptions& options, const std::set<Verdict>& verdicts) {
   sim::Random seeds(get_parameters().seed);
-  for (int cases = 1; cases <= 50'000; ++cases) {  // the rarest needs about 2,500
+  for (int cases = 1; cases <= 50'000; ++cases) {
     if (!verdicts.contains(run_handover_case(seeds.bits(), options).verdict)) continue;
     fmt::print("{} is refuted by case {}\n", options.dialect, cases);
     return true;

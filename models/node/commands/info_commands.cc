@@ -11,7 +11,6 @@
 #include "models/node/commands/cluster_commands.h"
 #include "models/node/commands/command_table.h"
 #include "models/node/failover/peer_state.h"
-#include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/persistence/nodes_format.h"
 #include "models/node/replication.h"
@@ -203,8 +202,7 @@ Reply my_id(Context& context, const Args&) {
 
 Reply my_shard_id(Context& context, const Args&) {
   const NodeId shard = context.my_record().shard;
-  return Reply::bulk(handover::format_shard_id(context.settings.directory,
-                                               shard == kNoNode ? context.me() : shard));
+  return Reply::bulk(context.settings.directory[shard == kNoNode ? context.me() : shard].id);
 }
 
 }  // namespace

@@ -10,7 +10,6 @@
 #include "models/node/failover/manual.h"
 #include "models/node/failover/membership.h"
 #include "models/node/failover/peer_state.h"
-#include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/ownership/epochs.h"
@@ -177,7 +176,6 @@ Reply reset(Context& context, const Args& args) {
   }
   reset_cluster_state(context);
   if (hard) set_identity(context, next);
-  if (context.uses_handover()) handover::reset_shard(context);
   context.todo.save = true;
   context.todo.update_state = true;
   context.todo.fsync = true;

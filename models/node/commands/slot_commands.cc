@@ -47,7 +47,7 @@ Reply change_slots(Context& context, Change change, const RequestedSlots& reques
     }
     if (requested[range.first]) slots.add(slot_class);
   }
-  if (context.uses_handover()) return handover::assign_slots(context, slots);
+  if (context.uses_handover()) return handover::reject_slot_change(context, slots);
   for (const SlotClass slot : to_list(slots)) {
     context.config().importing_from[slot] = kNoNode;
     cancel_tasks(context, "slots configuration updated",

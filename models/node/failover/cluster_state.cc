@@ -61,14 +61,7 @@ std::size_t quorum(const NodeState& state) { return state.memory.size / 2u + 1u;
 
 bool is_voter(const NodeState& state, NodeId node) {
   const auto at = state.config.nodes.find(node);
-  if (at == state.config.nodes.end() || at->second.replica) return false;
-  if (owns_slots(state, node)) return true;
-  // Under `handover`, the first master without slots votes too if the number of owners is even.
-  if (!state.config.handover || state.memory.size % 2 == 1) return false;
-  for (const auto& [id, each] : state.config.nodes) {
-    if (!each.replica && !each.handshake && !each.fail && !owns_slots(state, id)) return id == node;
-  }
-  return false;
+  return at != state.config.nodes.end() && !at->second.replica && owns_slots(state, node);
 }
 
 }  // namespace slotlab::node

@@ -32,8 +32,7 @@ std::size_t quorum(const NodeState& state);
 // not part of the node state.
 inline bool is_failing(const NodeRecord& record) { return record.pfail || record.fail; }
 
-// True for a master with at least one slot. Only these nodes vote and count towards a quorum. Under
-// `handover`, one master without slots also votes if their number is even.
+// True for a master with at least one slot. Only these nodes vote and count towards a quorum.
 bool is_voter(const NodeState& state, NodeId node);
 
 }  // namespace slotlab::node

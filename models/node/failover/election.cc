@@ -3,7 +3,6 @@
 #include "models/node/failover/cluster_state.h"
 #include "models/node/failover/manual.h"
 #include "models/node/failover/peer_state.h"
-#include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/persistence/persistence.h"
@@ -105,9 +104,6 @@ std::string_view check_election_preconditions(const NodeState& state,
     return "the master owns no slots";
   }
   if (state.memory.data_too_old && !manual) return "this replica's data is too old";
-  if (state.config.handover && !handover::is_electable(state, settings)) {
-    return "the shard has not admitted this replica";
-  }
   return {};
 }
 

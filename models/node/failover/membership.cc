@@ -1,7 +1,6 @@
 #include "models/node/failover/membership.h"
 
 #include "models/node/failover/peer_state.h"
-#include "models/node/handover_hooks.h"
 #include "models/node/heartbeat.h"
 #include "models/node/migration/reconcile.h"
 #include "models/node/ownership/slot_table.h"
@@ -94,7 +93,6 @@ void process_unknown_node_gossip(Context& context, const protocol::GossipEntry& 
 void forget_node(Context& context, NodeId node) {
   context.memory().blacklist.insert(node);
   remove_node(context, node);
-  if (context.uses_handover()) handover::restart_waits(context);
   context.todo.update_state = true;
   context.todo.save = true;
 }

@@ -51,7 +51,6 @@ std::vector<NodeId> replica_migration_targets(const NodeState& state,
                                               const NodeSettings& settings) {
   const NodeRecord& me = state.config.nodes.at(state.config.me);
   if (!settings.allow_replica_migration || !settings.failure_detection) return {};
-  if (state.config.handover) return {};  // the other members may have failed unnoticed
   if (me.master == kNoNode || !state.memory.state_ok) return {};
   const auto all_working = count_working_replicas(state);
   std::size_t max_replicas = 0;

@@ -232,6 +232,7 @@ void enable_membership_timeouts(const NodeState& state, const NodeSettings& sett
 
 void enable_replica_migration(const NodeState& state, const NodeSettings& settings,
                               EnabledSteps& out) {
+  if (state.config.handover) return;  // see handover::describe_omission()
   for (const NodeId orphan : replica_migration_targets(state, settings)) {
     out.push_back(timer(make_step(StepKind::migrate_replica, orphan), sim::seconds(5)));
   }

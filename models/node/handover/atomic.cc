@@ -32,7 +32,6 @@ void prepare_import(Context& context, Job& job, const HandoverGossip& source) {
   if (!verify_records(context, job, source)) return;
   for (const SlotClass slot : to_list(job.slots)) {
     own(context).slots[slot].source = source.shard;
-    own(context).slots[slot].is_promised = true;
     own(context).slots[slot].is_atomic = true;
   }
   replicate(context, job.slots);

@@ -10,13 +10,9 @@
 namespace slotlab::node::handover {
 namespace {
 
-constexpr auto is_last_term = [](const auto& entry) { return entry.second.is_dissolved; };
-
 protocol::ShardUpdate make_update(const HandoverState& state, const SlotSet& slots) {
   protocol::ShardUpdate update{.terms = state.terms, .roster = state.roster};
   for (const SlotClass slot : to_list(slots)) update.slots[slot] = state.slots[slot];
-  // A node that knows that a shard is dissolved must know every record that it has created.
-  if (update.slots.size() < state.slots.size()) erase_if(update.terms, is_last_term);
   return update;
 }
 
@@ -25,81 +21,33 @@ bool is_kept_by(const SlotState& slot, ShardId shard) {
 }
 
 // A migration belongs to one record, so a newer record normally closes the slot.
-SlotState advance_state(Context& context, SlotClass slot, const SlotState& old, SlotRecord record) {
+SlotState advance_state(Context& context, const SlotState& old, SlotRecord record) {
   SlotState next{.record = record};
   if (record.shard == own(context).shard) return next;
   if (old.target == record.shard) next.target = old.target;
   // SETSLOT IMPORTING can arrive before the record of the source that it names.
   const bool is_early_import =
       old.source == record.shard && !old.is_atomic && is_master(context.state);
-  // Only a chain of handovers shows that the new owner has every key.
-  const bool is_unrelated = old.has_orphans || record.assignment != old.record.assignment;
-  // That a replica is empty shows nothing: keys can be in flight in the replication stream.
-  const bool may_have_keys = !is_master(context.state) || has_keys(context.state, slot);
-  next.has_orphans = is_unrelated && is_kept_by(old, own(context).shard) && may_have_keys;
-  if (is_early_import || next.has_orphans) next.source = record.shard;
+  if (is_early_import) next.source = record.shard;
   return next;
 }
 
 NodeId derive_owner(Context& context, const SlotState& slot) {
   // The source replies ASK until the destination has the record, so clients are never in a loop.
-  if (stays(context.state, slot) || find_master(context.state, slot.target) != kNoNode) {
-    return find_master(context.state, own(context).shard);
-  }
-  const NodeId master = find_master(context.state, slot.record.shard);
-  if (slot.target != kNoShard || master == kNoNode) return kNoNode;  // it cannot redirect
-  return context.find(master)->shard == slot.record.shard ? master : kNoNode;
+  return find_master(context.state,
+                     slot.target != kNoShard ? own(context).shard : slot.record.shard);
 }
 
-// True from CLUSTER RESET until the node knows another. Such a node may be forgotten and rejoin. It
-// does not announce its shard, because a forgotten shard must never return.
-bool is_outside_cluster(const NodeState& state) {
-  const HandoverState& mine = *state.config.handover;
-  const auto is_kept = [&](const SlotState& slot) { return is_kept_by(slot, mine.shard); };
-  const auto is_known = [](const auto& entry) { return !entry.second.handshake; };
-  return mine.incarnation > 0 && std::ranges::count_if(state.config.nodes, is_known) == 1 &&
-         std::ranges::none_of(mine.slots, is_kept);
-}
-
-void publish_record(Context& context, SlotClass slot, const SlotRecord& record) {
-  merge_record(context, slot, record);
-  context.todo.broadcast = true;
-  context.effects.note("creates version {} of the slot's record", record.version);
-}
-
-// Starts the migrations that the sender's keys call for. Orphans need the slot, so that ASK leads
-// clients to them. A handover to this shard itself removes the copy of a failed atomic migration.
-void resolve_foreign_keys(Context& context, const HandoverGossip& gossip) {
-  for (SlotClass slot = 0; slot < context.slot_classes(); ++slot) {
-    const bool has_orphans = gossip.orphaned.has(slot);
-    if (!has_orphans && !gossip.prepared.has(slot)) continue;
+// If the sender has the copy of a failed atomic migration, starts a handover to this shard itself.
+// Its record makes the sender drop that copy.
+void revoke_copies(Context& context, const HandoverGossip& gossip) {
+  for (const SlotClass slot : to_list(gossip.prepared)) {
     SlotState& mine = own(context).slots[slot];
     const bool is_idle = mine.target == kNoShard && !find_active_job(context, make_set(slot));
     if (!is_ours(context, slot) || mine.record != gossip.records[slot] || !is_idle) continue;
-    mine.target = has_orphans ? gossip.shard : own(context).shard;
-    mine.is_atomic = !has_orphans || !has_keys(context.state, slot);
+    mine.target = own(context).shard;
+    mine.is_atomic = true;
     replicate(context, make_set(slot));
-  }
-}
-
-// A migrated key or an atomic migration carries the promise. For an empty slot, the source sends an
-// offer instead, and the destination answers once its members have the promise.
-void exchange_promises(Context& context, const HandoverGossip& gossip) {
-  for (const auto& [slot, target] : gossip.offers) {
-    SlotState& mine = own(context).slots[slot];
-    if (target != own(context).shard || mine.record != gossip.records[slot]) continue;
-    context.todo.broadcast |= mine.is_confirmed;  // the source has a new master
-    if (mine.is_confirmed || is_waiting(context.state, Purpose::promise, slot)) continue;
-    end_outdated_job(context, slot);
-    mine.source = mine.record.shard;
-    mine.is_promised = true;
-    replicate(context, make_set(slot));
-    wait_for_shard(context, Purpose::promise, make_set(slot));
-  }
-  for (const SlotClass slot : to_list(gossip.promised)) {
-    SlotState& mine = own(context).slots[slot];
-    if (mine.target == gossip.shard && mine.record == gossip.records[slot])
-      mine.is_confirmed = true;
   }
 }
 
@@ -112,13 +60,12 @@ HandoverState make_state(const DurableState& config, const SlotMap& owners) {
   HandoverState state{.shard = shard_of(config.me)};
   for (const auto& [id, node] : config.nodes) {
     if (!node.replica) state.terms[node.shard] = {.epoch = node.config_epoch, .master = id};
-    if (node.shard == state.shard) state.roster[id].is_admitted = true;
+    if (node.shard == state.shard) state.roster.insert(id);
   }
   for (std::size_t i = 0; i < owners.size(); ++i) {
     SlotState& slot = state.slots.emplace_back();
     const NodeId owner = config.owner[i];
-    if (owner != kNoNode) slot.record = {1, owner == owners[i], shard_of(owner)};
-    slot.record.assignment = {slot.record.version, slot.record.shard};
+    if (owner != kNoNode) slot.record = {owner == owners[i] ? 1u : 0u, shard_of(owner)};
     if (slot.record.shard == state.shard) {
       slot.target = shard_of(config.migrating_to[i]);
     } else {
@@ -132,17 +79,6 @@ bool keeps_keys(const NodeState& state, SlotClass slot) {
   return is_kept_by(state.config.handover->slots[slot], state.config.handover->shard);
 }
 
-bool stays(const NodeState& state, const SlotState& slot) {
-  return slot.is_cancelled || slot.target == state.config.handover->shard ||
-         is_dissolved(state, slot.target);
-}
-
-bool lacks_promise(const NodeState& state, SlotClass slot) {
-  const SlotState& mine = state.config.handover->slots[slot];
-  if (mine.record.shard != state.config.handover->shard) return false;
-  return mine.target != kNoShard && !mine.is_confirmed && !stays(state, mine);
-}
-
 bool may_target_lack_record(const NodeState& state, const SlotState& slot) {
   if (slot.record.version == 1 || slot.record.shard == slot.target) return false;
   return !slot.is_confirmed && slot.informed != find_master(state, slot.target);
@@ -151,65 +87,42 @@ bool may_target_lack_record(const NodeState& state, const SlotState& slot) {
 bool merge_record(Context& context, SlotClass slot, SlotRecord record) {
   SlotState& mine = own(context).slots[slot];
   if (record <= mine.record) return record == mine.record;
-  const SlotState old = std::exchange(mine, advance_state(context, slot, mine, record));
+  const SlotState old = std::exchange(mine, advance_state(context, mine, record));
   save(context);
   if (!is_master(context.state)) return true;
-  for (PendingSetslot& pending : context.memory().pending) {
-    if (pending.purpose == Purpose::reassign && pending.slots.has(slot)) pending.slots = {};
-    pending.slots.remove(slot);
-  }
+  for (PendingSetslot& pending : context.memory().pending) pending.slots.remove(slot);
   const bool is_owner = is_ours(context, slot);
   const bool is_involved = is_kept_by(old, own(context).shard) || has_keys(context.state, slot);
   const bool affects_keys = is_owner ? old.source == kNoShard : is_involved;
-  const bool is_unrelated = old.record.assignment != record.assignment;
-  if (affects_keys || is_unrelated) replicate(context, make_set(slot));
-  if (!is_owner && !mine.has_orphans) delete_keys_in_slot(context, slot);  // from a failed attempt
+  if (affects_keys) replicate(context, make_set(slot));
+  if (!is_owner) delete_keys_in_slot(context, slot);  // from a failed attempt
   context.todo.broadcast |= is_owner;
   end_outdated_job(context, slot);
   return true;
 }
 
 void create_record(Context& context, SlotClass slot, ShardId shard) {
-  const SlotRecord& old = own(context).slots[slot].record;
-  const SlotRecord next{old.version + 1, /*is_handover=*/true, shard, old.assignment};
-  publish_record(context, slot, next);
-}
-
-void create_assignment(Context& context, SlotClass slot) {
-  const std::uint32_t version = own(context).slots[slot].record.version + 1;
-  const ShardId shard = own(context).shard;
-  publish_record(context, slot,
-                 {.version = version, .shard = shard, .assignment = {version, shard}});
+  const SlotRecord next{own(context).slots[slot].record.version + 1, shard};
+  merge_record(context, slot, next);
+  context.todo.broadcast = true;
+  context.effects.note("creates version {} of the slot's record", next.version);
 }
 
 HandoverGossip make_gossip(const NodeState& state) {
   const HandoverState& mine = *state.config.handover;
-  HandoverGossip gossip{.terms = mine.terms, .shard = mine.shard, .incarnation = mine.incarnation};
-  gossip.attempts = mine.attempts;
+  HandoverGossip gossip{.terms = mine.terms, .shard = mine.shard};
   gossip.records.reserve(mine.slots.size());
   for (SlotClass slot = 0; slot < mine.slots.size(); ++slot) {
     const SlotState& each = mine.slots[slot];
     gossip.records.push_back(each.record);
-    if (!is_master(state)) continue;
-    if (each.is_atomic && each.source != kNoShard) gossip.prepared.add(slot);
-    if (each.has_orphans) gossip.orphaned.add(slot);
-    if (each.is_promised && each.is_confirmed) gossip.promised.add(slot);
-    const bool is_due = each.is_atomic || is_waiting(state, Purpose::hand_over, slot);
-    if (is_due && lacks_promise(state, slot)) gossip.offers[slot] = each.target;
+    if (is_master(state) && each.is_atomic && each.source != kNoShard) gossip.prepared.add(slot);
   }
-  if (is_outside_cluster(state)) gossip.terms.erase(std::exchange(gossip.shard, kNoShard));
   return gossip;
 }
 
 void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossip) {
   HandoverState& mine = own(context);
-  if (std::exchange(context.find(sender)->shard, gossip.shard) != gossip.shard) save(context);
-  context.find(sender)->no_addr = false;  // a late packet of its former ID can have set this
-  const auto dissolved = std::ranges::count_if(mine.terms, is_last_term);
   if (merge_terms(context, gossip.terms)) leave_replication(context);
-  if (mine.roster.contains(sender) && mine.roster.at(sender).incarnation < gossip.incarnation) {
-    remove_member(context, sender);
-  }
   for (SlotClass slot = 0; slot < gossip.records.size(); ++slot) {
     if (!merge_record(context, slot, gossip.records[slot])) continue;
     SlotState& each = mine.slots[slot];
@@ -222,23 +135,7 @@ void receive_gossip(Context& context, NodeId sender, const HandoverGossip& gossi
       each.informed = sender;
     }
   }
-  for (const auto& [node, count] : gossip.attempts) {
-    if (count <= mine.attempts[node]) continue;
-    mine.attempts[node] = count;
-    for (PendingSetslot& pending : context.memory().pending) {
-      if (pending.purpose == Purpose::reassign) pending.slots = {};  // at most one may succeed
-    }
-    context.todo.broadcast = true;
-  }
-  if (is_master(context.state) && std::ranges::count_if(mine.terms, is_last_term) > dissolved) {
-    // The members must know that before a write to a slot that stays, and before its next record.
-    replicate(context, make_set(0, context.slot_classes()));
-    restart_waits(context);
-  }
-  if (is_master(context.state)) {
-    resolve_foreign_keys(context, gossip);
-    exchange_promises(context, gossip);
-  }
+  if (is_master(context.state)) revoke_copies(context, gossip);
   reconcile(context);
 }
 
@@ -258,24 +155,17 @@ protocol::ShardUpdate make_snapshot(const NodeState& state) {
 
 void apply_update(Context& context, const protocol::ShardUpdate& update) {
   merge_terms(context, update.terms);
-  const bool was_admitted = is_electable(context.state, context.settings);
-  protocol::Roster& roster = own(context).roster;
-  const bool is_new_member = std::exchange(roster, update.roster).empty();
-  // A new master can have missed the admission, but it has the roster that preceded it.
-  if (was_admitted && roster.contains(context.me())) roster.at(context.me()).is_admitted = true;
+  own(context).roster = update.roster;
+  if (!update.roster.contains(context.me()))
+    omit_change(context, "CLUSTER FORGET of a running member");
   for (const auto& [slot, state] : update.slots) {
+    if (!merge_record(context, slot, state.record)) continue;  // gossip has overtaken the stream
     SlotState& mine = own(context).slots[slot];
-    if (!merge_record(context, slot, state.record)) {
-      // Gossip has overtaken the stream, whose keys still belong to the older record.
-      const SlotState next = advance_state(context, slot, state, mine.record);
-      if (next.has_orphans || mine.has_orphans) mine = next;
-      continue;
-    }
-    const ShardId target = is_new_member || is_ours(context, slot) ? state.target : mine.target;
+    const ShardId target = is_ours(context, slot) ? state.target : mine.target;
     mine = state;
     mine.target = target;
     if (!is_ours(context, slot)) continue;
-    if (state.is_atomic && !stays(context.state, state)) delete_keys_in_slot(context, slot);
+    if (state.is_atomic && state.target != own(context).shard) delete_keys_in_slot(context, slot);
   }
   save(context);
 }
@@ -286,7 +176,7 @@ void derive_slot_table(Context& context) {
     SlotState& state = own(context).slots[slot];
     // An import ends the previous export, since both use the same flags.
     if (state.source != kNoShard) state.target = kNoShard;
-    const ShardId target = stays(context.state, state) ? kNoShard : state.target;
+    const ShardId target = state.target == own(context).shard ? kNoShard : state.target;
     config.migrating_to[slot] = find_master(context.state, target);
     config.importing_from[slot] = find_master(context.state, state.source);
     const NodeId owner = derive_owner(context, state);

@@ -139,9 +139,9 @@ void recover_jobs(Context& context) {
   }
   const auto closed = std::make_shared<const JobMessage>();
   for (std::size_t i = 0; i < context.settings.directory.count(); ++i) {
-    const auto id = static_cast<NodeId>(i);  // after a reset, the node table can lack a job's peer
+    const auto id = static_cast<NodeId>(i);
     if (context.actor_of(id) == context.actor_of(context.me())) continue;
-    if (context.find(id) == nullptr && !context.uses_handover()) continue;
+    if (context.find(id) == nullptr) continue;
     context.effects.send(context.actor_of(id), protocol::kMigration, closed);
   }
 }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "models/node/handover_hooks.h"
 #include "models/node/ownership/slot_table.h"
 #include "models/node/served_settings.h"
 #include "models/protocol/rules.h"
@@ -28,8 +27,7 @@ std::string format_node_address(const NodeSettings& settings, NodeId node, const
   if (has_aux_fields || !identity.hostname.empty()) text += "," + identity.hostname;
   if (has_aux_fields) {
     const NodeId shard = record.shard == kNoNode ? node : record.shard;
-    text += fmt::format(",tls-port=0,shard-id={}",
-                        handover::format_shard_id(settings.directory, shard));
+    text += fmt::format(",tls-port=0,shard-id={}", settings.directory[shard].id);
   }
   return text;
 }

@@ -10,6 +10,7 @@
 #include "models/protocol/command.h"
 #include "models/scenario/requests.h"
 #include "sim/base/printable.h"
+#include "sim/base/text.h"
 #include "sim/system/world.h"
 
 namespace slotlab {
@@ -34,6 +35,7 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
   const oper::Binding binding{.nodes = target.roles->directory, .dependencies = {}};
   const auto& any_node = static_cast<const node::Node&>(world.actor(target.roles->nodes.front()));
   const bool has_migrateslots = any_node.settings().migrations == node::AtomicMigration::by_source;
+  const bool is_handover = any_node.state().config.handover.has_value();
   for (std::size_t i = 0; i < target.scenario->operators.size(); ++i) {
     const auto& tool = target.scenario->operators[i].tool;
     if (tool && tool->version == oper::ToolVersion::valkey_cli_9_1_atomic && !has_migrateslots) {
@@ -43,14 +45,18 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
       if (!step.send) continue;
       protocol::Command command;
       command.args = binding.resolve(step.send->args);  // Node names become IDs and addresses.
+      // `handover` models FORGET once its node has failed, so only a run can tell.
+      if (is_handover && command.args.size() > 1 && equals_ignore_case(command.args[1], "FORGET"))
+        continue;
       // A command with a key is tried on all nodes, since only the slot's owner executes it.
       const bool is_routed =
           contains(step.send->args, oper::CommandArg::Kind::key, &oper::CommandArg::kind);
       for (const sim::ActorId node : target.roles->nodes) {
         if (!is_routed && node != binding.find_node(step.to.value).actor) continue;
         if (!is_unmodelled_on(world.actor(node), target.roles->operators[i], command)) continue;
-        return fmt::format("the model does not implement step {} ({}); use fuzz --server",
-                           step.label.value, printable(step.send->command_text.value));
+        return fmt::format("the model does not implement step {} ({}){}", step.label.value,
+                           printable(step.send->command_text.value),
+                           is_handover ? " in the dialect handover" : "; use fuzz --server");
       }
     }
   }

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <set>
 
+#include "models/node/handover_hooks.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -258,7 +259,20 @@ std::string Repl::run_session_line(const std::string& text) {
   events += format_changed_invariants(session_.driver(), held_before);
   const bool settles = std::holds_alternative<serve::Settle>(line.request);
   if (settles && session_.driver().find_next_change()) events += "The cluster is still changing.\n";
+  events += record_omissions();
   return replies + events + (settles ? format_state() : "");
+}
+
+// Returns a line for each omission that the session has not reported yet.
+std::string Repl::record_omissions() {
+  std::string text;
+  for (const sim::ActorId id : session_.driver().model().roles->nodes) {
+    const node::Node& each = session_.driver().get_node(id);
+    const std::string omission = node::handover::describe_omission(each.state(), each.settings());
+    if (omission.empty() || !omissions_.insert(omission).second) continue;
+    text += fmt::format("Inconclusive from here on: {}.\n", omission);
+  }
+  return text;
 }
 
 std::string Repl::go_to(std::size_t position) {

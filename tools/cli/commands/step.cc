@@ -45,7 +45,7 @@ ExitStatus run_step_script(Repl& repl, std::istream& script, char separator, con
     }
     write_out(output);  // outside the try block: a write error ends the script
   }
-  return status;
+  return status == ExitStatus::success && repl.has_omission() ? ExitStatus::inconclusive : status;
 }
 
 // These are global because the callbacks of libedit have no context argument.

@@ -13,8 +13,7 @@ operator:
   fair: true
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
-    - {step: refused, to: B, send: CLUSTER FORGET B1, on-error: continue}
-    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B, if: refused failed}
+    - {step: 2, to: A, send: CLUSTER SETSLOT 7 MIGRATING B}
     - {step: down, to: B, send: CLUSTER NODES, until: failing B1, retries: unlimited}
     - {step: forget, to: B, send: CLUSTER FORGET B1}
     - {step: 3, migrate-keys: 7, from: A, to: B}

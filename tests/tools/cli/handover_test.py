@@ -68,7 +68,6 @@ def test_the_claim_has_the_same_words_everywhere():
         "A1> CLUSTER REPLICATE B",
         "A1> CLUSTER RESET",
         "A1> MULTI; A1> CLUSTER RESET; A1> EXEC",
-        "A> CLUSTER ADDSLOTS 8",
         "A> CLUSTER FORGET A1",
         "crash B; advance 25s; A> CLUSTER FORGET B",
         "crash A; crash A1; advance 25s; B> CLUSTER DELSLOTS 7",
@@ -81,13 +80,26 @@ def test_step_names_a_change_of_members_as_not_modelled(slotlab, write_scenario,
 
 
 @pytest.mark.parametrize("on_error", ["stop", "continue"])
-@pytest.mark.parametrize("command", ["MEET B", "REPLICATE B", "RESET", "FORGET B"])
+@pytest.mark.parametrize("command", ["MEET B", "REPLICATE B", "RESET", "FORGET B", "ADDSLOTS 8"])
 def test_check_is_inconclusive_after_a_change_of_members(
     slotlab, write_scenario, command, on_error
 ):
     step = f"{{step: 1, to: A1, send: CLUSTER {command}, on-error: {on_error}}}"
     path = write_scenario(f"operator: {{fair: true, steps: [{step}]}}\n", A1="replica-of: A")
     slotlab.expect(3, "in the dialect handover", "check", path, "--delays", 0)
+
+
+def test_check_is_inconclusive_if_a_lost_shard_is_forgotten(slotlab, write_scenario):
+    rest = """
+operator:
+  fair: true
+  steps:
+    - {step: down, to: C, send: CLUSTER NODES, until: failing A, retries: unlimited}
+    - {step: forget, to: C, send: CLUSTER FORGET A}
+    - {step: assign, to: C, send: CLUSTER ADDSLOTS 7}
+faults: [{crash: A, restart: never}]
+"""
+    slotlab.expect(3, "has not been replaced", "check", write_scenario(rest), "--delays", 0)
 
 
 @pytest.mark.parametrize("name", ["failover-before-first-sync", "unsynced-replica-is-promoted"])

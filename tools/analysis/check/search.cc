@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "models/node/node.h"
 #include "models/properties/names.h"
 #include "models/scenario/involvement.h"
@@ -92,8 +94,12 @@ CheckResult reject_unsound_verdicts(const CheckTarget& target, bool requires_cov
   // Finding no run proves nothing if something is unmodelled: either that ignored part of the
   // scenario, or a server rule that some run has needed.
   const std::string& unmodelled = result.describe_unmodelled();
+  // `handover` does not define what follows a change of members, so a run proves nothing either.
+  const bool trusts_runs = !target.dialect.starts_with(protocol::kHandoverDialect);
   for (sim::PropertyResult& property : result.search.properties) {
-    if (!unmodelled.empty() && !property.run) property = withdraw_verdict(property, unmodelled);
+    if (unmodelled.empty() || (property.run && trusts_runs)) continue;
+    if (std::exchange(property.run, std::nullopt)) property.depth.reset();
+    property = withdraw_verdict(property, unmodelled);
   }
   if (requires_coverage) require_coverage(target, result);
   reject_overflowing_runs(target, result);

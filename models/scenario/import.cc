@@ -8,6 +8,7 @@
 #include <set>
 
 #include "models/scenario/build.h"
+#include "models/scenario/default_checks.h"
 #include "sim/base/ranges.h"
 
 namespace slotlab::scenario {
@@ -59,16 +60,14 @@ void index(Dump& dump) {
            "expected an id of 40 hexadecimal digits, found '" + line.id + "'");
     }
     if (!dump.lines.emplace(line.id, &line).second) {
-      fail(dump.file, line.line,
-           "the id '" + line.id +
-               "' already appears on an earlier line; give the output of one node");
+      fail(dump.file, line.line, "the id '" + line.id + "' already appears on an earlier line");
     }
     if (!line.myself) continue;
     if (dump.me != nullptr) fail(dump.file, line.line, "a second line with the flag 'myself'");
     dump.me = &line;
   }
   if (dump.me == nullptr) {
-    fail(dump.file, 0, "no line has the flag 'myself'; provide the complete CLUSTER NODES output");
+    fail(dump.file, 0, "no line has the flag 'myself'");
   }
 }
 
@@ -94,6 +93,7 @@ class DumpImporter {
     for (const auto& [id, node] : nodes_) out_.nodes.push_back(make_node_spec(node, ranges));
     set_current_epoch();
     for (const auto& [id, node] : nodes_) add_view(node, ranges);
+    out_.checks = make_default_checks(out_);
     return std::move(out_);
   }
 
@@ -136,9 +136,7 @@ class DumpImporter {
       if (master.empty()) continue;
       if (!nodes_.contains(master) || !find_master(master).empty()) {
         fail(node.dump->file, node.line->line,
-             fmt::format("its master '{}' is a replica or appears in no dump; this initial state "
-                         "is not supported",
-                         master));
+             fmt::format("its master '{}' is not listed as a master", master));
       }
       node.master = &nodes_.at(master);
     }
@@ -287,8 +285,7 @@ class DumpImporter {
     for (const protocol::OpenSlot& each : open_slots) {
       if (dump.line(each.id) == nullptr) {
         fail(dump.file, dump.me->line,
-             fmt::format("open slot {} refers to '{}', which is not listed in this dump", each.slot,
-                         each.id));
+             fmt::format("open slot {} refers to '{}', which is not listed", each.slot, each.id));
       }
       out.push_back({{SlotRange{each.slot, each.slot}}, get_name(each.id)});
     }

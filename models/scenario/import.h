@@ -29,7 +29,7 @@ struct ImportOptions {
   bool keep_unassigned = false;  // also model those of `slots` that no dump assigns
 };
 
-// Lines with the flag `handshake` are ignored. The scenario has no properties.
+// Lines with the flag `handshake` are ignored. The scenario has the default properties.
 // ERRORS: throws InputError with file and line if a dump does not have exactly one `myself` line
 // or comes from the same node as another, or if there are more than 100 nodes.
 Scenario import_tables(std::vector<NodesTable> tables, const ImportOptions& options);

@@ -49,7 +49,7 @@ def test_each_key_has_the_node_that_serves_it_whatever_the_other_keys(slotlab, s
             assert slotlab.json("route", key, "--nodes", scenario)["routes"] == [route]
             (node,) = (item["node"] for item in route["replies"] if item["serves"])
             connection = Connection(cluster.nodes[node], timeout=120)
-            assert connection.call("SET", key, "1") == "OK"
+            assert connection.call("SET", key, "1") == "+OK"
             connection.close()
 
 
@@ -57,11 +57,12 @@ def test_each_key_has_the_node_that_serves_it_whatever_the_other_keys(slotlab, s
     "old, new, status",
     [
         ("17401 master", "17401 master,fail?", 3),
+        ("17402 master", "17402 master,fail", 1),
         ("0-37 ", "", 3),
         ("17404 slave", "17404 slave,fail", 0),
     ],
 )
-def test_is_unconfirmed_if_the_cluster_may_be_down(slotlab, old, new, status):
+def test_signs_that_the_cluster_may_be_down(slotlab, old, new, status):
     result = slotlab.run("route", "foo", "--nodes", "-", input=TEXT.replace(old, new))
     assert result.returncode == status
 
@@ -70,6 +71,10 @@ def test_is_unconfirmed_if_the_cluster_may_be_down(slotlab, old, new, status):
 def test_other_text_is_rejected_with_its_line(slotlab, text, line):
     result = slotlab.run("route", "foo", "--nodes", "-", input=text)
     assert result.returncode == 2 and f"-:{line}:" in result.stderr
+
+
+def test_second_file_is_not_a_key(slotlab):
+    slotlab.expect_error("one file", "route", "foo", "--nodes", HALF_MOVED, HALF_MOVED)
 
 
 @pytest.mark.parametrize("key, text", [("k\x1b[2J", TEXT), ("k", TEXT.replace("slave", "\x1b[2J"))])

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "models/protocol/key_slot.h"
 #include "models/protocol/node_names.h"
@@ -138,12 +140,19 @@ RoutingResult route_keys(const scenario::NodesTable& view, const std::string& di
                          const std::vector<Query>& queries) {
   scenario::ImportOptions options{
       .dialect = dialect, .names = name_nodes(view.text.nodes), .keep_unassigned = true};
+  std::set<std::string> failed;  // These nodes do not reply.
+  for (const protocol::NodeLine& line : view.text.nodes) {
+    if (line.fail) failed.insert(options.names.at(line.id));
+  }
   RoutingResult result;
   std::vector<protocol::Slot> queried;
   for (const Query& query : queries) {
     const std::vector<protocol::Slot> slots = list_distinct_slots(query);
     options.slots = map_to_vector(slots, [](auto slot) { return protocol::SlotRange{slot, slot}; });
-    result.routes.push_back(route_query(scenario::import_tables({view}, options), dialect, query));
+    Route route = route_query(scenario::import_tables({view}, options), dialect, query);
+    std::erase_if(route.replies,
+                  [&](const NodeReplies& each) { return failed.contains(each.node); });
+    result.routes.push_back(std::move(route));
     append_range(queried, slots);
   }
   result.unknown = list_unconfirmed(view.text.nodes, options.names, queried);

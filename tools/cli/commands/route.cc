@@ -19,7 +19,9 @@ namespace {
 
 struct RouteOptions {
   std::vector<std::string> keys;
-  std::optional<std::string> nodes;  // a scenario, or CLUSTER NODES output; "-" is standard input
+  // A scenario, or CLUSTER NODES output; "-" is standard input. It is a list so that a second file
+  // is an error instead of a key.
+  std::vector<std::string> nodes;
   std::optional<std::string> dialect;
   bool multi_key = false;
   std::string group_by;  // "slot" or "node"; empty for no grouping
@@ -32,30 +34,41 @@ bool names_scenario(const std::string& file) {
   return scenario::find_builtin(file) && !sim::path_exists(file);
 }
 
+route::RoutingResult route_in_saved_view(const std::string& file, const std::string& dialect,
+                                         const std::vector<route::Query>& queries) try {
+  const std::string text = scenario::read_file(file == "-" ? "/dev/stdin" : file);
+  return route::route_keys(scenario::NodesTable{file, protocol::parse_nodes_text(text, file)},
+                           dialect, queries);
+} catch (const InputError& error) {
+  throw InputError(
+      fmt::format("{}; give the whole output of 'redis-cli cluster nodes' for one node, and no "
+                  "other text",
+                  error.what()));
+}
+
 route::RoutingResult compute_routes(const RouteOptions& options) {
   std::vector<route::Query> queries;
   for (const std::string& key : options.keys) queries.push_back({key});
   if (options.multi_key) queries = {options.keys};
   if (options.dialect) require_dialect(*options.dialect);
   const std::string dialect = options.dialect.value_or(protocol::kDefaultDialect);
-  if (!options.nodes) {
+  if (options.nodes.empty()) {
     return route::route_keys(scenario::load_text("title: t\ncluster: {masters: 3}\n", ""), dialect,
                              queries);
   }
-  const std::string& file = *options.nodes;
+  if (options.nodes.size() > 1) throw InputError("--nodes: expected one file, after the keys");
+  const std::string& file = options.nodes.front();
   if (names_scenario(file)) {
     const scenario::Scenario scenario = scenario::load_file(file);
     return route::route_keys(scenario, options.dialect.value_or(scenario.dialects.front().value),
                              queries);
   }
-  const std::string text = scenario::read_file(file == "-" ? "/dev/stdin" : file);
-  return route::route_keys(scenario::NodesTable{file, protocol::parse_nodes_text(text, file)},
-                           dialect, queries);
+  return route_in_saved_view(file, dialect, queries);
 }
 
 ExitStatus run_route(const RouteOptions& options) try {
   const route::RoutingResult result = compute_routes(options);
-  if (!options.nodes)
+  if (options.nodes.empty())
     write_err("slotlab: without --nodes, A, B and C each own a third of the slots\n");
   if (options.json) {
     write_out(format_json(routes_to_json(result)));

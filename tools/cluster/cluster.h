@@ -107,6 +107,8 @@ class Cluster {
   virtual std::optional<sim::Instant> next_due() const = 0;
   // Returns the failures so far, oldest first. Model nodes have none. The call is cheap.
   virtual const std::vector<ServerFailure>& failures();
+  // See properties::describe_membership_change(). Returns "" for binaries.
+  virtual std::string describe_membership_change() const { return {}; }
 
   // Sends a command and waits for its reply. Commands with the same node and `connection` share
   // connection state such as ASKING and MULTI. Returns nullopt if the node is unreachable, exits or

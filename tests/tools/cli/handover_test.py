@@ -71,7 +71,8 @@ def test_the_claim_has_the_same_words_everywhere():
         "A> CLUSTER FORGET A1",
         "crash B; advance 25s; A> CLUSTER FORGET B",
         "crash A; crash A1; advance 25s; B> CLUSTER DELSLOTS 7",
-        "partition A A1; advance 25s; A> CLUSTER FORGET A1; heal A A1; advance 25s",
+        "partition A A1; advance 25s; A> CLUSTER FORGET A1",
+        "crash A1; advance 25s; A> CLUSTER FORGET A1; restart A1",
     ],
 )
 def test_step_names_a_change_of_members_as_not_modelled(slotlab, write_scenario, commands):
@@ -87,6 +88,42 @@ def test_check_is_inconclusive_after_a_change_of_members(
     step = f"{{step: 1, to: A1, send: CLUSTER {command}, on-error: {on_error}}}"
     path = write_scenario(f"operator: {{fair: true, steps: [{step}]}}\n", A1="replica-of: A")
     slotlab.expect(3, "in the dialect handover", "check", path, "--delays", 0)
+
+
+def write_forget_scenario(write_scenario, fault):
+    rest = f"""
+operator:
+  fair: true
+  steps:
+    - {{step: down, to: B, send: CLUSTER NODES, until: failing B1, retries: unlimited}}
+    - {{step: forget, to: B, send: CLUSTER FORGET B1}}
+faults: [{{{fault}}}]
+"""
+    return write_scenario(rest, B1="replica-of: B")
+
+
+@pytest.mark.parametrize(
+    "fault, status",
+    [
+        ("crash: B1, restart: never", 0),
+        ("crash: B1", 3),
+        ("pause: any", 3),
+        ("partition: [B, B1], heals: never", 3),
+    ],
+)
+def test_only_a_node_that_has_stopped_permanently_may_be_forgotten(
+    slotlab, write_scenario, fault, status
+):
+    path = write_forget_scenario(write_scenario, fault)
+    slotlab.output("check", path, "--delays", 0, status=status)
+
+
+@pytest.mark.parametrize("views, status", [("", 0), ("views: {B: {unknown: [A1]}}\n", 3)])
+def test_single_runs_need_fixed_members(slotlab, write_scenario, views, status):
+    path = write_scenario(views, A1="replica-of: A")
+    slotlab.output("show", path, "--seed", 1, status=status)
+    program = ["--", "redis-cli", "-u", "redis://{A}", "PING"]
+    slotlab.output("test", path, "--faults", 0, "--goal", "owner(7) = A", *program, status=status)
 
 
 def test_check_is_inconclusive_if_a_lost_shard_is_forgotten(slotlab, write_scenario):

@@ -8,6 +8,7 @@
 #include "models/node/node.h"
 #include "models/operator/binding.h"
 #include "models/protocol/command.h"
+#include "models/scenario/fault_syntax.h"
 #include "models/scenario/requests.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -25,6 +26,21 @@ bool is_unmodelled_on(const sim::Actor& node, sim::ActorId caller,
     const auto* message = dynamic_cast<const protocol::ReplyMessage*>(output.message.get());
     return message != nullptr && message->reply.is_unmodelled;
   });
+}
+
+// Whether other nodes can flag `node` as failing although it runs, or will run again.
+bool can_be_suspected_wrongly(const scenario::Scenario& scenario, const std::string& node) {
+  const auto is_flagged_in = [&](const scenario::ViewSpec& view) {
+    return contains(view.suspects, node) || contains(view.failed, node);
+  };
+  const auto can_isolate = [&](const scenario::FaultSpec& fault) {
+    if (scenario::fault_syntax(fault.kind).targets_operators()) return false;
+    if (fault.kind == sim::FaultKind::crash && !fault.recovers) return false;
+    return fault.any || contains(fault.actors, node, &Sourced<std::string>::value);
+  };
+  return scenario.servers.max_false_suspicions > 0 ||
+         std::ranges::any_of(scenario.views, is_flagged_in) ||
+         std::ranges::any_of(scenario.faults, can_isolate);
 }
 
 // Describes a step that a server would execute but a model node rejects, or returns an empty
@@ -45,9 +61,17 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
       if (!step.send) continue;
       protocol::Command command;
       command.args = binding.resolve(step.send->args);  // Node names become IDs and addresses.
-      // `handover` models FORGET once its node has failed, so only a run can tell.
-      if (is_handover && command.args.size() > 1 && equals_ignore_case(command.args[1], "FORGET"))
-        continue;
+      // `handover` models FORGET of a node that is flagged as failing, if that proves that it has
+      // stopped permanently. Only a run can tell whether it is flagged.
+      if (is_handover && command.args.size() == 3 &&
+          equals_ignore_case(command.args[1], "FORGET")) {
+        const std::string& forgotten = step.send->args.back().text;
+        if (!can_be_suspected_wrongly(*target.scenario, forgotten)) continue;
+        return fmt::format(
+            "{} may still run after step {}, and FORGET of a running node is not "
+            "modelled in the dialect handover",
+            printable(forgotten), step.label.value);
+      }
       // A command with a key is tried on all nodes, since only the slot's owner executes it.
       const bool is_routed =
           contains(step.send->args, oper::CommandArg::Kind::key, &oper::CommandArg::kind);

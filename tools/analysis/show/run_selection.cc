@@ -6,6 +6,7 @@
 
 #include <utility>
 
+#include "models/properties/membership_change.h"
 #include "models/properties/violation_text.h"
 #include "sim/base/assert.h"
 #include "sim/base/quantities.h"
@@ -33,6 +34,7 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
   Timeline timeline{.events = {}, .cycle_start = trace.cycle_start};
   sim::World world(target.system);
   sim::Run run{.actions = {}, .cycle_start = trace.cycle_start.value_or(SIZE_MAX)};
+  std::string change = properties::describe_membership_change(*target.roles, world);
   for (const sim::TraceEvent& event : trace.events) {
     const std::optional<sim::Action> action = sim::find_action(world, event.id);
     SIM_ASSERT(action.has_value(), "trace event is not enabled: " + event.text());
@@ -40,6 +42,7 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
         make_timeline_event(*target.system, world.take(*action, sim::TraceLevel::local_views)));
     timeline.events.back().at = event.at;
     run.actions.push_back(*action);
+    if (change.empty()) change = properties::describe_membership_change(*target.roles, world);
   }
   std::vector<RunVerdict> verdicts;
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
@@ -52,7 +55,9 @@ EvaluatedRun evaluate_on_system(const CheckTarget& target, const sim::Trace& tra
     const std::string text = format_violation(outcome);
     if (text != verdicts[i].explanation) verdicts[i].explanation += "; in the end, " + text;
   }
-  return {.timeline = std::move(timeline), .properties = std::move(verdicts)};
+  return {.timeline = std::move(timeline),
+          .properties = std::move(verdicts),
+          .membership_change = change};
 }
 
 std::optional<std::size_t> find_last_witness(const sim::ExploreResult& search) {
@@ -179,6 +184,7 @@ EvaluatedRun evaluate_selected_run(const CheckTarget& target, const SelectedRun&
       target.system ? evaluate_on_system(target, run.trace) : evaluate_on_space(target, run.trace);
   if (run.verdict) result.verdict = *run.verdict;
   if (any_violated(result.properties)) result.verdict = sim::Verdict::violated;
+  if (!result.membership_change.empty()) result.verdict = sim::Verdict::inconclusive;
   return result;
 }
 

@@ -51,6 +51,7 @@ struct EvaluatedRun {
   std::vector<RunVerdict> properties;  // evaluated on this run only
   // `holds` only if the run came from a complete search, since one run cannot prove a property.
   sim::Verdict verdict = sim::Verdict::inconclusive;
+  std::string membership_change = {};  // the first; see describe_membership_change()
 };
 
 // Replays the run to compute the effects of its events and the values of the properties.

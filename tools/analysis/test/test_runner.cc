@@ -208,6 +208,19 @@ struct TestRunner::Execution {
     }
   }
 
+  void report_unmodelled() {
+    if (const std::string change = server.cluster().describe_membership_change(); !change.empty()) {
+      run.outcome.violations.clear();
+      return run.outcome.add_inconclusive(change);
+    }
+    for (const ToolCommand& command : run.commands) {
+      if (!is_unmodelled_write(command)) continue;
+      const std::string name = printable(to_upper(command.args[0]));
+      run.outcome.add_inconclusive("model nodes do not implement the program's " + name +
+                                   "; use --server");
+    }
+  }
+
   TestRun execute() {
     if (options.goal) goal.validate();
     if (options.controller) {
@@ -220,12 +233,7 @@ struct TestRunner::Execution {
     }
     check_faults_fired();
     run.commands = log.commands();
-    for (const ToolCommand& command : run.commands) {
-      if (!is_unmodelled_write(command)) continue;
-      const std::string name = printable(to_upper(command.args[0]));
-      run.outcome.add_inconclusive("model nodes do not implement the program's " + name +
-                                   "; use --server");
-    }
+    report_unmodelled();
     std::ranges::stable_sort(run.outcome.violations, std::greater(), &TestViolation::severity);
     run.outcome.causes = find_causes(run, has_faults() ? *baseline : run);
     if (run.outcome.compute_status(options.fail_on) == Status::passed) run.outcome.output = {};

@@ -6,8 +6,9 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
-#include "models/node/handover_hooks.h"
+#include "models/properties/membership_change.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -259,20 +260,16 @@ std::string Repl::run_session_line(const std::string& text) {
   events += format_changed_invariants(session_.driver(), held_before);
   const bool settles = std::holds_alternative<serve::Settle>(line.request);
   if (settles && session_.driver().find_next_change()) events += "The cluster is still changing.\n";
-  events += record_omissions();
+  events += record_omission();
   return replies + events + (settles ? format_state() : "");
 }
 
-// Returns a line for each omission that the session has not reported yet.
-std::string Repl::record_omissions() {
-  std::string text;
-  for (const sim::ActorId id : session_.driver().model().roles->nodes) {
-    const node::Node& each = session_.driver().get_node(id);
-    const std::string omission = node::handover::describe_omission(each.state(), each.settings());
-    if (omission.empty() || !omissions_.insert(omission).second) continue;
-    text += fmt::format("Inconclusive from here on: {}.\n", omission);
-  }
-  return text;
+// Returns a line for the first change of members that the dialect does not model, only once.
+std::string Repl::record_omission() {
+  const std::string change = properties::describe_membership_change(
+      *session_.driver().model().roles, session_.driver().world());
+  if (change.empty() || std::exchange(has_omission_, true)) return {};
+  return fmt::format("Inconclusive from here on: {}.\n", change);
 }
 
 std::string Repl::go_to(std::size_t position) {

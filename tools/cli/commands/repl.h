@@ -1,7 +1,6 @@
 // The interpreter of `slotlab step`: a session, and commands to inspect, undo and save it.
 #pragma once
 
-#include <set>
 #include <string>
 #include <vector>
 
@@ -20,14 +19,14 @@ class Repl {
   std::string execute(const std::string& line);
   bool has_quit() const { return has_quit_; }
   // Whether the session has needed a change of members that the dialect `handover` does not model.
-  bool has_omission() const { return !omissions_.empty(); }
+  bool has_omission() const { return has_omission_; }
   // Returns the words that start with `prefix`, ignoring case. `before` is the text to its left.
   std::vector<std::string> complete(const std::string& before, const std::string& prefix) const;
 
  private:
   std::string run_session_line(const std::string& text);
   std::string go_to(std::size_t position);
-  std::string record_omissions();
+  std::string record_omission();
   std::string format_state();
   std::string format_views(const std::string& actor) const;
   std::string format_properties() const;
@@ -36,7 +35,7 @@ class Repl {
   learn::Session session_;
   std::vector<std::string> history_;  // the session's lines, then the undone ones
   std::string node_;                  // receives the commands that name no node
-  std::set<std::string> omissions_;
+  bool has_omission_ = false;
   bool has_quit_ = false;
 };
 

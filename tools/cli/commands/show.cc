@@ -105,9 +105,10 @@ Json shown_run_to_json(const CheckTarget& target, const show::SelectedRun& run,
   return json;
 }
 
-// Warns, and returns `inconclusive`, if the model ignores a part of the scenario.
-ExitStatus warn_if_unmodelled(const CheckTarget& target) {
-  const std::string ignored_part = describe_unhonoured(target);
+// Warns, and returns `inconclusive`, if the model ignores a part of the scenario or of the run.
+ExitStatus warn_if_unmodelled(const CheckTarget& target, const show::EvaluatedRun& run) {
+  const std::string ignored_part =
+      run.membership_change.empty() ? describe_unhonoured(target) : run.membership_change;
   if (ignored_part.empty()) return ExitStatus::success;
   write_err(fmt::format("slotlab: inconclusive: {}\n", ignored_part));
   return ExitStatus::inconclusive;
@@ -142,8 +143,9 @@ ExitStatus show_model_run(CheckTarget& target, const std::optional<sim::Trace>& 
   const show::EvaluatedRun replayed = show::evaluate_selected_run(target, run);
   name_violation(replayed, run);
   if (options.trace) sim::write_trace(run.trace, *options.trace);
-  const ExitStatus status = run.verdict == sim::Verdict::inconclusive ? ExitStatus::inconclusive
-                                                                      : warn_if_unmodelled(target);
+  const ExitStatus status = run.verdict == sim::Verdict::inconclusive
+                                ? ExitStatus::inconclusive
+                                : warn_if_unmodelled(target, replayed);
   if (options.format != "text") {  // An export succeeds even if its run has a violation.
     write_result(options.out, options.format == "html"
                                   ? render_page(target, run)

@@ -4,6 +4,7 @@
 
 #include "models/node/served_settings.h"
 #include "models/operator/operator.h"
+#include "models/properties/membership_change.h"
 #include "models/scenario/build.h"
 #include "models/scenario/fault_syntax.h"
 #include "sim/base/assert.h"
@@ -258,6 +259,10 @@ bool SimulatedCluster::step_operator(sim::ActorId oper) {
   if (!world_->is_enabled(next)) return false;
   driver_->take(next);
   return true;
+}
+
+std::string SimulatedCluster::describe_membership_change() const {
+  return properties::describe_membership_change(*roles_, *world_);
 }
 
 sim::Status SimulatedCluster::status(const std::string& node) const {

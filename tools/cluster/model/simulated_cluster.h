@@ -72,6 +72,7 @@ class SimulatedCluster final : public Cluster {
   std::optional<StoredKeys> read_stored_keys(const std::string& node,
                                              const std::vector<std::string>& keys) override;
   bool is_partitioned(const std::string& node) const override;
+  std::string describe_membership_change() const override;
   void set_listener(ClusterListener* listener) override;
   // Supports crashes, pauses and symmetric partitions, at most 254 of each in the cluster's life.
   void inject(const sim::Fault& fault) override;

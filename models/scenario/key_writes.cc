@@ -37,7 +37,7 @@ constexpr std::string_view kWritersOfFirstOperand =
     "ZREMRANGEBYLEX ZREMRANGEBYRANK ZREMRANGEBYSCORE ZUNIONSTORE";
 constexpr std::string_view kWritersOfAnyOperand =
     "BITOP BLMOVE BLMPOP BLPOP BRPOP BRPOPLPUSH BZMPOP BZPOPMAX BZPOPMIN COPY LMOVE LMPOP MSETEX "
-    "MSETNX RENAME RENAMENX RPOPLPUSH SMOVE SORT UNLINK XGROUP XREADGROUP ZMPOP";
+    "MSETNX RENAME RENAMENX RPOPLPUSH SMOVE SORT XGROUP XREADGROUP ZMPOP";
 
 bool has_word(std::string_view list, std::string_view name) {
   return contains(split(list, ' '), name);
@@ -58,7 +58,7 @@ KeyWrite classify_arguments(const protocol::Args& args) {
     for (std::size_t i = 2; i < args.size(); i += 2) write.keys[args[i - 1]] = args[i];
     return write;
   }
-  if (name == "DEL") return write_operands(KeyWrite::plain, args.size());
+  if (name == "DEL" || name == "UNLINK") return write_operands(KeyWrite::plain, args.size());
   if (name == "RESTORE" || name == "RESTORE-ASKING") return write_operands(KeyWrite::restore, 1);
   const std::string subcommand = args.size() > 1 ? to_upper(args[1]) : "";
   if ((name == "CLUSTER" || name == "DEBUG") && has_word(kWritingSubcommands, subcommand))

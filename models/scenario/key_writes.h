@@ -1,5 +1,5 @@
 // Tells what a command may do to keys. Only a plain write has an effect that can be judged: a SET,
-// MSET or DEL without options, outside a transaction, in database 0.
+// MSET or DEL without options, outside a transaction, in database 0. UNLINK counts as DEL.
 #pragma once
 
 #include <cstdint>

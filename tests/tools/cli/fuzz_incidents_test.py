@@ -436,7 +436,7 @@ def test_write_by_a_tool_is_unchecked(run):
     assert report["unchecked"] == ["keys: 'f' after SET by --cluster call"]
 
 
-@pytest.mark.parametrize("command", ["FLUSHALL", "UNLINK b"])
+@pytest.mark.parametrize("command", ["FLUSHALL", "GETDEL b"])
 def test_unchecked_key_of_the_scenario_that_is_gone_is_not_a_pass(run, command):
     assert run(*send("A", command), status=3)["findings"] == []
 

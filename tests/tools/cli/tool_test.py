@@ -645,6 +645,11 @@ def test_key_that_the_program_wrote_must_remain(slotlab):
         run(1, write, *move, close)
     for other in "{A} DEL f", "{B} SET c f":  # Neither deletes the key.
         run(1, "{A} SET f 1", *move, close, other)
+    # A deletes its keys in the slot that B takes. A later write must not hide that.
+    take = [move[0], "{B} CLUSTER SETSLOT 3168 NODE {B.id}"]
+    for later in "{B} DEL f", "{B} SET f 2":
+        run(1, "{A} SET f 1", *take, "{A} PING; sleep 2", later)
+    assert run(0, "{A} SET f 1", "{A} UNLINK f") == []
     assert run(0, "{A} SET f 1", "{A} PEXPIRE f 100") == ["keys: 'f' after PEXPIRE"]
     assert run(0, "{A} SET f 1", "{A} INCR f") == ["keys: 'f' after INCR"]
 

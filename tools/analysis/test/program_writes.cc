@@ -16,7 +16,18 @@ void ProgramWrites::record_command(const protocol::Args& args) {
   std::erase_if(write.keys, [&](const auto& each) {
     return monitor_.values().scenario_keys.contains(each.first);
   });
+  for (const auto& [key, value] : write.keys) check_before_write(key);
   unanswered_[entry.number] = {args, std::move(write)};
+}
+
+// A write would hide that the key has been lost since the previous one.
+void ProgramWrites::check_before_write(const std::string& key) {
+  cluster::Values& values = monitor_.values();
+  const auto has_key = [&](const auto& entry) { return entry.second.write.keys.contains(key); };
+  if (!values.registers.contains(key) || std::ranges::any_of(unanswered_, has_key)) return;
+  const auto members = monitor_.take_members({protocol::key_slot(key)});
+  if (const auto loss = values.check_stored(key, members, /*is_final=*/false))
+    values.wrong_reads.try_emplace(key, *loss);
 }
 
 void ProgramWrites::record_reply(const serve::LogEntry& entry) {
@@ -26,8 +37,7 @@ void ProgramWrites::record_reply(const serve::LogEntry& entry) {
   const auto& [args, write] = request.mapped();
   const bool is_error = entry.reply.starts_with('-');
   connections_[entry.connection].record_reply(args, is_error);
-  const bool has_deleted_nothing = entry.reply == ":0";
-  if (write.keys.empty() || is_error || has_deleted_nothing) return;
+  if (write.keys.empty() || is_error) return;
   const std::string& node = server_.name(entry.node);
   monitor_.history().record_reply({node, args, protocol::Reply::ok()});  // A fault may undo it.
   record_plain_write(write, node);

@@ -29,6 +29,7 @@ class ProgramWrites {
     scenario::KeyWrite write;
   };
 
+  void check_before_write(const std::string& key);
   void record_plain_write(const scenario::KeyWrite& write, const std::string& node);
 
   const serve::ClusterServer& server_;

@@ -112,6 +112,17 @@ std::optional<Violation> Values::check_read(const std::string& key, const protoc
   return violation;
 }
 
+std::optional<Violation> Values::check_stored(const std::string& key,
+                                              const properties::ClusterSnapshot& members,
+                                              bool is_final) {
+  const bool must_exist = !registers.at(key).possible_values().contains(std::nullopt);
+  if (!must_exist || has_copy(key, members).value_or(true)) return std::nullopt;
+  Violation violation{
+      .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
+  violation.set_rating(history_.rate_loss(key, /*content=*/kKeyExists, is_final));
+  return violation;
+}
+
 std::optional<Violation> Values::check_ttl(const std::string& key,
                                            const std::optional<protocol::Reply>& ttl) const {
   if (is_unchecked(key)) return std::nullopt;
@@ -123,21 +134,16 @@ std::optional<Violation> Values::check_ttl(const std::string& key,
 void Values::read_key(const std::string& key, RoutingClient& reader,
                       const properties::ClusterSnapshot& members, bool is_final,
                       Judgement& result) {
-  const std::set<client::RegisterValue> valid = registers.at(key).possible_values();
   if (const auto reply = reader.read_even_if_down({"GET", key})) {
     return result.add(check_read(key, *reply, is_final));
   }
   // No node serves the key. It still counts as lost if it must exist and no node stores it.
-  const bool is_gone = !valid.contains(std::nullopt) && !has_copy(key, members).value_or(true);
-  if (is_gone) {
-    Violation violation{
-        .property = properties::kNoLostWrites, .kind = Violation::Kind::unlisted_key, .key = key};
-    violation.set_rating(history_.rate_loss(key, /*content=*/kKeyExists, is_final));
+  if (const auto violation = check_stored(key, members, is_final)) {
     // As in the model, a loss that a fault excuses is not reported while some node is not running,
     // because that node may still have the key.
     const auto is_up = [](const auto& node) { return node.status == sim::Status::up; };
-    if (violation.excuse.empty() || std::ranges::all_of(members.nodes, is_up)) {
-      return result.violations.push_back(violation);
+    if (violation->excuse.empty() || std::ranges::all_of(members.nodes, is_up)) {
+      return result.add(violation);
     }
   }
   result.unchecked.insert(explain_failed_read(properties::kNoLostWrites, key, members, is_final));

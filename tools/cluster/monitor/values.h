@@ -61,6 +61,9 @@ class Values {
   // Checks the reply to a successful GET.
   std::optional<Violation> check_read(const std::string& key, const protocol::Reply& reply,
                                       bool is_final);
+  // Returns a violation if `key` must exist, but no member stores it.
+  std::optional<Violation> check_stored(const std::string& key,
+                                        const properties::ClusterSnapshot& members, bool is_final);
   // Checks a reply to PTTL for a key that should never expire.
   std::optional<Violation> check_ttl(const std::string& key,
                                      const std::optional<protocol::Reply>& ttl) const;
@@ -71,7 +74,7 @@ class Values {
   std::set<std::string> scenario_keys;  // the initial keys, and those of the clients
   // Clients record their writes here, by key.
   std::map<std::string, client::Register> registers;
-  // By key, the first non-linearizable result that a client of the scenario saw during the run.
+  // By key, the first wrong value that was seen during the run, and that a later write may hide.
   std::map<std::string, Violation> wrong_reads;
   std::set<std::string> ttl_suspects;  // keys that should never expire, but may have got a TTL
 

@@ -56,12 +56,11 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL Release)
 endif()
 
 if(SLOTLAB_SIMULATES_PROCESSES)
-  slotlab_pytest(check_server_test)
   slotlab_pytest(compare_transcripts_test LABELS sanitize)
   slotlab_pytest(serve_commands_test LABELS sanitize)
   slotlab_pytest(serve_server_test LABELS slow sanitize)
-  # Campaigns of `fuzz --server` on the server on PATH, in virtual time.
-  foreach(name agreement all_clear end_state fuzz_incidents fuzz_server renaming)
+  # `check --server` and `fuzz --server` on the server on PATH, in virtual time.
+  foreach(name agreement all_clear check_server end_state fuzz_incidents fuzz_server renaming)
     slotlab_pytest(${name}_test LABELS slow live)
   endforeach()
 endif()

@@ -37,7 +37,7 @@ def test_groups_keys_without_a_cluster(slotlab):
 def test_groups_unassigned_keys_by_slot(slotlab):
     args = ("route", "foo", "x{foo}", "--by", "node", "--nodes", "-")
     result = slotlab.run(*args, input=TEXT.replace(" 10923-16383", ""))
-    assert result.returncode == 1 and result.stdout.startswith("no node  slot 12182  foo x{foo}\n")
+    assert result.returncode == 3 and result.stdout.endswith("\nno node  slot 12182  foo x{foo}\n")
 
 
 @pytest.mark.parametrize("scenario", ["serve/six-nodes", "manual/wrong-order"])
@@ -57,7 +57,7 @@ def test_each_key_has_the_node_that_serves_it_whatever_the_other_keys(slotlab, s
     "old, new, status",
     [
         ("17401 master", "17401 master,fail?", 3),
-        ("17402 master", "17402 master,fail", 1),
+        ("17402 master", "17402 master,fail", 3),
         ("0-37 ", "", 3),
         ("17404 slave", "17404 slave,fail", 0),
     ],
@@ -65,6 +65,7 @@ def test_each_key_has_the_node_that_serves_it_whatever_the_other_keys(slotlab, s
 def test_signs_that_the_cluster_may_be_down(slotlab, old, new, status):
     result = slotlab.run("route", "foo", "--nodes", "-", input=TEXT.replace(old, new))
     assert result.returncode == status
+    assert ("127.0.0.1:7402\n" in result.stdout) == (new != "17402 master,fail")
 
 
 @pytest.mark.parametrize("text, line", [(TEXT + TEXT, 7), ("> CLUSTER NODES\n" + TEXT, 1)])

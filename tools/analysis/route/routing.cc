@@ -122,10 +122,11 @@ std::vector<std::string> list_unconfirmed(const std::vector<protocol::NodeLine>&
 }  // namespace
 
 Status RoutingResult::status() const {
+  if (!unknown.empty()) return Status::inconclusive;
   for (const Route& route : routes) {
     if (std::ranges::none_of(route.replies, &NodeReplies::serves)) return Status::failed;
   }
-  return unknown.empty() ? Status::passed : Status::inconclusive;
+  return Status::passed;
 }
 
 RoutingResult route_keys(const scenario::Scenario& scenario, const std::string& dialect,

@@ -32,7 +32,7 @@ struct RoutingResult {
   std::vector<Route> routes;         // one for each query; none depends on the other queries
   std::vector<std::string> unknown;  // reasons why real nodes may not reply as the model does
 
-  // Status::failed if some query is served by no node.
+  // Status::failed if some query is served by no node, and nothing is unknown.
   Status status() const;
 };
 

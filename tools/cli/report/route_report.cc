@@ -61,7 +61,7 @@ std::string format_key_groups(const route::RoutingResult& result, bool by_slot) 
   }
   std::string text;
   for (const auto& heading : headings) text += heading + " " + keys_by_heading[heading] + "\n";
-  return text + format_unconfirmed(result);
+  return format_unconfirmed(result) + text;
 }
 
 std::string format_routes(const route::RoutingResult& result) {
@@ -81,7 +81,7 @@ std::string format_routes(const route::RoutingResult& result) {
       text += fmt::format("  {}  {}\n", node_replies.node, format_node_replies(node_replies));
     }
   }
-  return text + format_unconfirmed(result);
+  return format_unconfirmed(result) + text;
 }
 
 Json routes_to_json(const route::RoutingResult& result) {

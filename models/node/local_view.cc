@@ -140,7 +140,7 @@ void write_data(FactWriter& out) {
   const NodeState& state = out.state;
   const NodeRecord& mine = state.config.nodes.at(state.config.me);
   if (mine.replica && mine.master != kNoNode) {
-    const bool follows = state.memory.replicating_from == mine.master;
+    const bool follows = state.memory.replicating_from == mine.master && !state.memory.snapshot;
     out.label("replication",
               (follows ? "streaming from " : "not yet synced from ") + out.name(mine.master));
   }

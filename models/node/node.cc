@@ -90,7 +90,7 @@ std::string Node::describe_omission() const {
   if (follows_stream || !may_be_equal || has_reached_paused_offset(state_)) return {};
   return "CLUSTER FAILOVER reaches " + settings_->directory[me()].name +
          " before its first sync. Redis promotes it if the offsets happen to be equal, which the "
-         "model omits; wait for master_link_status:up, or use fuzz --server";
+         "model omits; wait for master_link_status:up, or add --server";
 }
 
 void Node::enabled_steps(std::vector<sim::EnabledStep>& out) const {

@@ -87,6 +87,16 @@ void enable_loading(const NodeState& state, const NodeSettings&, EnabledSteps& o
                  .delay_max = sim::milliseconds(1100)});
 }
 
+// Whether the replica takes an open slot from this snapshot.
+bool has_open_slots(const Context& context, const protocol::SyncData& data) {
+  if (!data.awaits_ack || !context.rule(Rule::setslot_replicated_first) || context.uses_handover())
+    return false;
+  for (std::size_t i = 0; i < context.slot_classes(); ++i) {
+    if (data.migrating_to[i] != kNoNode || data.importing_from[i] != kNoNode) return true;
+  }
+  return false;
+}
+
 // Slots that are already open are never closed. An unknown node is added; a server lacks its
 // address until its next PING. SOURCE: Valkey 9.1.0, clusterDecodeOpenSlotsAuxField.
 void load_open_slots(Context& context, const SlotMap& loaded, SlotMap& own) {
@@ -99,14 +109,41 @@ void load_open_slots(Context& context, const SlotMap& loaded, SlotMap& own) {
   }
 }
 
+void load_snapshot(Context& context, const protocol::SyncData& data) {
+  context.memory().history = {.id = data.history};
+  context.memory().offset = data.offset;
+  touch_all_watched(context);
+  context.state.keys = data.keys;
+  context.state.expires.clear();
+  for (const auto& [key, ttl_ms] : data.ttl_ms)
+    context.state.expires[key] = make_expiry(context.settings, ttl_ms);
+  context.state.unlogged.clear();  // a full sync rewrites the AOF
+  const bool lists_own_jobs = context.settings.migrations == AtomicMigration::by_target;
+  std::erase_if(context.state.jobs.list,
+                [&](const Job& job) { return !lists_own_jobs || !is_finished(job.phase); });
+  context.memory().data_too_old = false;
+  save_dump(context.state, context.settings);
+  if (context.uses_handover()) return handover::apply_update(context, *data.handover);
+  if (has_open_slots(context, data)) {
+    load_open_slots(context, data.migrating_to, context.config().migrating_to);
+    load_open_slots(context, data.importing_from, context.config().importing_from);
+  }
+}
+
+void load_pending_snapshot(Context& context) {
+  if (const auto pending = std::exchange(context.memory().snapshot, std::nullopt))
+    load_snapshot(context, static_cast<const protocol::SyncData&>(*pending->message));
+}
+
 void finish_loading(Context& context, sim::StepCode) {
+  load_pending_snapshot(context);
   context.memory().loading = false;
   acknowledge(context, context.memory().replicating_from, context.memory().offset);
 }
 
 std::string format_loading_step(const NodeState& state, const NodeSettings& settings,
                                 sim::StepCode) {
-  return fmt::format("acknowledges the snapshot from {}",
+  return fmt::format("{} the snapshot from {}", state.memory.snapshot ? "loads" : "acknowledges",
                      settings.directory[state.memory.replicating_from].name);
 }
 
@@ -252,25 +289,9 @@ void on_sync_data(Context& context, Sender, const protocol::SyncData& data) {
     return reject_snapshot(context, data);
   }
   context.memory().replicating_from = data.master;
-  context.memory().history = {.id = data.history};
-  context.memory().offset = data.offset;
-  touch_all_watched(context);
-  context.state.keys = data.keys;
-  context.state.expires.clear();
-  for (const auto& [key, ttl_ms] : data.ttl_ms)
-    context.state.expires[key] = make_expiry(context.settings, ttl_ms);
-  context.state.unlogged.clear();  // a full sync rewrites the AOF
-  const bool lists_own_jobs = context.settings.migrations == AtomicMigration::by_target;
-  std::erase_if(context.state.jobs.list,
-                [&](const Job& job) { return !lists_own_jobs || !is_finished(job.phase); });
   context.memory().loading = data.awaits_ack;
-  context.memory().data_too_old = false;
-  save_dump(context.state, context.settings);
-  if (context.uses_handover()) return handover::apply_update(context, *data.handover);
-  if (data.awaits_ack && context.rule(Rule::setslot_replicated_first)) {
-    load_open_slots(context, data.migrating_to, context.config().migrating_to);
-    load_open_slots(context, data.importing_from, context.config().importing_from);
-  }
+  if (!has_open_slots(context, data)) return load_snapshot(context, data);
+  context.memory().snapshot = {std::make_shared<protocol::SyncData>(data)};
 }
 
 void on_detached(Context& context, Sender, const protocol::ReplicaDetach& message) {
@@ -297,6 +318,7 @@ void resume_replication(Context& context, const protocol::SyncContinue& reply) {
 
 void close_master_link(Context& context) {
   context.memory().loading = false;
+  context.memory().snapshot.reset();
   context.memory().unapplied.clear();
   context.memory().replicating_from = kNoNode;
 }
@@ -341,7 +363,7 @@ bool has_reached_paused_offset(const NodeState& state) {
   const ManualFailover& manual = state.memory.manual;
   if (manual.master_has_no_stream && has_zero_offset(state)) return true;
   const History& history = state.memory.history;
-  return state.memory.offset == manual.master_offset &&
+  return !state.memory.snapshot && state.memory.offset == manual.master_offset &&
          (!needs_full_sync(state) || (history.id.is_set() && !history.from_disk));
 }
 
@@ -373,6 +395,7 @@ bool advance_replication_offset(Context& context, NodeId master, std::uint64_t o
     context.effects.note("replicated command ignored: not from this node's master");
     return false;
   }
+  load_pending_snapshot(context);  // the snapshot precedes the stream
   if (memory.client_pause) {
     memory.unapplied.push_back({std::move(message)});
     context.effects.note("clients are paused: replicated command postponed");
@@ -387,7 +410,7 @@ bool advance_replication_offset(Context& context, NodeId master, std::uint64_t o
     context.effects.note("replication broken: a command is missing");
     return false;
   }
-  memory.loading = false;  // the snapshot precedes the stream
+  memory.loading = false;
   memory.offset = offset;
   append_to_backlog(context, std::move(message));
   if (context.settings.uses_wait) acknowledge(context, master, offset);

@@ -5,7 +5,8 @@
 // Writes made while a snapshot loads are applied after it, so the replica applies a snapshot at
 // once. The loading time matters only in Valkey: the snapshot contains the master's open slots at
 // its creation, and SETSLOT is not replicated if all replicas are still loading. There, the replica
-// acknowledges the snapshot in a later event.
+// acknowledges the snapshot in a later event. If the snapshot has an open slot, the replica also
+// loads it only then, since gossip that it hears in between cannot close that slot.
 #pragma once
 
 #include "models/node/handlers.h"

@@ -169,8 +169,10 @@ struct VolatileState {
   // never resets this. SOURCE: Valkey 9.1.0, CLUSTER_NODE_MY_PRIMARY_FAIL.
   bool has_flagged_master = false;
   ManualFailover manual;
-  NodeId replicating_from = kNoNode;    // the master, while the link is up and in sync
-  bool loading = false;                 // until it has acknowledged the master's snapshot
+  NodeId replicating_from = kNoNode;  // the master, while the link is up and in sync
+  bool loading = false;               // until it has acknowledged the master's snapshot
+  // The SyncData that has been sent to this replica, and that it has yet to load.
+  std::optional<protocol::StreamEntry> snapshot;
   NodeSet attached;                     // connected replicas
   NodeSet syncing;                      // attached replicas that are still loading the snapshot
   NodeSet without_setslot;              // attached replicas too old for a replicated SETSLOT
@@ -193,8 +195,8 @@ struct VolatileState {
   std::uint64_t redirect_offset = 0;             // see handover::can_redirect()
   auto members() const {
     return std::tie(peers, not_claiming, blacklist, state_ok, size, rejoin_delay, election,
-                    has_flagged_master, manual, replicating_from, loading, attached, syncing,
-                    without_setslot, offset, pending, connections, migration, waiting,
+                    has_flagged_master, manual, replicating_from, loading, snapshot, attached,
+                    syncing, without_setslot, offset, pending, connections, migration, waiting,
                     data_connection, acknowledged, waits, history, data_too_old, master_connection,
                     replica_connections, client_pause, unapplied, redirect_offset);
   }

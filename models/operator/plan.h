@@ -79,15 +79,17 @@ struct Command {
   bool operator==(const Command&) const = default;
 };
 
+inline constexpr std::uint16_t kDefaultBatch = 10;  // that of redis-cli
+
 // Step 3 of the documented migration procedure, as tools implement it: repeat CLUSTER GETKEYSINSLOT
 // and MIGRATE on the source until no keys are returned.
 // SOURCE: Redis 7.0.15, clusterManagerMigrateKeysInSlot in src/redis-cli.c.
 struct MigrateKeys {
   Sourced<protocol::Slot> slot;
-  Sourced<std::string> from, to;     // node names
-  bool replace = false;              // MIGRATE ... REPLACE
-  std::uint16_t batch = 10;          // keys per MIGRATE, 1..1000
-  std::uint32_t timeout_ms = 60000;  // the timeout argument of MIGRATE
+  Sourced<std::string> from, to;        // node names
+  bool replace = false;                 // MIGRATE ... REPLACE
+  std::uint16_t batch = kDefaultBatch;  // keys per MIGRATE, 1..1000
+  std::uint32_t timeout_ms = 60000;     // the timeout argument of MIGRATE
   bool operator==(const MigrateKeys&) const = default;
 };
 

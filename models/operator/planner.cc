@@ -19,6 +19,7 @@ void Planner::set_stable(std::size_t node) { send(node, {"CLUSTER", "SETSLOT", s
 
 void Planner::migrate_keys(std::size_t from, std::size_t to, bool replace) {
   Step step = make_migrate_step(slot_, tool_.nodes[from].name, tool_.nodes[to].name, replace);
+  step.move->batch = tool_.batch;
   step.error_policy = kStopOnFailure;
   plan_.steps.push_back(std::move(step));
 }

@@ -48,6 +48,7 @@ struct ToolOptions {
   ToolKind kind = ToolKind::fix;
   ToolVersion version = ToolVersion::redis_cli_7_0;
   bool replace = false;                 // --cluster-replace
+  std::uint16_t batch = kDefaultBatch;  // --cluster-pipeline: keys per MIGRATE, 1..1000
   bool unreachable_masters = false;     // fix: --cluster-fix-with-unreachable-masters
   bool search_multiple_owners = false;  // fix: --cluster-search-multiple-owners
   std::uint16_t count = 0;              // reshard: number of slots to move; 0 moves only `slot`

@@ -140,6 +140,17 @@ std::optional<Violation> find_replica_without_master(const ActorRoles& roles,
   return excused;
 }
 
+// Releases without shard IDs leave NodeRecord::shard unset.
+std::optional<Violation> find_second_master(const ActorRoles& roles, const sim::SystemView& view) {
+  const auto share_shard = [](const node::DurableState& a, const node::DurableState& b) {
+    const NodeId shard = a.nodes.at(a.me).shard;
+    return shard != protocol::kNoNode && shard == b.nodes.at(b.me).shard;
+  };
+  const auto [first, second] = find_conflicting_masters(roles, view, share_shard);
+  if (first == nullptr) return std::nullopt;
+  return Violation{.nodes = {node_name(roles, first->me), node_name(roles, second->me)}};
+}
+
 bool is_refusing_clients(const ActorRoles& roles, const sim::SystemView& view, sim::ActorId id) {
   return is_live_member(roles, view, id) && !node_state(view, id).memory.state_ok;
 }
@@ -184,6 +195,13 @@ std::vector<PropertyInfo> list_failover_properties() {
        .projection = encode_slots_and_keys,
        .find = find_replica_without_master,
        .message = "{node} replicates {peer}, which is a replica"},
+      {.name = kOneMasterPerShard,
+       .description = "No two live masters have the same shard ID.",
+       .modality = sim::Modality::eventually_always,
+       .backends = kEverywhere,
+       .projection = encode_slots_and_keys,
+       .find = find_second_master,
+       .message = "{node} and {peer} are both masters of one shard"},
       {.name = kFailoverImpossible,
        .description = "The negation of failover-possible.",
        .modality = sim::Modality::sometimes,

@@ -14,6 +14,7 @@ inline constexpr const char* kNoKeyLoss = "no-key-loss";
 inline constexpr const char* kNoOrphanedKeys = "no-orphaned-keys";
 inline constexpr const char* kStateOk = "state-ok";
 inline constexpr const char* kReplicasHaveMaster = "replicas-have-master";
+inline constexpr const char* kOneMasterPerShard = "one-master-per-shard";
 inline constexpr const char* kSlotsMoved = "slots-moved";
 inline constexpr const char* kMembersRunning = "members-running";
 inline constexpr const char* kFailoverPossible = "failover-possible";

@@ -58,8 +58,8 @@ enum class Scope : std::uint8_t {
 
 // A set of ways to run a scenario.
 using Backends = unsigned;
-inline constexpr Backends kModel = 1;       // `check`, and `fuzz` without --server
-inline constexpr Backends kServerFuzz = 2;  // `fuzz --server`
+inline constexpr Backends kModel = 1;       // `check` and `fuzz`
+inline constexpr Backends kServerFuzz = 2;  // their random runs with --server
 inline constexpr Backends kToolTest = 4;    // `test`
 inline constexpr Backends kRunningCluster = kServerFuzz | kToolTest;
 inline constexpr Backends kEverywhere = kModel | kRunningCluster;

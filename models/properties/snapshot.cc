@@ -107,7 +107,13 @@ class SnapshotState final : public sim::SystemView {
   const sim::System& system() const override { return *system_; }
 
  private:
-  node::NodeState make_state(const std::string& id, const NodeSnapshot* node) const {
+  // The model names a shard after one of its nodes.
+  protocol::NodeId find_shard(const protocol::NodeLine& myself) {
+    if (myself.shard_id.empty()) return protocol::kNoNode;
+    return shards_.try_emplace(myself.shard_id, roles_.directory.by_id(myself.id)).first->second;
+  }
+
+  node::NodeState make_state(const std::string& id, const NodeSnapshot* node) {
     node::NodeState state;
     node::DurableState& config = state.config;
     config.me = roles_.directory.by_id(id);
@@ -117,6 +123,7 @@ class SnapshotState final : public sim::SystemView {
     config.importing_from = config.migrating_to;
     if (node != nullptr) {
       copy_view(*node->view, config);
+      config.nodes.at(config.me).shard = find_shard(node->view->myself());
       state.memory.state_ok = node->view->state_ok;
     }
     state.keys.resize(roles_.slots.count());
@@ -152,6 +159,7 @@ class SnapshotState final : public sim::SystemView {
   }
 
   ActorRoles roles_;
+  std::map<std::string, protocol::NodeId> shards_;  // by shard ID
   sim::Environment environment_;
   std::unique_ptr<sim::System> system_;
 };

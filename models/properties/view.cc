@@ -61,7 +61,8 @@ void encode_slots_and_keys(const sim::Actor& actor, sim::Encoder& out) {
     sim::encode(out, config->nodes.size());
     for (const auto& [id, record] : config->nodes) {
       sim::encode(out, std::tie(id, record.replica, record.handshake));
-      if (id == config->me) sim::encode(out, std::tie(record.master, record.config_epoch));
+      if (id == config->me)
+        sim::encode(out, std::tie(record.master, record.config_epoch, record.shard));
     }
   }
   sim::encode(out, state.keys);

@@ -44,6 +44,7 @@
   X(listed_orphan, "{node} stores {key} but does not own {slots}") \
   X(unserved_copy, "{key} is stored on a node that does not serve it") \
   X(unreachable_key, "clients cannot reach the key {key} on {nodes}") \
+  X(unreadable_key, "no node lets a client read the key {key}") \
   X(unreachable_write, "clients cannot reach the last write of the key {key} on {nodes}") \
   X(lost_write, "the last write of the key {key} is lost: {copies}") \
   X(lost_deletion, "the deletion of the key {key} is lost: {copies}") \

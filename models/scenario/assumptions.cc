@@ -25,6 +25,25 @@ bool sends_migrate(const Scenario& scenario) {
          std::ranges::any_of(scenario.operators, moves_keys);
 }
 
+// Whether the operators move keys, but never need a second MIGRATE for the initial ones of a slot.
+bool moves_slots_in_one_batch(const Scenario& scenario) {
+  std::map<protocol::Slot, std::size_t> counts;
+  std::size_t most = 0;
+  for (const NodeSpec& node : scenario.nodes) {
+    for (const KeysInSlot& keys : node.keys) {
+      if (!node.replica_of) most = std::max(most, counts[keys.slot.value] += keys.names.size());
+    }
+  }
+  std::vector<std::size_t> batches;
+  for (const OperatorSpec& op : scenario.operators) {
+    if (op.tool && !oper::is_atomic(op.tool->version)) batches.push_back(op.tool->batch);
+    for (const oper::Step& step : op.steps) {
+      if (step.move) batches.push_back(step.move->batch);
+    }
+  }
+  return !batches.empty() && most <= std::ranges::min(batches);
+}
+
 // "initial epochs A < B = C".
 std::string format_epoch_order(const Scenario& scenario) {
   std::vector<std::pair<protocol::Epoch, std::string>> masters;
@@ -182,6 +201,9 @@ std::vector<Assumption> assumptions(const Scenario& scenario, const std::string&
   if (settings.data_links && sends_migrate(scenario) &&
       scenario.servers.max_migrate_timeouts == 0) {
     list.push_back({"no-migrate-timeout", "no MIGRATE timeout on a live link"});
+  }
+  if (settings.data_links && moves_slots_in_one_batch(scenario)) {
+    list.push_back({"one-batch", "one MIGRATE moves all initial keys of a slot"});
   }
   add_limits_of_checks(scenario, list);
   if (!scenario.list_outside_nodes().empty()) {

@@ -56,7 +56,7 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
   if (migrations) streams.push_back(protocol::kMigration);
   // The heartbeat limit does not apply to MIGRATE traffic.
   const std::uint16_t migrate_limit =
-      std::max(network.max_messages_in_flight, max_migrate_messages(scenario));
+      std::max(network.link_capacity(), max_migrate_messages(scenario));
   // A second MIGRATE may start while the messages of a timed-out one are still in flight.
   const auto data_capacity = static_cast<std::uint16_t>(2 * migrate_limit);
   for (std::size_t from = 0; from < scenario.nodes.size(); ++from) {
@@ -74,7 +74,7 @@ std::vector<sim::LinkSpec> make_links(const Scenario& scenario, bool is_live, bo
                          .to = id(to),
                          .stream = stream,
                          .max_in_flight = is_data ? migrate_limit : heartbeat_limit,
-                         .capacity = is_data ? data_capacity : network.max_messages_in_flight,
+                         .capacity = is_data ? data_capacity : network.link_capacity(),
                          .coalesce = !is_data && !is_live,
                          .survives_partition = is_data || stream == protocol::kReplication,
                          .survives_sender_crash = is_migration});
@@ -372,7 +372,7 @@ CompiledScenario build(const Scenario& scenario, const BuildOptions& options) {
   if (scenario.script) {
     throw InputError(
         scenario.file, {},
-        "a 'script' runs only on server binaries; use slotlab fuzz FILE --server PATH");
+        "a 'script' runs only on server binaries; use slotlab check FILE --server PATH");
   }
   CompiledScenario compiled;
   compiled.dialect = options.dialect.empty() ? scenario.dialects.front().value : options.dialect;

@@ -33,6 +33,7 @@ std::vector<CheckSpec> make_default_checks(const Scenario& scenario) {
   if (std::ranges::any_of(scenario.nodes, &NodeSpec::anchor))
     add("state-ok", sim::Modality::eventually_always);
   add("replicas-have-master", sim::Modality::eventually_always);
+  add("one-master-per-shard", sim::Modality::eventually_always);
   if (scenario.operators.empty()) return checks;
   add("procedure-done", sim::Modality::leads_to, "no-open-slots");
   add("procedure-done", sim::Modality::leads_to, "slots-moved");
@@ -40,8 +41,9 @@ std::vector<CheckSpec> make_default_checks(const Scenario& scenario) {
 }
 
 bool has_default_checks(const Scenario& scenario) {
-  return scenario.expects.empty() && scenario.checks == make_default_checks(scenario) &&
-         scenario.checks.front().property.at.line == 0;
+  if (scenario.checks.empty() || scenario.checks.front().property.at.line != 0) return false;
+  return scenario.script ||
+         (scenario.expects.empty() && scenario.checks == make_default_checks(scenario));
 }
 
 }  // namespace slotlab::scenario

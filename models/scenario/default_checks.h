@@ -17,8 +17,8 @@ void add_check(Scenario& scenario, sim::Modality modality, const std::string& pr
 // operator leaves open or unmoved although it has finished.
 std::vector<CheckSpec> make_default_checks(const Scenario& scenario);
 
-// Whether the scenario has these properties because its file names none. Only a permanent violation
-// of them is a failure.
+// Whether the scenario has these properties, or those of a script, because its file names none.
+// Only a permanent violation of them is a failure.
 bool has_default_checks(const Scenario& scenario);
 
 }  // namespace slotlab::scenario

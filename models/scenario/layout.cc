@@ -377,7 +377,7 @@ Settings describe_settings(const SystemLayout& layout, const node::NodeSettings&
   out.emplace_back("heartbeats in flight",
                    fmt::format("at most {} per stream", scenario.network.max_heartbeats_in_flight));
   out.emplace_back("messages in flight",
-                   fmt::format("at most {} per stream", scenario.network.max_messages_in_flight));
+                   fmt::format("at most {} per stream", scenario.network.link_capacity()));
   if (!scenario.network.suppressed_heartbeats.empty()) {
     std::vector<std::string> suppressed;
     for (const SuppressionSpec& each : scenario.network.suppressed_heartbeats) {

@@ -334,9 +334,7 @@ NetworkSpec read_network(const MapReader& top, const Scenario& scenario) {
   }
   map.read_number("streams", 1, 2, network.streams);
   map.read_number("max-heartbeats-in-flight", 1, 16, network.max_heartbeats_in_flight);
-  network.max_messages_in_flight =
-      std::max<std::uint16_t>(network.max_messages_in_flight, network.max_heartbeats_in_flight);
-  map.read_number("max-messages-in-flight", network.max_heartbeats_in_flight, 64,
+  map.read_number("max-messages-in-flight", network.max_heartbeats_in_flight, kMaxLinkCapacity,
                   network.max_messages_in_flight);
   if (const auto suppressed = map.find("suppress-heartbeats")) {
     if (!network.merged_heartbeats)

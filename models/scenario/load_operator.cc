@@ -48,9 +48,10 @@ oper::Step read_send(const MapReader& map, const Value& send,
 }
 
 oper::Step read_migrate_keys(const MapReader& map, const Value& slot,
-                             const std::vector<std::string>& nodes) {
+                             const std::vector<std::string>& nodes, std::uint16_t batch) {
   oper::Step step;
   oper::MigrateKeys& move = step.move.emplace();
+  move.batch = batch;
   move.slot = {.value = static_cast<protocol::Slot>(slot.number(0, protocol::kSlots - 1)),
                .at = slot.at()};
   slot.text();  // For the schema: expand_step() also accepts a range.
@@ -140,8 +141,14 @@ std::optional<Sourced<std::string>> read_wait_for(const MapReader& map) {
                               .at = value->at()};
 }
 
+// What an operator states for all its steps.
+struct StepDefaults {
+  oper::ErrorPolicy error_policy = {};
+  std::uint16_t batch = oper::kDefaultBatch;
+};
+
 oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
-                     const oper::ErrorPolicy& error_policy, const oper::Plan& earlier) {
+                     const StepDefaults& defaults, const oper::Plan& earlier) {
   const MapReader map =
       value.map({"step", "to", "send", "migrate-keys", "from", "replace", "on-error", "on-no-reply",
                  "retries", "if", "until", "wait-for", "expect", "ignore-errors", "batch"});
@@ -150,12 +157,13 @@ oper::Step read_step(const Value& value, const std::vector<std::string>& nodes,
   if (send.has_value() == move.has_value()) {
     value.fail("a step: expected either 'send' or 'migrate-keys'");
   }
-  oper::Step step = send ? read_send(map, *send, nodes) : read_migrate_keys(map, *move, nodes);
+  oper::Step step =
+      send ? read_send(map, *send, nodes) : read_migrate_keys(map, *move, nodes, defaults.batch);
   const Value label = map.require("step");
   step.label = {.value = read_label(label), .at = label.at()};
   const std::size_t suffix = step.label.value.find(" (");  // A file says "step: 4 (slot 99)".
   if (suffix != std::string::npos) step.repeats = step.label.value.substr(0, suffix);
-  step.error_policy = error_policy;
+  step.error_policy = defaults.error_policy;
   read_error_policy(map, step.error_policy);
   if (const auto only_if = map.find("if")) step.only_if = read_if(*only_if, earlier);
   read_reply_checks(map, step);
@@ -266,34 +274,55 @@ ToolSpec read_tool(const MapReader& map, const Value& name, const Scenario& scen
 }
 
 OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const Scenario& scenario,
-                           const NamedSlots& named, bool is_fair) {
+                           const NamedSlots& named, const MapReader& top) {
   const std::vector<std::string> nodes = scenario.node_names();
   OperatorSpec out;
   out.name = std::move(name);
-  const MapReader map = value.map({"steps", "may-abort", "fair", "on-error", "on-no-reply",
-                                   "retries", "tool", "slot", "slots", "from", "to", "replace",
-                                   "with-unreachable-masters", "search-multiple-owners", "weights",
-                                   "threshold", "use-empty-masters", "wait-for", "migrate"});
+  const MapReader map = value.map({"steps",
+                                   "may-abort",
+                                   "fair",
+                                   "on-error",
+                                   "on-no-reply",
+                                   "retries",
+                                   "tool",
+                                   "slot",
+                                   "slots",
+                                   "from",
+                                   "to",
+                                   "replace",
+                                   "with-unreachable-masters",
+                                   "search-multiple-owners",
+                                   "weights",
+                                   "threshold",
+                                   "use-empty-masters",
+                                   "wait-for",
+                                   "migrate",
+                                   "batch"});
   out.wait_for = read_wait_for(map);
   map.read_flag("may-abort", out.may_abort);
-  out.fair = is_fair;
+  out.fair = !top.find("check") && !top.find("script");
   map.read_flag("fair", out.fair);
+  StepDefaults defaults{.batch = select_default_batch(top)};
+  map.read_number("batch", 1, 1000, defaults.batch);
   if (const auto tool = map.find("tool")) {
     reject_keys(map, {"steps", "migrate", "on-error", "on-no-reply", "retries"},
                 "not allowed; a tool defines its own steps and error handling");
     out.tool = read_tool(map, *tool, scenario);
+    out.tool->batch = defaults.batch;
     return out;
   }
   reject_keys(map,
               {"slot", "slots", "replace", "with-unreachable-masters", "search-multiple-owners",
                "weights", "threshold", "use-empty-masters"},
               "requires 'tool'");
-  oper::ErrorPolicy error_policy;
-  read_error_policy(map, error_policy);
+  read_error_policy(map, defaults.error_policy);
   if (map.find("migrate")) {
     reject_keys(map, {"steps"}, "not allowed; 'migrate' runs the documented steps");
     out.steps = read_migration(map, scenario, named);
-    for (oper::Step& step : out.steps) step.error_policy = error_policy;
+    for (oper::Step& step : out.steps) {
+      step.error_policy = defaults.error_policy;
+      if (step.move) step.move->batch = defaults.batch;
+    }
     return out;
   }
   reject_keys(map, {"from", "to"}, "requires 'tool' or 'migrate'");
@@ -301,10 +330,10 @@ OperatorSpec read_operator(const Value& value, Sourced<std::string> name, const 
   for (const Value& item : steps.list("a step")) {
     if (out.steps.size() >= kMaxSteps) item.fail(fmt::format("more than {} steps", kMaxSteps));
     const std::vector<Tree> per_slot = expand_step(item, named);
-    if (per_slot.empty()) out.steps.push_back(read_step(item, nodes, error_policy, out.steps));
+    if (per_slot.empty()) out.steps.push_back(read_step(item, nodes, defaults, out.steps));
     for (const Tree& step : per_slot) {
       const Value expanded(step, item.at(), item.file(), item.label());
-      out.steps.push_back(read_step(expanded, nodes, error_policy, out.steps));
+      out.steps.push_back(read_step(expanded, nodes, defaults, out.steps));
     }
   }
   if (out.steps.empty()) steps.expected("at least one step");
@@ -393,15 +422,14 @@ std::vector<OperatorSpec> read_operators(const MapReader& top, const Scenario& s
   if (one && several) several->fail("give either 'operator' or 'operators', not both");
   std::vector<OperatorSpec> operators;
   const NamedSlots named = find_named_slots(top, scenario);
-  const bool is_fair = !top.find("check") && !top.find("script");
   if (one) {
-    operators.push_back(read_operator(*one, {"operator", one->at()}, scenario, named, is_fair));
+    operators.push_back(read_operator(*one, {"operator", one->at()}, scenario, named, top));
   } else if (several) {
     const MapReader map = several->open_map();
     if (map.size() == 0) several->expected("at least one operator");
     if (map.size() > 8) several->fail("more than 8 operators");
     for (std::size_t i = 0; i < map.size(); ++i) {
-      operators.push_back(read_operator(map.item(i), read_name(map, i), scenario, named, is_fair));
+      operators.push_back(read_operator(map.item(i), read_name(map, i), scenario, named, top));
     }
   }
   for (const OperatorSpec& op : operators) {

@@ -70,7 +70,7 @@ void check_node_dialect(const SystemLayout& layout, const NodeSpec& node) {
       find_migration_mode(own) != find_migration_mode(common)) {
     fail(
         "atomic slot migration is modelled only if all nodes have the same kind; "
-        "use 'slotlab fuzz FILE --server'");
+        "use 'slotlab check FILE --server'");
   }
 }
 

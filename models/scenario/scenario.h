@@ -3,6 +3,7 @@
 // keys in docs/reference/scenario-format.md.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -156,12 +157,18 @@ struct SuppressionSpec {
   bool operator==(const SuppressionSpec&) const = default;
 };
 
+inline constexpr std::uint16_t kMaxLinkCapacity = 4096;
+
 struct NetworkSpec {
   bool merged_heartbeats = true;               // false: separate PING and PONG, as in the servers
   std::uint8_t streams = 1;                    // 1..2, per ordered pair of nodes
   std::uint16_t max_heartbeats_in_flight = 1;  // 1..16, per stream
-  std::uint16_t max_messages_in_flight = 8;    // 1..64, per stream, of all kinds
+  // 1..kMaxLinkCapacity, per stream, of all kinds. If it is unset, `check` raises it as needed.
+  std::optional<std::uint16_t> max_messages_in_flight = {};
   std::vector<SuppressionSpec> suppressed_heartbeats;
+  std::uint16_t link_capacity() const {
+    return max_messages_in_flight.value_or(std::max<std::uint16_t>(8, max_heartbeats_in_flight));
+  }
   bool operator==(const NetworkSpec&) const = default;
 };
 

@@ -62,6 +62,7 @@ void add_default_script_checks(Scenario& scenario) {
   if (!scenario.script) return;
   add_check(scenario, sim::Modality::eventually_always, properties::kNoOpenSlots);
   add_check(scenario, sim::Modality::eventually_always, properties::kReplicasHaveMaster);
+  add_check(scenario, sim::Modality::eventually_always, properties::kOneMasterPerShard);
 }
 
 // SOURCE: redis-cli 7.0.15, clusterManagerCommandCreate.

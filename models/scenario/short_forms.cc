@@ -24,6 +24,15 @@ constexpr std::size_t kMaxSizedMasters = 25, kMaxSizedReplicas = 3;
 // A tool that selects slots can pick any of them, so the model needs a class for each.
 constexpr std::size_t kMaxSelectableSlots = 64;
 
+// A real slot has more keys than one MIGRATE moves, so a procedure can stop with keys on both
+// nodes. The default keys are the fewest with which the destination can then have the majority.
+constexpr std::uint16_t kDefaultKeysPerSlot = 3, kBatchOfDefaultKeys = 2;
+
+bool is_sized_cluster(const Tree& cluster) {
+  const auto entry = find_index(cluster.keys, "masters", &Key::text);
+  return entry && cluster.items[*entry].kind != Tree::Kind::map;
+}
+
 Tree make_scalar(std::string text, Position at) {
   return {.kind = Tree::Kind::scalar, .at = at, .text = std::move(text)};
 }
@@ -91,7 +100,7 @@ SlotRange compute_share(std::size_t master, std::size_t masters) {
   return {static_cast<Slot>(boundary(master)), static_cast<Slot>(boundary(master + 1) - 1)};
 }
 
-// Without 'keys', there is one key in each run of slots that the operators treat alike.
+// Without 'keys', there are keys in each run of slots that the operators treat alike.
 Tree read_sized_keys(const MapReader& top, const MapReader& cluster, std::size_t masters) {
   if (const auto keys = cluster.find("keys")) {
     const MapReader map = keys->open_map();
@@ -120,7 +129,8 @@ Tree read_sized_keys(const MapReader& top, const MapReader& cluster, std::size_t
     }
   });
   for (const Slot slot : slots) {
-    add_entry(keys, std::to_string(slot), make_scalar("1", cluster.at()));
+    add_entry(keys, std::to_string(slot),
+              make_scalar(std::to_string(kDefaultKeysPerSlot), cluster.at()));
   }
   return keys;
 }
@@ -233,9 +243,7 @@ std::string reduce_for_tools(Scenario& scenario) {
 }  // namespace
 
 std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& cluster) {
-  const Tree& tree = cluster.tree();
-  const auto entry = find_index(tree.keys, "masters", &Key::text);
-  if (!entry || tree.items[*entry].kind == Tree::Kind::map) return std::nullopt;
+  if (!is_sized_cluster(cluster.tree())) return std::nullopt;
   const MapReader map = cluster.map({"masters", "replicas", "keys"});
   const auto masters = static_cast<std::size_t>(map.require("masters").number(1, kMaxSizedMasters));
   const auto replicas = map.find("replicas");
@@ -267,6 +275,13 @@ std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& clus
     }
   }
   return nodes;
+}
+
+std::uint16_t select_default_batch(const MapReader& top) {
+  const Tree& cluster = top.require("cluster").tree();
+  const bool has_default_keys =
+      is_sized_cluster(cluster) && !contains(cluster.keys, "keys", &Key::text);
+  return has_default_keys ? kBatchOfDefaultKeys : oper::kDefaultBatch;
 }
 
 NamedSlots find_named_slots(const MapReader& top, const Scenario& scenario) {

@@ -20,6 +20,10 @@ using NamedSlots = std::set<protocol::Slot>;
 // lists its nodes itself.
 std::optional<Tree> expand_sized_cluster(const MapReader& top, const Value& cluster);
 
+// Returns the keys per MIGRATE of an operator without 'batch'. The keys that such a cluster has by
+// default take two batches.
+std::uint16_t select_default_batch(const MapReader& top);
+
 // Returns the slots that the file singles out: by a key, a command or the end of a range. They
 // represent any range that contains them. REQUIRES: `scenario` has its nodes and views.
 NamedSlots find_named_slots(const MapReader& top, const Scenario& scenario);

@@ -155,7 +155,7 @@ std::string format_step(const oper::Step& step) {
     map.add_text("from", move->from.value);
     map.add_text("to", move->to.value);
     map.add_flag("replace", move->replace);
-    if (move->batch != oper::MigrateKeys().batch) map.add("batch", move->batch);
+    if (move->batch != oper::kDefaultBatch) map.add("batch", move->batch);
   } else {
     map.add_text("to", step.to.value);
     map.add_text("send", step.send->command_text.value);
@@ -193,6 +193,7 @@ void add_tool(const ToolSpec& tool, MapWriter& map) {
     map.add_text("to", tool.to.value);
   }
   map.add_flag("replace", tool.replace);
+  if (tool.batch != oper::kDefaultBatch) map.add("batch", tool.batch);
   map.add_flag("with-unreachable-masters", tool.unreachable_masters);
   map.add_flag("search-multiple-owners", tool.search_multiple_owners);
 }
@@ -206,7 +207,7 @@ std::string format_operators(const Scenario& scenario, const YamlComments& comme
   for (const OperatorSpec& op : scenario.operators) {
     MapWriter map;
     map.add_flag("may-abort", op.may_abort);
-    if (op.fair != has_default_checks(scenario)) map.add("fair", op.fair);
+    if (op.fair != (has_default_checks(scenario) && !scenario.script)) map.add("fair", op.fair);
     if (op.wait_for) map.add_text("wait-for", op.wait_for->value);
     if (op.tool) add_tool(*op.tool, map);
     out += indent + op.name.value + ":\n" + map.format_block(indent + "  ");
@@ -355,7 +356,7 @@ std::string format_network(const NetworkSpec& network) {
   map.add("heartbeats", network.merged_heartbeats ? "merged" : "ping-pong");
   map.add("streams", network.streams);
   map.add("max-heartbeats-in-flight", network.max_heartbeats_in_flight);
-  map.add("max-messages-in-flight", network.max_messages_in_flight);
+  if (network.max_messages_in_flight) map.add("max-messages-in-flight", network.link_capacity());
   map.add_list("suppress-heartbeats", suppressed);
   return "network: " + map.format_flow() + "\n";
 }
@@ -462,7 +463,8 @@ std::string to_yaml(const Scenario& scenario, const YamlComments& comments) {
   if (scenario.servers != ServerSpec()) out += "\n" + format_servers(scenario.servers);
   if (scenario.max_delays)
     out += fmt::format("\n{}max-delays: {}\n", comments.max_delays, *scenario.max_delays);
-  if (!has_default_checks(scenario)) out += "\n" + format_checks(scenario);
+  if (has_default_checks(scenario)) return out;
+  out += "\n" + format_checks(scenario);
   return scenario.expects.empty() ? out : out + "\n" + format_expects(scenario);
 }
 

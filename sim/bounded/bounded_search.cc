@@ -38,6 +38,7 @@ class BoundedSearch {
     result_.summary.work = collector_.work();
     result_.walks = walks_.statistics();
     result_.gaps = collector_.gaps();
+    result_.needs_longer_links = collector_.needs_longer_links();
     search.properties = collector_.results();
     const ReachedLimits limits = runner_.finish();
     for (std::size_t p = 0; p < search.properties.size(); ++p) decide(p, limits.approximations[p]);

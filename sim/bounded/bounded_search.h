@@ -75,6 +75,7 @@ struct BoundedResult {
   // By property: why its result is unreliable, or an empty string. If it has a run nevertheless,
   // that run overflows a link or, if it has a severity, a worse one may have been missed.
   std::vector<std::string> gaps;
+  bool needs_longer_links = false;  // one of the gaps is that of a run that overflows a link
 };
 
 // Stops early once every property is decided. Unless `options.budget` runs out, the result is

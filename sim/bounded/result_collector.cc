@@ -107,6 +107,10 @@ bool ResultCollector::hides_worse_run(std::size_t property) const {
   return rejected > worst_[property] && rejected >= options_.stop_at.value_or(Severity::permanent);
 }
 
+bool ResultCollector::needs_longer_links() const {
+  return std::ranges::count(gaps_, kOverflowGap) > 0;
+}
+
 bool ResultCollector::is_finished() const {
   for (std::size_t p = 0; options_.stop_at && p < results_.size(); ++p) {
     if (results_[p].verdict == Verdict::violated && worst_[p] >= options_.stop_at) return true;

@@ -26,6 +26,7 @@ class ResultCollector {
   // A property without a run is inconclusive.
   const std::vector<PropertyResult>& results() const { return results_; }
   const std::vector<std::string>& gaps() const { return gaps_; }  // see BoundedResult
+  bool needs_longer_links() const;                                // likewise
   // The step budget beyond which some run had to be continued to reach the goal, or "".
   const std::string& blocking_bound(std::size_t property) const {
     return blocking_bounds_[property];

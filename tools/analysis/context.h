@@ -23,8 +23,6 @@ struct AnalysisContext {
   std::function<void(const sim::Progress&)> on_search_progress = [](const sim::Progress&) {};
   // Receives a one-line description of any other work in progress, such as "run 12 of 40".
   std::function<void(const std::string&)> on_progress = [](const std::string&) {};
-  // Receives each violation as soon as a long search finds it. A worse one may replace it later.
-  std::function<void(const sim::PropertyResult&)> on_violation = [](const sim::PropertyResult&) {};
   // The processes that share the work; all must make the same call. Null for a single process.
   sim::Communicator* communicator = nullptr;
 };

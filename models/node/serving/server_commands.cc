@@ -104,8 +104,8 @@ std::string format_replication_info(const Context& context) {
         "role:slave\r\nmaster_host:{}\r\nmaster_port:{}\r\nmaster_link_status:{}\r\n"
         "master_sync_in_progress:{:d}\r\nslave_repl_offset:{}\r\nslave_priority:100\r\n"
         "slave_read_only:1\r\nconnected_slaves:0\r\nmaster_repl_offset:{}\r\n",
-        master->ip, master->port, needs_full_sync(context.state) ? "down" : "up", memory.loading,
-        memory.offset, memory.offset);
+        master->ip, master->port, needs_full_sync(context.state) || memory.snapshot ? "down" : "up",
+        memory.loading, memory.offset, memory.offset);
   }
   std::string text = fmt::format("role:master\r\nconnected_slaves:{}\r\n", memory.attached.size());
   std::size_t number = 0;

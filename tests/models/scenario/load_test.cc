@@ -40,7 +40,7 @@ TEST(ScenarioLoad, UsesDocumentedDefaults) {
   EXPECT_TRUE(s.faults.empty());
   EXPECT_EQ(s.network.streams, 1);
   EXPECT_EQ(s.network.max_heartbeats_in_flight, 1);
-  EXPECT_EQ(s.network.max_messages_in_flight, 8);
+  EXPECT_EQ(s.network.link_capacity(), 8);
   EXPECT_TRUE(s.network.merged_heartbeats);
   EXPECT_FALSE(has_failure_detection(s));
   EXPECT_EQ(s.servers.node_timeout_ms, 15000u);

@@ -1,7 +1,6 @@
 // Checks variants of a scenario for its report: whether the changes that remove one counterexample
 // also remove the others, and how the user's procedure compares with the documented one. These are
 // short searches, so each sentence states its bound.
-// REQUIRES, for both functions: `result` is from a check with SearchOptions::allow_bounded.
 #pragma once
 
 #include <string>

@@ -9,9 +9,7 @@
 #include "tools/analysis/check/violation.h"
 
 namespace slotlab {
-namespace {
-
-std::string find_inconclusive_reason(const CheckResult& result) {
+std::string describe_inconclusive(const CheckResult& result) {
   if (!result.describe_unmodelled().empty()) return result.describe_unmodelled();
   if (result.has_stopped_early()) return format_stop_cause(*result.search.stopped_by);
   for (const sim::PropertyResult& property : result.search.properties) {
@@ -21,18 +19,15 @@ std::string find_inconclusive_reason(const CheckResult& result) {
   return result.unreached_step.empty() ? "the search is incomplete" : result.unreached_step;
 }
 
-}  // namespace
-
-CheckResult check_pruned_target(CheckTarget& target, SearchOptions options,
+CheckResult check_pruned_target(CheckTarget& target, const SearchOptions& options,
                                 const AnalysisContext& context) {
-  options.allow_bounded = true;  // adds the delay-bounded search and random walks
   prune_bystanders(target);
   return check_target(target, options, context);
 }
 
 BriefAnswer make_brief_answer(const CheckResult& result) {
   BriefAnswer brief{.answer = result.answer, .status = result.status};
-  if (result.status == Status::inconclusive) brief.unchecked = find_inconclusive_reason(result);
+  if (result.status == Status::inconclusive) brief.unchecked = describe_inconclusive(result);
   const auto reported = find_reported_property(result);  // the index of the worst violation
   if (result.answer == Answer::fail) {
     if (!reported || !result.violations[*reported]) return brief;  // It has no counterexample.
@@ -50,8 +45,9 @@ BriefAnswer make_brief_answer(const CheckResult& result) {
   return brief;
 }
 
-void merge_assumptions(const CheckResult& result, std::vector<scenario::Assumption>& list) {
-  for (const scenario::Assumption& each : result.assumptions) {
+void merge_assumptions(const std::vector<scenario::Assumption>& more,
+                       std::vector<scenario::Assumption>& list) {
+  for (const scenario::Assumption& each : more) {
     if (!contains(list, each.text, &scenario::Assumption::text)) list.push_back(each);
   }
 }

@@ -22,14 +22,16 @@ struct BriefAnswer {
   std::string unchecked = {};  // Why the status is inconclusive, as a clause; otherwise empty.
 };
 
-// Calls check_target() as `slotlab check` does: with all searches, and without uninvolved masters.
-CheckResult check_pruned_target(CheckTarget& target, SearchOptions options,
+// Calls check_target() as `slotlab check` does: without the uninvolved masters.
+CheckResult check_pruned_target(CheckTarget& target, const SearchOptions& options,
                                 const AnalysisContext& context = {});
 
 BriefAnswer make_brief_answer(const CheckResult& result);
+std::string describe_inconclusive(const CheckResult& result);  // Why a verdict is, as a clause.
 
-// Appends those assumptions of `result` whose text is not yet in `list`.
-void merge_assumptions(const CheckResult& result, std::vector<scenario::Assumption>& list);
+// Appends each of `more` whose text is not yet in `list`.
+void merge_assumptions(const std::vector<scenario::Assumption>& more,
+                       std::vector<scenario::Assumption>& list);
 
 // Returns a clause to follow the name of the answer, such as "the key k is lost (2 delays)".
 std::string describe_answer(const BriefAnswer& brief);

@@ -60,15 +60,13 @@ bool map_runs_to_full_cluster(const CheckTarget& target, CheckResult& result) {
 
 CheckResult run_search(const CheckTarget& target, const SearchOptions& options,
                        const AnalysisContext& context) {
-  if (options.allow_bounded && !target.is_textbook())
-    return search_in_stages(target, options, context);
-  if (options.max_delays && target.is_textbook()) {
+  if (!target.is_textbook()) return search_in_stages(target, options, context);
+  if (options.max_delays) {
     throw InputError(
         fmt::format("the textbook model '{}' is always searched exhaustively; omit the delay bound",
                     target.name));
   }
-  return search(target.after_pruning(),
-                ExhaustiveSearch{make_exhaustive_options(target, options, context)});
+  return search(target, ExhaustiveSearch{make_exhaustive_options(target, options, context)});
 }
 
 }  // namespace
@@ -76,7 +74,8 @@ CheckResult run_search(const CheckTarget& target, const SearchOptions& options,
 CheckResult check_target(CheckTarget& target, const SearchOptions& options,
                          const AnalysisContext& context) {
   CheckResult result = run_search(target, options, context);
-  if (has_default_checks(target)) tolerate_mild_violations(target, result);
+  if (options.fail_on || has_default_checks(target))
+    tolerate_mild_violations(target, options.fail_on.value_or(sim::Severity::permanent), result);
   // Under MPI, shrinking gets no limit on time or memory, because the ranks would reach it at
   // different points, and then report different runs.
   shrink_counterexamples(target, context.communicator ? sim::Budget{} : options.budget, result);

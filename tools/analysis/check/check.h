@@ -55,7 +55,7 @@ struct CheckResult : SearchFindings {
   std::vector<std::optional<Timeline>> timelines;  // Its counterexample or witness, for display.
   std::vector<std::optional<ViolationSummary>> violations;
 
-  // A scenario without a `check` key fails only on permanent damage. It tolerates these.
+  // The violations that are milder than SearchOptions::fail_on.
   std::vector<properties::Violation> tolerated;
   std::vector<scenario::Assumption> assumptions;  // The limits within which the verdicts are valid.
   std::optional<std::size_t> selected_property;   // Set by the caller to choose the reported trace.

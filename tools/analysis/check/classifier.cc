@@ -189,7 +189,27 @@ void Classifier::set_outcome(const sim::Property& property,
   }
 }
 
+// Whether `run` uses up a bound of the search, such as that on elections, which a server lacks.
+bool Classifier::exhausts_budget(const sim::Run& run) {
+  continuation_.restart();
+  for (const sim::Action action : run.actions) continuation_.take(action);
+  const std::vector<sim::StepBudget>& budgets = target_.system->spec().step_budgets;
+  bool is_exhausted = false;
+  continuation_.visit([&](const sim::SystemView& end) {
+    for (std::size_t i = 0; i < budgets.size(); ++i) {
+      const std::uint8_t used = end.environment().steps_used[i];
+      if (used > 0 && used >= budgets[i].max_count) is_exhausted = true;
+    }
+  });
+  return is_exhausted;
+}
+
 Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
+  // Such a bound may be all that keeps a cycle from recovering, so look at what remains without it.
+  if (run.cycle_start != SIZE_MAX && exhausts_budget(run)) {
+    Classification continued = evaluate(property, {.actions = run.actions});
+    if (continued.is_violation) return continued;
+  }
   const std::size_t related = count_related_events(property, run);
   continuation_.restart();
   Classification result;

@@ -54,6 +54,7 @@ class Classifier {
 
  private:
   bool holds(std::size_t property) const;
+  bool exhausts_budget(const sim::Run& run);
   std::size_t count_related_events(std::size_t property, const sim::Run& run);
   std::optional<properties::Damage> select_damage(const sim::Property& property,
                                                   std::vector<properties::Damage> list) const;

@@ -40,12 +40,12 @@ std::string join_with_and(std::vector<std::string> parts) {
 std::string make_sentence(std::string clause) {
   // Only these first words are capitalized. Any other may be the name of a node, key or command.
   static const std::set<std::string> kWords = {
-      "a",          "an",     "add",     "two",    "clients",     "nothing", "neither",
-      "its",        "every",  "gossip",  "in",     "messages",    "no",      "operator",
-      "read",       "run",    "send",    "slot",   "slots",       "start",   "step",
-      "steps",      "the",    "traffic", "use",    "replication", "wait",    "at",
-      "both",       "client", "for",     "only",   "replaced",    "replica", "unaware",
-      "unmodified", "when",   "after",   "because"};
+      "a",          "an",     "add",     "two",     "clients",     "nothing", "neither",
+      "its",        "every",  "gossip",  "in",      "messages",    "no",      "operator",
+      "read",       "run",    "send",    "slot",    "slots",       "start",   "step",
+      "steps",      "the",    "traffic", "use",     "replication", "wait",    "at",
+      "both",       "client", "for",     "only",    "replaced",    "replica", "unaware",
+      "unmodified", "when",   "after",   "because", "it"};
   if (kWords.contains(clause.substr(0, clause.find(' ')))) {
     clause[0] = static_cast<char>(clause[0] - 'a' + 'A');
   }

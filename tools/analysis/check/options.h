@@ -25,11 +25,11 @@ struct SearchOptions {
   std::optional<std::uint32_t> max_depth;  // In events from the initial state.
   std::optional<std::uint64_t> max_states;
   sim::Budget budget;  // Shared by all searches that use these options.
-  // Makes check_target() run the stages of stages.h, which cover all orders of epochs and IDs and
-  // can return Verdict::bounded. Otherwise it runs one exhaustive search, in the order of the file.
-  bool allow_bounded = false;
-  // Overrides the scenario's `max-delays`; 0 to sim::kMaxDelays. Requires `allow_bounded`.
+  // Overrides the scenario's `max-delays`; 0 to sim::kMaxDelays.
   std::optional<std::uint32_t> max_delays;
+  // The mildest violation that is a failure. By default, that is a permanent one for the default
+  // properties, and any for those that the scenario names.
+  std::optional<sim::Severity> fail_on;
 };
 
 }  // namespace slotlab

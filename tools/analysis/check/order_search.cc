@@ -83,8 +83,7 @@ sim::ExploreResult OrderSearch::explore_order(std::size_t order, std::uint64_t m
   }
   orders_.add_id_orders(order, context_.communicator);
   progress_.add_search(found);
-  // A search for the first failure should be quick, so this too is charged to its budget of work.
-  if (settings_.ends_at_first_failure) progress_.summary.work += found.search.transitions;
+  progress_.summary.work += found.search.transitions;
   // Dropping the states frees their memory, and makes a repeated search independent of this one.
   reset_space(searched);
   return std::move(found.search);
@@ -158,7 +157,6 @@ BoundedSearch OrderSearch::make_request() const {
 }
 
 sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch request) {
-  announce_violations();
   request.options.progress = [&](const std::string& text) {
     context_.on_progress(fmt::format("order {} of {}, {}", order + 1, orders_.size(), text));
   };
@@ -176,18 +174,6 @@ sim::ExploreResult OrderSearch::search_order(std::size_t order, BoundedSearch re
   orders_.add_id_orders(order, context_.communicator);
   progress_.add_search(found);
   return std::move(found.search);
-}
-
-// Tells the user of new violations if the search goes on, and its length is not yet known.
-void OrderSearch::announce_violations() {
-  const bool is_open_ended =
-      !requested_delays() && !progress_.has_explored_all_states && !is_final();
-  if (!settings_.announces_violations || !is_open_ended) return;
-  for (PropertyEvidence& each : evidence_) {
-    if (!each.has_run() || each.severity() <= each.announced) continue;
-    each.announced = each.severity();
-    context_.on_violation(each.kept_run->result);
-  }
 }
 
 std::span<const PropertyEvidence> OrderSearch::properties() const {

@@ -20,7 +20,7 @@ class OrderSearch {
  public:
   struct Settings {
     bool ends_at_first_failure = false;     // Otherwise each property needs its own verdict.
-    bool announces_violations = false;      // Calls AnalysisContext::on_violation while searching.
+    bool ends_at_overflow = false;          // The caller can repeat the search with longer links.
     std::uint32_t max_faults = UINT32_MAX;  // per run of a level
   };
   // REQUIRES: `target` is a scenario. All references outlive the object.
@@ -30,9 +30,10 @@ class OrderSearch {
   OrderSearch make_variant(const CheckTarget& target, Settings settings) const {
     return {target, options_, context_, settings};
   }
-  // If an interrupt, or the limit on time or memory, has cancelled `variant`, cancels this too.
+  // If an interrupt, a limit on time or memory, or an overflow has ended `variant`, ends this too.
   void adopt_cancellation(const OrderSearch& variant) {
     if (variant.is_cancelled()) progress_.cancelled_by = variant.progress_.cancelled_by;
+    if (variant.needs_longer_links()) progress_.has_overflow = true;
   }
 
   enum class Completion : std::uint8_t { complete, nearly_complete, incomplete };
@@ -55,7 +56,10 @@ class OrderSearch {
 
   const StageProgress& progress() const { return progress_; }
   bool is_cancelled() const { return progress_.cancelled_by.has_value(); }
-  bool should_continue() const { return !is_cancelled() && !is_final(); }
+  bool needs_longer_links() const {
+    return settings_.ends_at_overflow && progress_.has_overflow && !is_final();
+  }
+  bool should_continue() const { return !is_cancelled() && !is_final() && !needs_longer_links(); }
 
   const CheckTarget& target() const { return target_; }
   const SearchOptions& options() const { return options_; }
@@ -71,7 +75,6 @@ class OrderSearch {
   sim::ExploreResult explore_order(std::size_t order, std::uint64_t max_states);
   bool search_next_level(std::uint64_t work_limit);
   std::vector<std::size_t> list_undecided() const;
-  void announce_violations();
   RunOrigin describe_origin(const PropertyEvidence& evidence);
 
   const CheckTarget& target_;

@@ -26,7 +26,6 @@ struct PropertyEvidence {
   // The verdicts of the exhaustive search and of the last delay-bounded one that has finished.
   std::optional<sim::PropertyResult> exhaustive_verdict = {}, bounded_verdict = {};
   std::string gap = {};  // Why even a finished search may have missed a violation, or "".
-  std::optional<sim::Severity> announced = {};  // The worst severity reported so far.
 
   // Keeps `found` if it is the first run, or more severe.
   void add_run(const FoundRun& found);

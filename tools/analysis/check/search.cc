@@ -65,6 +65,7 @@ void reject_overflowing_runs(const CheckTarget& target, CheckResult& result) {
     sim::PropertyResult& property = result.search.properties[i];
     if (!property.run || property.verdict != sim::Verdict::violated) continue;
     if (fits_scenario(target, *property.run)) continue;
+    result.has_overflow = true;
     result.gaps[i] = "the counterexample overflows a link; raise 'max-messages-in-flight'";
     property = withdraw_verdict(property, result.gaps[i]);
     property.run.reset();
@@ -134,6 +135,7 @@ CheckResult search(const CheckTarget& target, const BoundedSearch& request) {
   result.bounded = std::move(bounded.summary);
   result.walks = std::move(bounded.walks);
   result.gaps = std::move(bounded.gaps);
+  result.has_overflow = bounded.needs_longer_links;
   result.coverage = std::move(bounded.coverage);
   return reject_unsound_verdicts(target, request.requires_coverage, std::move(result));
 }

@@ -40,6 +40,7 @@ struct SearchFindings {
 
   // Per property, why a violation may have been missed, such as "the search stopped early", or "".
   std::vector<std::string> gaps;
+  bool has_overflow = false;  // One of these is that a counterexample overflows a link.
   // Describes an option, fault or step of the scenario that the model ignores, or is empty.
   std::string ignored_input;
 

@@ -43,6 +43,7 @@ void StageProgress::add_search(const SearchFindings& found) {
     summary.walks += found.bounded->walks;
   }
   coverage.add(found.coverage);
+  has_overflow = has_overflow || found.has_overflow;
   ignored_input = found.ignored_input;
   omitted_rule = std::max(omitted_rule, found.search.omission);  // Any nonempty one will do.
   if (bounds.empty()) bounds = found.search.bounds;

@@ -28,7 +28,8 @@ struct StageProgress {
   sim::SearchCoverage coverage;    // The steps and faults.
   std::vector<sim::Bound> bounds;  // Limits such as "1 crash of B", and whether they were hit.
   std::string ignored_input;       // A part of the scenario that the model ignores, if any.
-  std::string omitted_rule;  // A server rule that a run has needed, but the model lacks, if any.
+  std::string omitted_rule;   // A server rule that a run has needed, but the model lacks, if any.
+  bool has_overflow = false;  // A counterexample was set aside, because it overflows a link.
 
   // Records the work of any search, what its runs have reached, and whether it was cancelled.
   void add_search(const SearchFindings& found);

@@ -3,7 +3,7 @@
 //   work                about one transition. Unlike time, it is the same on every machine.
 //   budget              the work for all stages together
 //   failure             a violation whose damage is permanent; any other violation is "mild"
-//   default properties  those of a scenario without a `check` key, which tolerate mild violations
+//   default properties  those of a scenario without a `check` key
 #include "tools/analysis/check/stages.h"
 
 #include <algorithm>
@@ -30,24 +30,6 @@ bool has_deep_failover(const CheckTarget& target) {
   return scenario::has_failure_detection(*target.scenario) && target.scenario->nodes.size() >= 5;
 }
 
-// The exhaustive stage makes one attempt, and retries if that has nearly sufficed.
-struct StateLimits {
-  std::uint64_t first, retry;
-};
-
-StateLimits choose_state_limits(const CheckTarget& target, const SearchOptions& options) {
-  const std::uint64_t highest = choose_max_states(target, options);  // --max-states, if given
-  const std::uint64_t planned = std::min(kPlannedStates, highest);
-  const std::uint64_t trial = std::min<std::uint64_t>(200'000, highest);
-  const bool is_quick_check = has_default_checks(target) && !options.max_states;
-  const std::uint64_t retry = is_quick_check ? planned : highest;
-  if (target.search == SearchKind::full) return {.first = highest, .retry = retry};
-  if (has_deep_failover(target)) return {.first = trial, .retry = retry};  // unlikely to finish
-  if (has_default_checks(target))
-    return {.first = is_quick_check ? trial : highest, .retry = retry};
-  return {.first = planned, .retry = retry};  // It is the main search.
-}
-
 // Searches for a proof that each violated invariant is, in every run, eventually true forever.
 bool prove_recovery(OrderSearch& search) {
   scenario::Scenario relaxed = *search.target().scenario;
@@ -72,11 +54,24 @@ struct StageResult {
   bool always_recovers = false;  // The result of prove_recovery().
 };
 
+// An exhaustive search is worth trying if the levels were small. With a deep failover, each further
+// level grows much faster, so they must be smaller still.
+bool is_small(OrderSearch& search) {
+  const std::uint64_t work_per_order = search.progress().work() / search.orders().size();
+  return work_per_order <= (has_deep_failover(search.target()) ? 5'000u : 100'000u);
+}
+
 StageResult run_exhaustive_stage(OrderSearch& search, std::uint64_t initial_budget) {
-  const StateLimits limits = choose_state_limits(search.target(), search.options());
-  const OrderSearch::Completion first = search.search_exhaustively(limits.first);
-  if (first == OrderSearch::Completion::nearly_complete && search.should_continue())
-    search.search_exhaustively(limits.retry);
+  constexpr std::uint64_t kTrialStates = 200'000;
+  const bool wants_all_states = search.target().search == SearchKind::full;
+  if (!search.should_continue() && !wants_all_states) return {.budget = initial_budget};
+  if (wants_all_states || search.options().max_states) {
+    search.search_exhaustively(choose_max_states(search.target(), search.options()));
+  } else if (is_small(search)) {
+    const OrderSearch::Completion trial = search.search_exhaustively(kTrialStates);
+    if (trial == OrderSearch::Completion::nearly_complete && search.should_continue())
+      search.search_exhaustively(kPlannedStates);
+  }
   const StageProgress& progress = search.progress();
   if (!progress.has_explored_all_states) return {.budget = initial_budget};
   // It is now known which properties are violated, with one run for each. The later stages only
@@ -87,11 +82,6 @@ StageResult run_exhaustive_stage(OrderSearch& search, std::uint64_t initial_budg
   if (has_default_checks(search.target()) && search.should_continue())
     result.always_recovers = prove_recovery(search);
   return result;
-}
-
-// These may take three times the budget, since there is no verdict without them.
-void search_required_levels(OrderSearch& search, std::uint64_t budget) {
-  search.search_levels_up_to(kRequiredDelays, 3 * budget);
 }
 
 // Goes beyond the required levels if that is likely to take at most half of the remaining budget.
@@ -122,32 +112,6 @@ void run_walk_stage(OrderSearch& search, std::uint64_t budget) {
   search.walk(orders, seed, progress.work() + work);
 }
 
-StageResult search_levels_first(OrderSearch& search, std::uint64_t initial_budget) {
-  search_required_levels(search, initial_budget);
-  StageResult result{.budget = initial_budget};
-  if (!search.should_continue()) return result;
-  // An exhaustive search is worth trying if the levels were small, or the user has set its size.
-  // With a deep failover, each further level grows much faster, so they must be smaller still.
-  const std::uint64_t work_per_order = search.progress().work() / search.orders().size();
-  const bool is_small = work_per_order <= (has_deep_failover(search.target()) ? 5'000u : 100'000u);
-  if (is_small || search.options().max_states)
-    result = run_exhaustive_stage(search, initial_budget);
-  search_optional_levels(search, result.budget);
-  run_walk_stage(search, result.budget);
-  return result;
-}
-
-StageResult search_exhaustively_first(OrderSearch& search, std::uint64_t initial_budget) {
-  const StageResult result = run_exhaustive_stage(search, initial_budget);
-  search_required_levels(search, result.budget);
-  search_optional_levels(search, result.budget);
-  run_walk_stage(search, result.budget);
-  // If the cheaper searches have left a verdict open, try for a proof with the highest limit.
-  if (search.should_continue() && !has_deep_failover(search.target()))
-    search.search_exhaustively(choose_max_states(search.target(), search.options()));
-  return result;
-}
-
 // Returns the verdicts. A pass becomes inconclusive if a step never takes effect, or if a step or
 // fault is reached neither by `search` nor in `earlier_coverage`.
 CheckResult conclude_search(OrderSearch& search, const sim::SearchCoverage& earlier_coverage = {}) {
@@ -165,10 +129,12 @@ CheckResult conclude_search(OrderSearch& search, const sim::SearchCoverage& earl
 std::optional<CheckResult> search_probes(OrderSearch& search, const std::vector<Probe>& probes) {
   const CheckTarget& original = search.target();
   for (const Probe& probe : probes) {
-    if (search.is_cancelled()) break;
+    if (search.is_cancelled() || search.needs_longer_links()) break;
     const CheckTarget target = make_pruned_like(original, add_probe(*original.scenario, probe));
-    OrderSearch probed = search.make_variant(
-        target, {.ends_at_first_failure = true, .max_faults = probe.max_faults});
+    OrderSearch probed =
+        search.make_variant(target, {.ends_at_first_failure = true,
+                                     .ends_at_overflow = search.settings().ends_at_overflow,
+                                     .max_faults = probe.max_faults});
     probed.search_levels_up_to(probe.max_delays, probe.max_work);
     search.adopt_cancellation(probed);
     if (probed.has_failure()) return conclude_search(probed, search.progress().coverage);
@@ -176,8 +142,17 @@ std::optional<CheckResult> search_probes(OrderSearch& search, const std::vector<
   return std::nullopt;
 }
 
-// Simplifies the counterexamples, and tries the probes if the default properties have no failure.
-CheckResult run_last_stages(OrderSearch& search, const StageResult& earlier) {
+CheckResult run_stages(OrderSearch& search) {
+  StageResult earlier{.budget = choose_initial_budget(search.options())};
+  // The required levels may take three times the budget, since there is no verdict without them.
+  const bool has_bound = search.requested_delays().has_value();
+  search.search_levels_up_to(search.progress().required_level,
+                             has_bound ? UINT64_MAX : 3 * earlier.budget);
+  if (!has_bound) {
+    earlier = run_exhaustive_stage(search, earlier.budget);
+    search_optional_levels(search, earlier.budget);
+    run_walk_stage(search, earlier.budget);
+  }
   simplify_counterexamples(search, earlier.budget);
   const scenario::Scenario& scenario = *search.target().scenario;
   const bool needs_probes = has_default_checks(search.target()) && !search.has_failure();
@@ -198,26 +173,22 @@ CheckResult run_last_stages(OrderSearch& search, const StageResult& earlier) {
 
 CheckResult search_in_stages(const CheckTarget& target, const SearchOptions& options,
                              const AnalysisContext& context) {
-  const bool has_defaults = has_default_checks(target);
-  OrderSearch search(
-      target, options, context,
-      {.ends_at_first_failure = has_defaults, .announces_violations = !has_defaults});
-  const std::uint64_t budget = choose_initial_budget(options);
-  if (const auto delays = search.requested_delays()) {
-    search.search_levels_up_to(*delays, UINT64_MAX);
-    return run_last_stages(search, {.budget = budget});
+  // The default properties ask a single question, which the first failure answers.
+  OrderSearch::Settings settings{.ends_at_first_failure = has_default_checks(target)};
+  scenario::Scenario scenario = *target.scenario;
+  const bool has_stated_capacity = scenario.network.max_messages_in_flight.has_value();
+  std::optional<CheckTarget> with_longer_links;
+  while (true) {
+    const int capacity = scenario.network.link_capacity();
+    settings.ends_at_overflow = !has_stated_capacity && capacity < scenario::kMaxLinkCapacity;
+    OrderSearch search(with_longer_links ? *with_longer_links : target, options, context, settings);
+    CheckResult result = run_stages(search);
+    if (!search.needs_longer_links() || search.is_cancelled()) return result;
+    scenario.network.max_messages_in_flight =
+        std::min<int>(8 * capacity, scenario::kMaxLinkCapacity);
+    with_longer_links = make_pruned_like(target, scenario, target.search);
+    if (target.has_replaced_properties) set_properties(target.properties, *with_longer_links);
   }
-  if (target.search == SearchKind::full) {  // The user has asked for all states.
-    const StageResult result = run_exhaustive_stage(search, budget);
-    if (!has_defaults || !search.progress().has_explored_all_states) return conclude_search(search);
-    // The one run found for a default property may be mild, so the levels must look for a failure.
-    search.search_levels_up_to(kRequiredDelays, UINT64_MAX);
-    return run_last_stages(search, result);
-  }
-  // With the default properties, the first failure ends the search, so simple runs come first. But
-  // only the exhaustive search can prove another property.
-  if (has_defaults) return run_last_stages(search, search_levels_first(search, budget));
-  return run_last_stages(search, search_exhaustively_first(search, budget));
 }
 
 std::uint64_t choose_max_states(const CheckTarget& target, const SearchOptions& options) {

@@ -80,7 +80,7 @@ std::string describe_unmodelled_step(const CheckTarget& target) {
         if (!is_unmodelled_on(world.actor(node), target.roles->operators[i], command)) continue;
         return fmt::format("the model does not implement step {} ({}){}", step.label.value,
                            printable(step.send->command_text.value),
-                           is_handover ? " in the dialect handover" : "; use fuzz --server");
+                           is_handover ? " in the dialect handover" : "; only --server can run it");
       }
     }
   }
@@ -103,7 +103,7 @@ std::string describe_unhonoured(const CheckTarget& target) {
   if (!target.system || !target.scenario) return {};
   const auto ignored = scenario::list_unmodelled(*target.scenario);
   if (ignored.empty()) return describe_unmodelled_step(target);
-  return fmt::format("the model ignores the scenario's {}; remove {}, or use fuzz --server",
+  return fmt::format("the model ignores the scenario's {}; remove {}, or use --server",
                      fmt::join(ignored, ", "), ignored.size() == 1 ? "it" : "them");
 }
 

@@ -44,12 +44,14 @@ std::vector<std::string> list_scenario_directory(const std::string& path) {
 }
 
 std::vector<std::optional<std::string>> select_dialects(const std::string& file,
-                                                        const std::optional<std::string>& dialect) {
+                                                        const std::optional<std::string>& dialect,
+                                                        bool uses_listed_dialects) {
   if (dialect && dialect->find(',') != std::string::npos) {
     const std::vector<std::string> given = split_dialects(*dialect);
     return {given.begin(), given.end()};
   }
-  if (dialect || is_textbook(file)) return {dialect};  // A single case, even for nullopt.
+  if (dialect || !uses_listed_dialects || is_textbook(file))
+    return {dialect};  // A single case, even for nullopt.
   try {
     const std::vector<std::string> listed = read_scenario_dialects(file);
     return {listed.begin(), listed.end()};
@@ -66,7 +68,8 @@ bool is_scenario_directory(const std::string& path) {
   return !scenario::list_builtins(path).empty();
 }
 
-Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect) {
+Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect,
+                 bool uses_listed_dialects) {
   Suite suite;
   std::vector<std::string> files;
   for (const std::string& path : paths) {
@@ -89,7 +92,8 @@ Suite make_suite(const std::vector<std::string>& paths, const std::optional<std:
     }
   }
   for (const std::string& file : files) {
-    for (const auto& each : select_dialects(file, dialect)) suite.cases.push_back({file, each});
+    for (const auto& each : select_dialects(file, dialect, uses_listed_dialects))
+      suite.cases.push_back({file, each});
   }
   return suite;
 }

@@ -24,7 +24,8 @@ bool is_scenario_directory(const std::string& path);
 // Expands files and directories, recursively and sorted, into cases. The built-in scenarios/large,
 // which takes hours, is included only when named. `dialect` replaces those that the files list.
 // ERRORS: throws InputError for a path that does not exist or a directory without scenarios.
-Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect);
+Suite make_suite(const std::vector<std::string>& paths, const std::optional<std::string>& dialect,
+                 bool uses_listed_dialects = true);
 
 // Splits "redis-8,valkey-9". ERRORS: throws InputError for an unknown dialect.
 std::vector<std::string> split_dialects(const std::string& list);

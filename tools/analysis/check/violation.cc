@@ -30,13 +30,14 @@ sim::PropertyResult judge_permanent_violations(const CheckResult& result, std::s
 
 }  // namespace
 
-void tolerate_mild_violations(const CheckTarget& target, CheckResult& result) {
+void tolerate_mild_violations(const CheckTarget& target, sim::Severity fail_on,
+                              CheckResult& result) {
   for (std::size_t i = 0; i < target.properties.size(); ++i) {
     sim::PropertyResult& property = result.search.properties[i];
     if (property.verdict != sim::Verdict::violated || !property.run) continue;
     const properties::Violation violation = select_reported_violation(
         find_run_target(target, result, i).after_pruning(), i, *property.run);
-    if (violation.severity == sim::Severity::permanent) continue;
+    if (violation.severity >= fail_on) continue;
     result.tolerated.push_back(violation);
     property = judge_permanent_violations(result, i);
   }

@@ -11,9 +11,10 @@
 
 namespace slotlab {
 
-// The default properties fail only on permanent damage. Moves each milder violation to
-// result.tolerated, and gives its property the verdict on permanent violations alone.
-void tolerate_mild_violations(const CheckTarget& target, CheckResult& result);
+// Moves each violation that is milder than `fail_on` to result.tolerated, and gives its property
+// the verdict on the worse violations alone.
+void tolerate_mild_violations(const CheckTarget& target, sim::Severity fail_on,
+                              CheckResult& result);
 
 // Extends each counterexample of a scenario until it shows its outcome, shrinks it without changing
 // that outcome, and fills result.violations. If `budget` runs out, shrinking stops early.

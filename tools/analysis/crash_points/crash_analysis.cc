@@ -121,7 +121,7 @@ void check_crash_grid(CrashGrid& grid, const SearchOptions& options,
     CheckTarget target = make_varied_target(grid.scenario, make_cell_variation(grid, i));
     const CheckResult result = check_pruned_target(target, options);
     cell = make_brief_answer(result);
-    if (cell.answer != Answer::fail) merge_assumptions(result, grid.assumptions);
+    if (cell.answer != Answer::fail) merge_assumptions(result.assumptions, grid.assumptions);
   }
 }
 

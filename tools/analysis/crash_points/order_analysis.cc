@@ -85,7 +85,7 @@ void check_order(const scenario::Scenario& scenario, const StepOrder& order,
   result.check = make_brief_answer(check);
   result.is_blocked = check.status == Status::inconclusive && !check.unreached_step.empty();
   if (check.answer != Answer::fail && !result.is_blocked)
-    merge_assumptions(check, analysis.assumptions);
+    merge_assumptions(check.assumptions, analysis.assumptions);
 }
 
 // Records the constraint if it is necessary. REQUIRES: each order is decided or blocked.

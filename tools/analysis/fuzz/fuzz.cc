@@ -11,7 +11,6 @@
 #include "sim/parallel/batch.h"
 #include "tools/analysis/cause/run_summary.h"
 #include "tools/analysis/check/search.h"
-#include "tools/analysis/check/step_coverage.h"
 #include "tools/analysis/check/violation.h"
 #include "tools/analysis/fuzz/scenario_generator.h"
 
@@ -29,7 +28,6 @@ struct ViolatingRun {
   std::size_t property_index = 0;  // into CheckTarget::properties
   sim::Severity severity = sim::Severity::permanent;
   sim::Run run = {};
-  // The remaining members are set only for a generated scenario.
   std::uint64_t scenario_seed = 0;
   bool has_fault = false;      // the scenario allows a fault
   std::string mechanism = {};  // the kind of cause, if known
@@ -66,8 +64,7 @@ struct WalkSummary {  // the combined results of one or more searches
 };
 
 // Executes random runs (walks), until one has a violation of at least options.fail_on.
-CheckResult search_walks(const CheckTarget& target, const RunOptions& options,
-                         const AnalysisContext& context) {
+CheckResult search_walks(const CheckTarget& target, const RunOptions& options) {
   BoundedSearch request{.options = {.max_level_work = 0,  // only random walks
                                     .max_total_work = UINT64_MAX,
                                     .max_walks = options.runs,
@@ -76,11 +73,7 @@ CheckResult search_walks(const CheckTarget& target, const RunOptions& options,
                                     .seed = options.seed,
                                     .stop_at = options.fail_on,
                                     .shrinks_counterexamples = false,
-                                    .threads = options.threads,
-                                    .budget = options.budget,
-                                    .communicator = context.communicator,
-                                    .progress = context.on_progress}};
-  if (options.property) request.properties = {*options.property};
+                                    .budget = options.budget}};
   CheckResult walked = search(target, request);
   // The systematic search got no work, and reports that as its state limit. It stops no walk.
   if (walked.search.stopped_by == sim::StopCause::states) walked.search.stopped_by.reset();
@@ -94,45 +87,18 @@ WalkSummary summarize_walks(const CheckTarget& target, const CheckResult& walked
                         .unsettled_runs = walked.walks.unsettled,
                         .events = walked.walks.events};
   summary.stopped_by = walked.search.stopped_by;
-  // There is one result for each property of the target, or only one for the selected property.
   for (std::size_t i = 0; i < walked.search.properties.size(); ++i) {
     const sim::PropertyResult& property = walked.search.properties[i];
-    if (is_goal(property)) continue;                                  // no run violates it
     if (!walked.gaps[i].empty()) summary.unchecked = walked.gaps[i];  // this verdict is unsure
     if (!property.severity || !property.run) continue;                // no counterexample
-    const std::size_t index_in_target = options.property.value_or(i);
     if (property.severity < options.fail_on) {
-      summary.tolerated.push_back(
-          select_reported_violation(target, index_in_target, *property.run));
+      summary.tolerated.push_back(select_reported_violation(target, i, *property.run));
     } else {
-      summary.failures.push_back(
-          {property.name, index_in_target, *property.severity, *property.run});
+      summary.failures.push_back({property.name, i, *property.severity, *property.run});
     }
   }
   if (!walked.describe_unmodelled().empty()) summary.unchecked = walked.describe_unmodelled();
   return summary;
-}
-
-// Describes a step, fault or goal of the scenario that the runs do not confirm, or returns "".
-// REQUIRES: at least one run completed.
-std::string describe_untested_part(const CheckTarget& target, const CheckResult& walked,
-                                   const RunOptions& options) {
-  if (!walked.describe_unmodelled().empty()) return walked.describe_unmodelled();
-  const sim::SearchCoverage& coverage = walked.walks.coverage;
-  const std::string step = describe_unreached_step(target, coverage);
-  if (!step.empty()) return step;
-  if (const auto rule = find_index(coverage.injected, 0u))
-    return fmt::format("no run injects the fault '{}'", target.system->spec().faults[*rule].name);
-  if (options.property) return {};  // the goals were not searched
-  for (std::size_t i = 0; i < target.properties.size(); ++i) {
-    const sim::PropertyResult& goal = walked.search.properties[i];
-    if (!is_goal(goal)) continue;
-    const sim::Verdict found = goal.run ? sim::Verdict::holds : sim::Verdict::violated;
-    if (is_acceptable_verdict(target, i, found)) continue;
-    return goal.run ? fmt::format("a run reaches '{}', which should be unreachable", goal.name)
-                    : fmt::format("no run reaches the goal '{}'", goal.name);
-  }
-  return {};
 }
 
 // Presents the run as a result of `check`, so that its functions can shrink and explain the run.
@@ -174,7 +140,7 @@ void finish_result(const WalkSummary& summary, const RunOptions& options, FuzzRe
     result.status = Status::failed;
     return;
   }
-  if (result.coverage_gap.empty()) result.coverage_gap = summary.unchecked;
+  result.coverage_gap = summary.unchecked;
   const bool has_ended_normally = !summary.stopped_by || summary.stopped_by == sim::StopCause::time;
   if (has_ended_normally && summary.statistics.runs > 0 && result.coverage_gap.empty()) {
     result.status = Status::passed;
@@ -184,12 +150,10 @@ void finish_result(const WalkSummary& summary, const RunOptions& options, FuzzRe
 // Executes the runs on the calling thread, and resumes them after each violation.
 WalkSummary walk_past_violations(const CheckTarget& target, RunOptions remaining) {
   remaining.seed = 1;  // The result then depends only on the scenario.
-  remaining.threads = 1;
   WalkSummary total;
   while (remaining.runs > 0 && !total.stopped_by &&
          total.failures.size() < kMaxFailuresPerScenario) {
-    const WalkSummary part =
-        summarize_walks(target, search_walks(target, remaining, {}), remaining);
+    const WalkSummary part = summarize_walks(target, search_walks(target, remaining), remaining);
     remaining.seed += part.statistics.runs;
     remaining.runs -= part.statistics.runs;
     total.add(part);
@@ -252,9 +216,7 @@ Finding make_group_finding(const std::vector<ViolatingRun>& group, const std::st
         generate_scenario(each.scenario_seed, dialect, /*with_fault=*/false));
   }
   scenario.checks = {scenario.checks[*finding.result.selected_property]};
-  scenario.expects = {{.check = scenario.checks.front().property,
-                       .dialect = {},
-                       .expectation = scenario::Expectation::violated}};
+  scenario.expects.clear();
   finding.scenario = scenario::to_yaml(scenario);
   return finding;
 }
@@ -283,38 +245,8 @@ FuzzResult make_generator_result(const std::string& dialect) {
 
 }  // namespace
 
-FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
-                         const AnalysisContext& context) {
-  SIM_ASSERT(target.scenario.has_value());
-  const bool has_only_goals = options.property ? is_goal(target.properties[*options.property])
-                                               : std::ranges::all_of(target.properties, is_goal);
-  if (has_only_goals) {
-    throw InputError(
-        fmt::format("'{}': no selected property can be violated by a run, expected an "
-                    "'always', 'eventually-always' or 'leads-to' check",
-                    target.name));
-  }
-  FuzzResult result{
-      .title = target.title, .dialect = target.dialect, .assumptions = target.assumptions};
-  if (options.property) {
-    const std::string& name = target.properties[*options.property].name;
-    result.assumptions.push_back({"one-property", fmt::format("only {} is checked", name)});
-  }
-  const CheckResult walked = search_walks(target, options, context);
-  const WalkSummary summary = summarize_walks(target, walked, options);
-  if (!summary.failures.empty()) {
-    result.findings.push_back(make_finding(std::move(target), summary.failures.front(), options));
-    result.findings.back().seed = options.seed;
-  } else if (summary.statistics.runs > 0) {
-    result.coverage_gap = describe_untested_part(target, walked, options);
-  }
-  finish_result(summary, options, result);
-  return result;
-}
-
 FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t count,
                                     const RunOptions& options, const AnalysisContext& context) {
-  SIM_ASSERT(!options.property);
   // Ranks exchange all results of a batch, including its cancellation, so they stop together.
   const sim::Workers workers{.threads = options.threads, .ranks = context.communicator};
   WalkSummary total;

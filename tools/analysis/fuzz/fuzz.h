@@ -1,5 +1,5 @@
-// Randomized testing on the model: runs the guided walks of `check` on a given scenario or on
-// generated ones. A violation becomes a CheckResult, shrunk and explained as by `check`. Unless a
+// Randomized testing on the model: runs the guided walks of `check` on generated scenarios.
+// A violation becomes a CheckResult, shrunk and explained as by `check`. Unless a
 // time limit or an interrupt stops the search, results do not depend on the number of threads or
 // MPI ranks. See docs/reference/fuzz.md.
 #pragma once
@@ -15,12 +15,11 @@
 namespace slotlab::fuzz {
 
 struct RunOptions {
-  std::uint64_t seed = 1;                            // Of the runs, or of the first scenario.
-  std::uint64_t runs = 10'000;                       // Per scenario.
-  std::uint64_t max_events = 600;                    // Random events per run; at least 1.
+  std::uint64_t seed = 1;                            // Of the first scenario.
+  std::uint64_t runs = 64;                           // Per scenario.
+  std::uint64_t max_events = 200;                    // Random events per run; at least 1.
   sim::Severity fail_on = sim::Severity::permanent;  // Milder violations are only listed.
-  std::optional<std::size_t> property = {};  // Index of the property to check; if unset, all.
-  unsigned threads = 1;                      // 1 to 64.
+  unsigned threads = 1;                              // 1 to 64.
   sim::Budget budget = {};
 };
 
@@ -30,8 +29,7 @@ struct Finding {
   CheckResult result;      // Has a verdict only for its `selected_property`.
   std::uint64_t seed = 0;  // Pass it as RunOptions::seed to find the violation again.
 
-  // The remaining members are set only for a generated scenario.
-  std::string scenario;  // YAML that checks only this property, and expects the violation.
+  std::string scenario;  // YAML that checks only this property.
   // Maps the seed of each scenario with such a violation to its operations: "reshard + failover".
   std::map<std::uint64_t, std::string> occurrences;
 };
@@ -47,28 +45,21 @@ struct RunStatistics {
 struct FuzzResult {
   // Passed if the search used its run or time budget without a finding, and has no coverage gap.
   Status status = Status::inconclusive;
-  // If not empty, what the runs did not test: a step that never completed, a fault that was never
-  // injected, a goal that was never reached, or a property that could not be evaluated exactly.
+  // If not empty, why the runs may have missed a violation.
   std::string coverage_gap = {};
   std::string title = {}, dialect = {};
-  std::vector<Finding> findings = {};  // At most one, unless scenarios are generated.
+  std::vector<Finding> findings = {};
   std::vector<properties::Violation> tolerated = {};  // Below fail_on; property and severity only.
   RunStatistics statistics = {};
   std::optional<sim::StopCause> stopped_by = {};
   std::vector<scenario::Assumption> assumptions = {};
 };
 
-// Executes random runs until one violates a property.
-// REQUIRES: `target` is a scenario.
-// ERRORS: throws InputError if no run can violate a selected property.
-FuzzResult fuzz_scenario(CheckTarget target, const RunOptions& options,
-                         const AnalysisContext& context = {});
-
 // Generates `count` scenarios with concurrent cluster operations, the i-th from the seed
 // options.seed + i. Each gets options.runs runs without faults and, if these pass, as many with one
 // fault. Returns one finding for each mechanism (the kind of cause), or else property: first
 // those that need no fault, then those that need one.
-// REQUIRES: options.property is unset, and `dialect` is known.
+// REQUIRES: `dialect` is known.
 FuzzResult fuzz_generated_scenarios(const std::string& dialect, std::uint64_t count,
                                     const RunOptions& options, const AnalysisContext& context = {});
 

@@ -28,13 +28,14 @@ class Replayer {
   Replayer(const scenario::Scenario& scenario, const sim::System& system,
            const cluster::ServerBinary& binary, const ReplayOptions& options)
       : options_(options),
+        scenario_(scenario),
         system_(system),
         model_(system),
         servers_(scenario, model_, binary, options) {}
 
   ReplayResult run(std::span<const sim::Action> actions) {
     result_.run_length = actions.size();
-    try {
+    attempt([&] {
       look_ahead(actions);
       start_cluster();
       for (const sim::Action action : actions) {
@@ -45,17 +46,10 @@ class Replayer {
         if (options_.observes) observe_idle_servers();
       }
       result_.status = ReplayStatus::confirmed;
-    } catch (const Divergence& found) {
-      result_.status = ReplayStatus::diverged;
-      result_.difference = {model_.name(found.node), found.field, found.model, found.server};
-      result_.log = servers_.open_log(found.node).take_all();
-    } catch (const UnsupportedEvent& unsupported) {
-      result_.reason = unsupported.reason;
-    } catch (const protocol::ProtocolError& error) {
-      result_.reason = std::string("a reply is not RESP2: ") + error.what();
-    } catch (const os::Interrupted&) {
-      result_.reason = "interrupted";
-    }
+    });
+    const bool has_agreed =
+        result_.status == ReplayStatus::confirmed || result_.event > options_.required_events;
+    if (options_.on_release && has_agreed) attempt([&] { release_servers(); });
     result_.uncompared_replies = comparator_.uncompared_replies();
     if (options_.observes) observer_.finish(result_);
     return std::move(result_);
@@ -67,6 +61,26 @@ class Replayer {
   }
 
  private:
+  // Runs a part of the replay, and records why it has ended early.
+  void attempt(const std::function<void()>& part) try { part(); } catch (const Divergence& found) {
+    result_.status = ReplayStatus::diverged;
+    result_.difference = {model_.name(found.node), found.field, found.model, found.server};
+    result_.log = servers_.open_log(found.node).take_all();
+  } catch (const UnsupportedEvent& unsupported) {
+    result_.reason = unsupported.reason;
+  } catch (const protocol::ProtocolError& error) {
+    result_.reason = std::string("a reply is not RESP2: ") + error.what();
+  } catch (const os::Interrupted&) {
+    result_.reason = "interrupted";
+  }
+
+  void release_servers() {
+    for (const ActorId node : model_.nodes()) {  // or the usual node timeout would have passed
+      if (model_.is_alive(node)) links_.send_keepalives(node, model_.state(node));
+    }
+    options_.on_release(*servers_.release(scenario_), model_.world());
+  }
+
   // Executes the run on the model alone, for the decisions that depend on later events.
   void look_ahead(std::span<const sim::Action> actions) {
     ModelRun model(system_);
@@ -184,6 +198,7 @@ class Replayer {
   }
 
   void fire_or_deliver(const Activation& activation, TimerDriver& timers) {
+    servers_.catch_and_report([&] { syncs_.load_pending_snapshot(activation); });
     if (activation.kind == Activation::Kind::step) timers.fire(activation);
     if (activation.kind == Activation::Kind::receive)
       servers_.catch_and_report([&] { deliver(activation); });
@@ -293,6 +308,7 @@ class Replayer {
   }
 
   const ReplayOptions& options_;
+  const scenario::Scenario& scenario_;
   const sim::System& system_;
   ModelRun model_;
   ClockPlan clock_plan_;  // what each server's clock shows in each activation

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "models/scenario/scenario.h"
-#include "sim/system/system.h"
+#include "sim/system/world.h"
 #include "tools/analysis/replay/field.h"
 #include "tools/cluster/process/process_cluster.h"
 
@@ -92,6 +92,11 @@ struct ReplayOptions {
   bool observes = false;
   std::size_t last_event = SIZE_MAX;  // ends the replay early, without changing the events up to it
   ServerCache* cache = nullptr;       // does not change the result
+  // If the servers agree in the first `required_events`, the replay ends by connecting them to each
+  // other with their usual timers. It passes them, and the last state of the model, to
+  // `on_release`.
+  std::function<void(cluster::ProcessCluster&, const sim::World&)> on_release = {};
+  std::size_t required_events = 0;
 };
 
 // Replays any run of `system` on one process of `binary` per node. The result is deterministic. The

@@ -182,6 +182,36 @@ std::vector<DebugTarget> ServerGroup::list_debug_targets() const {
   return targets;
 }
 
+std::unique_ptr<cluster::ProcessCluster> ServerGroup::release(const scenario::Scenario& scenario) {
+  sim::process::Network& network = simulation_.network();
+  network.set_intercepting(false);
+  std::vector<cluster::ServerSetup> setups = cluster::make_server_setups(scenario, binaries_);
+  for (const ActorId node : model_.nodes()) {
+    setups[index(node)].binary = at(node).setup.binary;  // It may have been upgraded.
+    const auto streams = network.streams(sim::process::kExternalHost, at(node).host);
+    for (const auto id : map_to_vector(streams, &sim::process::Stream::id)) network.reset(id);
+  }
+  settle();
+  auto servers = std::make_unique<cluster::ProcessCluster>(simulation_, setups, binaries_);
+  // The settings that a replay changes, with their defaults.
+  const cluster::ServerConfig changed = {{"cluster-migration-barrier", "1"},
+                                         {"cluster-node-timeout", ""},
+                                         {"cluster-require-full-coverage", ""},
+                                         {"repl-ping-replica-period", "10"},
+                                         {"repl-timeout", "60"}};
+  for (const ActorId node : model_.nodes()) {
+    const auto set = [&](const std::string& option, const std::string& value) {
+      servers->query(model_.name(node), {"CONFIG", "SET", option, value});
+    };
+    for (const auto& [option, value] : changed)
+      set(option, find_or_default(setups[index(node)].config, option, value));
+    set("cluster-replica-no-failover",
+        find_own_record(model_.state(node)).no_failover ? "yes" : "no");
+    servers->query(model_.name(node), {"DEBUG", "SET-ACTIVE-EXPIRE", "1"});
+  }
+  return servers;
+}
+
 void ServerGroup::settle() {
   simulation_.settle();
   if (simulation_.terminations().empty()) return;

@@ -72,6 +72,10 @@ class ServerGroup {
   std::string read_nodes_conf(ActorId node, bool is_synced) const;
   std::vector<DebugTarget> list_debug_targets() const;
 
+  // Ends the replay: resets its connections, lets the servers reach each other, and restores the
+  // settings of `scenario`. The cluster must not outlive this object.
+  std::unique_ptr<cluster::ProcessCluster> release(const scenario::Scenario& scenario);
+
   // Moves the monotonic clock forward, but not the wall clock, from which all deadlines derive.
   void advance(ActorId node, sim::Duration time);
   void tick(ActorId node) { advance(node, kCronPeriod); }  // runs serverCron once

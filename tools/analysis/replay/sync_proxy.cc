@@ -41,8 +41,21 @@ void SyncProxy::sync_fully(const Activation& activation, const protocol::SyncDat
     servers_.intervene(master, {"FUNCTION", "FLUSH"});
     snapshot = start_sync(replica, master);  // a new one, with the advanced offset
   }
+  if (activation.after.memory.snapshot) {
+    pending_snapshots_[replica] = std::move(snapshot);
+    return;
+  }
   load_snapshot(replica, master, snapshot);
   if (!acks_later) acknowledge_snapshot(replica, master);
+}
+
+void SyncProxy::load_pending_snapshot(const Activation& activation) {
+  const node::VolatileState& before = activation.before.memory;
+  if (!before.snapshot || activation.after.memory.snapshot) return;
+  const ActorId master = model_.actor_of(before.replicating_from);
+  const bool is_stream = activation.from == master && activation.stream == protocol::kReplication;
+  if (is_stream || activation.is_step(node::StepKind::load_snapshot))  // or else it is discarded
+    load_snapshot(activation.node, master, pending_snapshots_[activation.node]);
 }
 
 // Whether the master is a Valkey 9.1 at offset 0 that accepts writes. Its replica would stay at 0
@@ -186,7 +199,7 @@ void SyncProxy::update_replica_links(const Activation& activation) {
 
 bool SyncProxy::deliver_unmodelled_commands(ActorId replica) {
   const node::NodeState& state = model_.state(replica);
-  if (state.memory.replicating_from == protocol::kNoNode) return false;
+  if (state.memory.replicating_from == protocol::kNoNode || state.memory.snapshot) return false;
   const ActorId master = model_.actor_of(state.memory.replicating_from);
   const node::NodeState& upstream = model_.state(master);
   const bool has_caught_up = upstream.memory.attached.contains(state.config.me) &&

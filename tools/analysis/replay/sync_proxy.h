@@ -18,6 +18,8 @@ class SyncProxy {
 
   void sync_initial_replicas(ActorId master);
   void sync_fully(const Activation& activation, const protocol::SyncData& message);
+  // Sends the snapshot that sync_fully() has held back, if the model loads it in this activation.
+  void load_pending_snapshot(const Activation& activation);
   // The servers may choose a full sync instead, since their offsets differ from the model's.
   void sync_partially(ActorId replica, ActorId master);
   // Notes whether the model's master has refused a partial resync that the servers would accept.
@@ -43,7 +45,8 @@ class SyncProxy {
   const ModelRun& model_;
   ServerGroup& servers_;
   DataProxy& data_;
-  std::map<ActorId, bool> must_force_full_sync_;  // by replica; set by note_sync_request()
+  std::map<ActorId, bool> must_force_full_sync_;      // by replica; set by note_sync_request()
+  std::map<ActorId, std::string> pending_snapshots_;  // by replica
 };
 
 }  // namespace slotlab::replay

@@ -167,9 +167,9 @@ void EndState::check_all(bool must_finish) const {
   // While a node is stopped, a write may rightly fail, for example for lack of replicas.
   if (are_all_running(judgement.members)) observer.traffic().report_unwritable_slots();
 
-  for (const auto& [check, reason, is_slot_unserved] : judgement.unchecked) {
+  for (const auto& [check, reason, unserved_key] : judgement.unchecked) {
     // Damage that is already reported, such as a lost slot, explains why a key cannot be read.
-    if (is_slot_unserved && run.outcome.severity() > sim::Severity::transient) continue;
+    if (!unserved_key.empty() && run.outcome.severity() > sim::Severity::transient) continue;
     run.outcome.add_inconclusive(printable(fmt::format("cannot check {}: {}", check, reason)));
   }
   if (run.request.faults.empty()) check_moved_slots_have_keys(all_nodes);

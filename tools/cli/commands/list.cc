@@ -63,7 +63,7 @@ Items list_scenarios() {
 std::string describe_usage(const properties::PropertyInfo& entry) {
   std::vector<std::string> commands;
   if ((entry.backends & properties::kModel) != 0) commands.emplace_back("check");
-  if ((entry.backends & properties::kServerFuzz) != 0) commands.emplace_back("fuzz --server");
+  if ((entry.backends & properties::kServerFuzz) != 0) commands.emplace_back("check --server");
   if ((entry.backends & properties::kToolTest) != 0) commands.emplace_back("test");
   const bool is_about_whole_run = !entry.has_predicate();
   if (is_about_whole_run) return fmt::format("built into: {}", fmt::join(commands, ", "));

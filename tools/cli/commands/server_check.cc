@@ -2,91 +2,155 @@
 
 #include <fmt/format.h>
 
-#include "sim/base/quantities.h"
+#include "models/scenario/load.h"
 #include "sim/base/ranges.h"
+#include "sim/trace/trace_keywords.h"
 #include "tools/analysis/check/trace_replay.h"
+#include "tools/cli/commands/options.h"
 #include "tools/cli/commands/server_option.h"
-#include "tools/cli/interrupt.h"
 #include "tools/cli/report/compare_report.h"
+#include "tools/cli/report/server_report.h"
+#include "tools/cli/report/shell_quote.h"
 
 namespace slotlab::cli {
 namespace {
 
+constexpr std::uint64_t kDefaultRuns = 50;
+
 class BinaryCheck final : public ServerCheck {
  public:
-  explicit BinaryCheck(const ServerCheckOptions& options) {
-    replay_.named_binaries = load_servers(options.servers);
-    binary_ = replay_.named_binaries.at("");  // The default binary has the empty name.
-    replay_.interrupt = &Interrupt::flag();
-    replay_.stop_at = options.stop_at;
-    replay_.on_stop = [event = options.stop_at](const sim::EventLabel& label, const auto& targets) {
-      wait_for_debugger(*event, label.text(), targets);
+  BinaryCheck(const ServerCheckOptions& given, const SearchOptions& search)
+      : given_(given),
+        options_{.campaign = make_campaign_options(given.servers, given.against),
+                 .wants_runs = given.runs || given.seed,
+                 .search = search} {
+    fuzz::server::CampaignOptions& campaign = options_.campaign;
+    campaign.seed = given.seed.value_or(campaign.seed);
+    campaign.runs = given.runs.value_or(kDefaultRuns);
+    campaign.fail_on = search.fail_on;
+    campaign.threads = search.threads;
+    campaign.budget = search.budget;
+    options_.replay = {.named_binaries = campaign.binaries, .interrupt = &Interrupt::flag()};
+    if (!given.stop_at) return;
+    const auto wait = std::bind_front(wait_for_debugger, *given.stop_at);
+    if (given.runs == 1u) {  // The user has selected one random run.
+      campaign.breakpoint = {*given.stop_at, wait};
+      return;
+    }
+    options_.replay.stop_at = given.stop_at;
+    options_.replay.on_stop = [=](const auto& label, const auto& targets) {
+      wait(label.text(), targets);
     };
-    if (options.measures_dialect) {
-      measured_ = replay::measure_dialect(binary_, &Interrupt::flag());
-    }
   }
 
-  const std::string& dialect() const override {
-    return measured_ ? measured_->name : binary_.dialect;
+  const std::string& measure_dialect() override {
+    if (!measured_) measured_ = replay::measure_dialect(binary(), &Interrupt::flag());
+    return measured_->name;
   }
 
-  ServerReport replay_counterexamples(const CheckTarget& target,
-                                      const CheckResult& result) const override {
-    const auto confirmations = replay::confirm_counterexamples(target, result, binary_, replay_);
-    std::vector<std::string> model_only;  // The properties for which no run was replayed.
-    for (const sim::PropertyResult& property : result.search.properties) {
-      if (!contains(confirmations, property.name, &replay::Confirmation::property))
-        model_only.push_back(property.name);
-    }
-    ServerReport report =
-        make_server_report(binary_, replay_.named_binaries, target, confirmations, model_only);
+  bool skips_search(const std::string& path) const override {
+    if (is_textbook(path))
+      throw InputError("--server: a textbook model cannot run on a server; omit the option");
+    return is_trace_file(path) ||
+           !fuzz::server::describe_obstacle_to_model(scenario::load_file(path)).empty();
+  }
+
+  CaseReport check_file(const std::string& path, const AnswerParts& parts,
+                        const AnalysisContext& context) const override {
+    if (is_trace_file(path)) return check_trace(path, parts, context);
+    const scenario::Scenario scenario = scenario::load_file(path);
+    const auto result = fuzz::server::check_on_servers(scenario, options_, context);
+    return make_server_report({.binary = binary(),
+                               .result = result,
+                               .model_note = "it cannot run this scenario, since " +
+                                             fuzz::server::describe_obstacle_to_model(scenario),
+                               .commands = make_commands(path, result, parts),
+                               .parts = parts});
+  }
+
+  CaseReport check_model(const CheckTarget& target, const CheckResult& model,
+                         const std::optional<std::string>& file, const AnswerParts& parts,
+                         const AnalysisContext& context) const override {
+    const auto result = fuzz::server::check_on_servers(target, model, options_, context);
+    CaseReport report = make_server_report({binary(), result, &target, &model, /*model_note=*/"",
+                                            make_commands(file, result, parts),
+                                            /*prefers_run=*/given_.seed.has_value(), parts});
     if (!measured_) return report;
-    report.method += format_measured_dialect(*measured_);
-    report.json["rules"] = measured_rules_to_json(*measured_);
-    return report;
-  }
-
-  CaseReport replay_trace(const std::string& path) const override {
-    const sim::Trace trace = read_trace_file(path);
-    const CheckTarget target = load_trace_target(trace, SearchKind::full);  // no reductions
-    const auto result = replay::confirm_trace(target, trace, path, binary_, replay_);
-    CaseReport report{{.file = path, .dialect = target.dialect}};
-    report.status = result.as_expected ? ExitStatus::success : ExitStatus::failure;
-    if (!result.as_expected) {  // The trace has a violation that its scenario does not expect.
-      report.summary =
-          fmt::format("'{}' violated on {}", result.confirmation.property, binary_.description());
-    }
-    report.statistics = format_count(trace.events.size(), "event");
-    Report& summary = report.result.emplace(make_target_report(
-        target, "slotlab-replay/1", result.as_expected ? Status::passed : Status::failed));
-    summary.assumptions = {{"one-run", "only the recorded run"}};
-    if (result.confirmation.is_counterexample) {
-      summary.findings.push_back({.property = result.confirmation.property,
-                                  .details = {{"expected", result.as_expected}}});
-    }
-    add_server_report(report, make_server_report(binary_, replay_.named_binaries, target,
-                                                 {result.confirmation}, /*model_only=*/{}));
+    if (parts.verbose) report.result->text += format_measured_dialect(*measured_);
+    report.result->details["server"]["rules"] = measured_rules_to_json(*measured_);
     return report;
   }
 
  private:
-  cluster::ServerBinary binary_;
-  replay::ReplayOptions replay_;
-  std::optional<replay::MeasuredDialect> measured_;  // Set if options.measures_dialect.
+  const cluster::ServerBinary& binary() const { return options_.campaign.binaries.at(""); }
+
+  FindingCommands make_commands(const std::optional<std::string>& file,
+                                const fuzz::server::ServerCheckResult& result,
+                                const AnswerParts& parts) const {
+    if (!result.runs || result.runs->findings.empty()) return {};
+    const std::string start = file
+                                  ? format_server_command("check " + shell_quote(*file),
+                                                          given_.servers, options_.campaign.fail_on)
+                                  : "the same command with";
+    return {
+        fmt::format("{} --seed {} --runs 1", start, result.runs->findings.front().occurrences.seed),
+        parts.trace.empty() ? "" : "slotlab show " + shell_quote(parts.trace)};
+  }
+
+  // A trace of the model is replayed event by event. One of binaries is repeated from its seed.
+  CaseReport check_trace(const std::string& path, const AnswerParts& parts,
+                         const AnalysisContext& context) const {
+    if (options_.wants_runs || given_.against)
+      throw InputError("a trace is a single run; omit --runs, --seed and --against");
+    const sim::Trace trace = read_trace_file(path);
+    if (trace.driver != sim::kServerDriver) {
+      const CheckTarget target = load_trace_target(trace, SearchKind::full);
+      const auto result = fuzz::server::check_on_servers(target, trace, path, options_);
+      return make_server_report({.binary = binary(), .result = result, .parts = parts});
+    }
+    ServerCheckOptions one_run = given_;
+    one_run.runs = 1;
+    one_run.seed = trace.seed;
+    SearchOptions search = options_.search;
+    for (const auto& [name, value] : trace.settings) {
+      if (name == "severity" && !search.fail_on) search.fail_on = sim::parse_severity(value);
+    }
+    const auto result =
+        fuzz::server::check_on_servers(scenario::load_text(trace.scenario_text, path),
+                                       BinaryCheck(one_run, search).options_, context);
+    const FindingCommands commands{
+        format_server_command("check " + shell_quote(path), given_.servers, {})};
+    return make_server_report(
+        {.binary = binary(), .result = result, .commands = commands, .parts = parts});
+  }
+
+  ServerCheckOptions given_;
+  fuzz::server::ServerCheckOptions options_;
+  std::optional<replay::MeasuredDialect> measured_;
 };
 
 }  // namespace
 
 void add_server_check(CLI::App& command, ServerCheckOptions& options) {
-  auto* server = add_server(
-      command, options.servers,
-      "Replay each counterexample on this server binary, whose measured rules are the dialect");
-  add_stop_at(command, options.stop_at)->needs(server);
+  auto* server = add_server(command, options.servers,
+                            "Also test this binary: replay the model's counterexample, and run the "
+                            "scenario with random timing");
+  add_count(command, "--runs", options.runs, {.min = 1, .max = 1'000'000'000'000},
+            "Number of runs with random timing; the first failure ends them (default: 50)")
+      ->needs(server);
+  add_count(command, "--seed", options.seed, {.min = 0}, "Seed of the first of them (default: 1)")
+      ->needs(server);
+  add_against(command, options.against)->needs(server);
+  add_count(command, "--stop-at", options.stop_at, {.min = 1, .max = UINT32_MAX},
+            "Pause the replay, or the run of --runs 1, before event N, and print the commands that "
+            "attach gdb")
+      ->needs(server);
+  move_to_group(command, "Server binaries", {"--server", "--runs", "--seed", "--against"});
 }
 
-std::shared_ptr<const ServerCheck> make_server_check(const ServerCheckOptions& options) {
-  return std::make_shared<BinaryCheck>(options);
+std::shared_ptr<ServerCheck> make_server_check(const ServerCheckOptions& options,
+                                               const SearchOptions& search) {
+  return std::make_shared<BinaryCheck>(options, search);
 }
 
 }  // namespace slotlab::cli

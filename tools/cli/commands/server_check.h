@@ -14,24 +14,30 @@ namespace slotlab::cli {
 
 struct ServerCheckOptions {
   std::vector<std::string> servers;    // [NAME=]PATH
+  std::optional<std::string> against;  // An older binary; its failures are not reported.
+  std::optional<std::uint64_t> runs, seed;
   std::optional<std::size_t> stop_at;  // 1-based number of an event.
-  bool measures_dialect = false;       // Test which rules the binary has; takes a few seconds.
 };
 
 // ERRORS: the functions throw InputError for an input that cannot run on the binary.
 class ServerCheck {
  public:
   virtual ~ServerCheck() = default;
-  // Returns the measured dialect, or else that of the binary's version.
-  virtual const std::string& dialect() const = 0;
-  virtual ServerReport replay_counterexamples(const CheckTarget& target,
-                                              const CheckResult& result) const = 0;
-  // Replays a saved trace. CaseReport::result is then a "slotlab-replay/1" report.
-  virtual CaseReport replay_trace(const std::string& path) const = 0;
+  // Tests which rules the binary has. The first call takes a few seconds.
+  virtual const std::string& measure_dialect() = 0;
+  // Whether the file is a trace, or a scenario that only binaries can run.
+  virtual bool skips_search(const std::string& path) const = 0;
+  virtual CaseReport check_file(const std::string& path, const AnswerParts& parts,
+                                const AnalysisContext& context) const = 0;
+  // `file` is set if the target is that file without changes.
+  virtual CaseReport check_model(const CheckTarget& target, const CheckResult& result,
+                                 const std::optional<std::string>& file, const AnswerParts& parts,
+                                 const AnalysisContext& context) const = 0;
 };
 
 void add_server_check(CLI::App& command, ServerCheckOptions& options);
 // REQUIRES: --server is given. ERRORS: throws InputError if the binary cannot be simulated.
-std::shared_ptr<const ServerCheck> make_server_check(const ServerCheckOptions& options);
+std::shared_ptr<ServerCheck> make_server_check(const ServerCheckOptions& options,
+                                               const SearchOptions& search);
 
 }  // namespace slotlab::cli

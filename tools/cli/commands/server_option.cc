@@ -1,4 +1,4 @@
-// The options --server and --stop-at. The default binary has the empty name.
+// The options that select server binaries. The default binary has the empty name.
 #include "tools/cli/commands/server_option.h"
 
 #include <fmt/format.h>
@@ -15,9 +15,25 @@
 
 namespace slotlab::cli {
 
-CLI::Option* add_stop_at(CLI::App& command, std::optional<std::size_t>& event) {
-  return add_count(command, "--stop-at", event, {.min = 1, .max = UINT32_MAX},
-                   "Pause the run before event N, and print the commands that attach gdb");
+CLI::Option* add_against(CLI::App& command, std::optional<std::string>& path) {
+  return add_value(command, "--against", "PATH", path,
+                   "Report only the failures that this older binary does not have");
+}
+
+fuzz::server::CampaignOptions make_campaign_options(const std::vector<std::string>& servers,
+                                                    const std::optional<std::string>& against) {
+  fuzz::server::CampaignOptions campaign{load_servers(servers)};
+  if (!against) return campaign;
+  campaign.old_binaries = campaign.binaries;
+  campaign.old_binaries[""] = cluster::validate_server(*against, &Interrupt::flag());
+  return campaign;
+}
+
+std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
+                                  std::optional<sim::Severity> fail_on) {
+  std::string text = "slotlab " + words;
+  for (const std::string& server : servers) text += " --server " + shell_quote(server);
+  return fail_on ? fmt::format("{} --fail-on {}", text, severity_name(*fail_on)) : text;
 }
 
 void wait_for_debugger(std::size_t event, const std::string& label,

@@ -6,8 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/analysis/replay/replay.h"
-#include "tools/cluster/process/server_binary.h"
+#include "tools/analysis/fuzz/server/campaign.h"
 
 namespace slotlab::cli {
 
@@ -20,8 +19,14 @@ CLI::Option* add_server(CLI::App& command, std::vector<std::string>& values,
 // ERRORS: throws InputError for a repeated name, a missing default or an unusable binary.
 cluster::ServerBinaries load_servers(const std::vector<std::string>& values);
 
-// Adds the option --stop-at N, where N is the 1-based number of an event.
-CLI::Option* add_stop_at(CLI::App& command, std::optional<std::size_t>& event);
+CLI::Option* add_against(CLI::App& command, std::optional<std::string>& path);
+// Returns options that have only the binaries of --server and --against. ERRORS: as load_servers().
+fuzz::server::CampaignOptions make_campaign_options(const std::vector<std::string>& servers,
+                                                    const std::optional<std::string>& against);
+// Returns "slotlab WORDS --server PATH --fail-on SEVERITY".
+std::string format_server_command(const std::string& words, const std::vector<std::string>& servers,
+                                  std::optional<sim::Severity> fail_on);
+
 // Prints the commands that attach gdb, and waits for a line of input, its end, or Ctrl-C.
 void wait_for_debugger(std::size_t event, const std::string& label,
                        const std::vector<replay::DebugTarget>& targets);

@@ -186,7 +186,7 @@ ExitStatus show_session(const sim::Trace& trace, const ShowOptions& options) {
   return ExitStatus::success;
 }
 
-// Prints a run that `slotlab fuzz --server` has saved. It needs no binary, and replays nothing.
+// Prints a saved random run on binaries. It needs no binary, and replays nothing.
 ExitStatus show_server_run(const sim::Trace& trace, const ShowOptions& options) {
   const bool supports_format = options.format == "text" || options.format == "scenario";
   if (!supports_format || options.trace || options.property) {

@@ -30,7 +30,8 @@ enum class Banner { documented_loss, inconclusive, unexpected_verdicts, violatio
 // Returns the banners in the order in which they are printed.
 std::vector<Banner> choose_banners(const CheckTarget& target, const CheckResult& result,
                                    const AnswerParts& parts) {
-  const bool is_uncertain = result.status == Status::inconclusive || !parts.server_problem.empty();
+  if (parts.is_confirmed_failure) return {Banner::violation};
+  const bool is_uncertain = conclude(result, parts) == Status::inconclusive;
   if (result.answer == Answer::documented_loss) {  // The loss stands even if more is unknown.
     if (is_uncertain) return {Banner::documented_loss, Banner::inconclusive};
     return {Banner::documented_loss};
@@ -99,10 +100,13 @@ std::vector<std::string> list_unmet_expectations(const CheckTarget& target,
   return clauses;
 }
 
-// Lists why a server binary has not confirmed the run, and what the search has left open.
+// Lists what the search has left open.
 std::string describe_uncertainty(const CheckTarget& target, const CheckResult& result,
                                  const AnswerParts& parts) {
-  std::vector<std::string> clauses = {parts.server_problem, result.ignored_input};
+  std::vector<std::string> clauses = {result.ignored_input};
+  if (const auto cause = parts.comparison.cancelled_by)
+    clauses.push_back("the steps were not compared with the documented ones (" +
+                      format_stop_cause(*cause) + ")");
   if (result.stop) clauses.push_back(format_procedure_stop(*result.stop));  // a stuck operator
   append_range(clauses, list_unmet_expectations(target, result));
   const bool needs_longer_search =

@@ -102,10 +102,6 @@ std::string format_search_section(const CheckTarget& target, const CheckResult& 
          format_target_settings(target) + format_search_cost(result.search);
 }
 
-std::string format_answer_line(const char* label, const std::string& text) {
-  return text.empty() ? text : wrap_text(fmt::format("{:<10}", label), text);
-}
-
 // Returns a line for each rule in which the checked server differs from its release, because of
 // `settings` or a switch in the dialect's name, as in "redis-7.0-bump-on-import".
 std::vector<std::string> list_modified_rules(
@@ -126,8 +122,14 @@ std::vector<std::string> list_modified_rules(
 }
 
 // A scenario can expect a violation. This says whether it expects the one that is shown.
-std::string compare_with_expectation(const CheckTarget& target, const CheckResult& result) {
+std::string compare_with_expectation(const CheckTarget& target, const CheckResult& result,
+                                     const AnswerParts& parts) {
   if (!shows_violation(result) || !target.has_expectations) return {};
+  if (parts.is_confirmed_failure) {
+    return shows_unexpected_violation(target, result)
+               ? ""
+               : "this result, but damage on a binary has exit status 1";
+  }
   if (result.status == Status::passed) return "this result, so the exit status is 0";
   return shows_unexpected_violation(target, result) ? list_unexpected_verdicts(target, result) : "";
 }
@@ -218,11 +220,21 @@ std::string format_labelled_lines(const CheckTarget& target, const CheckResult& 
   // A counterexample is valid whatever the bounds are.
   const bool depends_on_bounds = !shows_violation(result) || result.status == Status::inconclusive;
   if (depends_on_bounds || parts.verbose) text += format_checked_lines(target, result);
-  text += format_answer_line("Expected:", compare_with_expectation(target, result));
+  text += format_answer_line("Expected:", compare_with_expectation(target, result, parts));
   return shown ? text + format_watch_line(target, parts) : text;
 }
 
 }  // namespace
+
+Status conclude(const CheckResult& result, const AnswerParts& parts) {
+  if (parts.is_confirmed_failure) return Status::failed;
+  const bool is_unfinished = result.status == Status::passed && parts.comparison.cancelled_by;
+  return is_unfinished ? Status::inconclusive : result.status;
+}
+
+std::string format_answer_line(const char* label, const std::string& text) {
+  return text.empty() ? text : wrap_text(fmt::format("{:<9} ", label), text);
+}
 
 std::string format_banner(const std::string& word, const std::string& text) {
   // Wrap with the plain word, as colour codes would count as columns, then swap in the colour.

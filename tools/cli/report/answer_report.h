@@ -17,18 +17,23 @@ namespace slotlab::cli {
 struct AnswerParts {
   std::vector<std::string> fixes = {};  // Changes that avoid the violation: find_fixes().
   ProcedureComparison comparison = {};  // Of the user's steps with the documented ones.
-  std::string server = {};              // Text on the runs replayed on a server binary.
-  std::string server_problem = {};      // Why the binary has not confirmed such a run.
+  std::string server = {};              // Lines on what a server binary has done.
+  bool is_confirmed_failure = false;    // The binary fails in the run that is shown.
   std::string trace = {};               // The file to which the run was saved.
   bool suggests_trace = true;           // If `trace` is empty, suggests the option --trace.
   bool verbose = false;                 // Appends every verdict, event and bound.
 };
+
+// Returns the status that the report stands for. A pass does not count if the comparison was cut
+// short.
+Status conclude(const CheckResult& result, const AnswerParts& parts);
 
 // Lines have at most 100 columns, unless a single word is longer.
 // REQUIRES: explain_violations() has completed `result`.
 std::string format_answer(const CheckTarget& target, const CheckResult& result,
                           const AnswerParts& parts);
 
+std::string format_answer_line(const char* label, const std::string& text);  // "" without a text
 std::string format_run_table(const RunTable& table);  // Returns "" for a table without rows.
 
 // Returns the first lines of a report: the verdict `word`, such as green("PASS"), and then `text`.

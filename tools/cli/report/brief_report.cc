@@ -56,21 +56,20 @@ void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
   report.text = format_banner(colour_answer(worst, word), text);
 }
 
-Report make_dialects_report(std::span<const std::string> dialects,
-                            std::span<const CheckResult> results) {
+Report make_dialects_report(std::span<const CaseReport> cases) {
   Report report{.format = "slotlab-dialects/1"};
   std::vector<BriefAnswer> answers;
   std::vector<TableRow> lines;
-  for (std::size_t i = 0; i < results.size(); ++i) {
-    const BriefAnswer& brief = answers.emplace_back(make_brief_answer(results[i]));
+  for (const CaseReport& each : cases) {
+    const BriefAnswer& brief = answers.emplace_back(each.brief);
     report.details["dialects"].push_back(
-        add_brief_answer(brief, {{"dialect", dialects[i]}}, report));
-    merge_assumptions(results[i], report.assumptions);
+        add_brief_answer(brief, {{"dialect", each.dialect}}, report));
+    merge_assumptions(each.result->assumptions, report.assumptions);
     std::string text = describe_answer(brief);
     if (brief.answer == Answer::fail && brief.violation)
       text = fmt::format("{}: {}", severity_name(brief.violation->severity), text);
     if (brief.answer == Answer::fail && brief.status == Status::passed) text += ", as expected";
-    lines.push_back({colour_answer(brief, answer_name(brief.answer)), dialects[i], text});
+    lines.push_back({colour_answer(brief, answer_name(brief.answer)), each.dialect, text});
   }
   const std::size_t worst = find_worst_answer(answers);
   const auto worst_line = lines.begin() + static_cast<std::ptrdiff_t>(worst);

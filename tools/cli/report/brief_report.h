@@ -7,7 +7,7 @@
 #include <string>
 
 #include "tools/analysis/check/brief_answer.h"
-#include "tools/cli/report/report.h"
+#include "tools/cli/report/suite_report.h"
 
 namespace slotlab::cli {
 
@@ -23,8 +23,7 @@ void conclude_answers(std::span<const BriefAnswer> answers, const char* noun,
                       const std::string& subject, Report& report);
 
 // Returns a report with one line for each dialect, and the worst answer first.
-// REQUIRES: both lists have the same size, and are not empty.
-Report make_dialects_report(std::span<const std::string> dialects,
-                            std::span<const CheckResult> results);
+// REQUIRES: `cases` is not empty, and each has a result.
+Report make_dialects_report(std::span<const CaseReport> cases);
 
 }  // namespace slotlab::cli

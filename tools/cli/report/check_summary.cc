@@ -99,7 +99,7 @@ void add_if_undecided(const CheckTarget& target, const CheckResult& result, std:
 
 Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   const sim::ExploreResult& search = result.search;
-  Report report = make_target_report(target, "slotlab-check/3", result.status);
+  Report report = make_target_report(target, kCheckFormat, result.status);
   report.assumptions = result.assumptions;
   const std::string& omission = result.describe_unmodelled();
   if (!omission.empty()) report.unchecked.push_back(omission);
@@ -149,13 +149,6 @@ Report summarize_check(const CheckTarget& target, const CheckResult& result) {
   json["tables_bytes"] = search.tables_bytes;
   json["sent_bytes"] = search.sent_bytes;
   return report;
-}
-
-void add_server_result(Report& report, const ServerReport& server) {
-  report.details["server"] = server.json;
-  if (server.problem.empty()) return;
-  report.status = Status::inconclusive;
-  report.unchecked.insert(report.unchecked.begin(), server.problem);
 }
 
 }  // namespace slotlab::cli

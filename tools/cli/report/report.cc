@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
+
 #include "sim/base/text.h"
+#include "tools/cli/mpi_context.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/output.h"
@@ -49,6 +52,14 @@ std::string format_sample_banner(Status status, const std::string& damage,
   if (!damage.empty()) return format_banner(yellow("DOCUMENTED LOSS"), text);
   if (status == Status::passed) return format_banner(green("NO FAILURE FOUND"), text);
   return format_banner(yellow("INCONCLUSIVE"), text);
+}
+
+void save_run(const std::string& path, const sim::Trace& trace,
+              const std::map<std::string, std::string>& logs) {
+  if (is_root_rank()) sim::write_trace(trace, path);
+  for (const auto& [name, log] : logs)
+    write_file("--trace", std::filesystem::path(path).replace_extension(name + ".log").string(),
+               log);
 }
 
 std::string add_unchecked_keys(Report& report, const std::set<std::string>& phrases) {

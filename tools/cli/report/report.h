@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "models/scenario/assumptions.h"
+#include "sim/trace/trace.h"
 #include "tools/cli/report/ci_formats.h"
 
 namespace slotlab::cli {
@@ -76,6 +77,10 @@ std::string format_early_stop(std::optional<sim::StopCause> cause);
 // Each case starts as a copy of `common`.
 void add_check_cases(Report& report, const std::vector<std::string>& checks,
                      const TestReportCase& common);
+
+// Writes the trace to `path`, and each log to a file beside it. ERRORS: throws InputError.
+void save_run(const std::string& path, const sim::Trace& trace,
+              const std::map<std::string, std::string>& logs);
 
 // Returns an object with the keys format, status, findings, unchecked and assumptions, followed by
 // the details.

@@ -13,8 +13,11 @@
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
+#include "sim/base/text.h"
 #include "sim/time/time_text.h"
+#include "tools/analysis/check/event_clause.h"
 #include "tools/analysis/fuzz/server/run_violation.h"
+#include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/shell_quote.h"
 #include "tools/cli/report/wrap.h"
@@ -62,79 +65,64 @@ std::string format_trigger(const fuzz::server::Finding& finding) {
   return text;
 }
 
-std::string format_server_finding(const fuzz::server::Finding& finding,
-                                  const FindingCommands& commands) {
-  const std::string severity = severity_name(finding.signature.severity);
-  std::string text = wrap_text("Violation:  ", finding.signature.check);
-  text += wrap_text("Severity:   ", severity + ": " + format_outcome(finding));
-  text += format_labelled_paragraph("Cause:", fuzz::server::format_cause(finding.violation.cause));
-  text += wrap_text("Signature:  ", format_server_signature(finding.signature));
-  if (finding.occurrences.runs > 0) {
-    text += wrap_text("Found in:   ", format_occurrences(finding.occurrences));
-  }
+// Has the form of a counterexample of the model: the damage, its cause, the run and then details.
+std::string format_server_finding(const fuzz::server::Finding& finding, const std::string& server,
+                                  const FindingCommands& commands, const std::string& lines) {
+  const sim::Severity severity = finding.signature.severity;
+  const std::string headline = fmt::format(
+      "{} ({}, {})", format_outcome(finding),
+      severity == sim::Severity::documented ? "documented risk" : severity_name(severity), server);
+  const fuzz::server::Cause& cause = finding.violation.cause;
+  const char* const prefix = cause.text.empty() || cause.mechanism.empty() ? "Cause: " : "";
+  std::string text =
+      format_banner(red("FAIL"), make_sentence(headline) + "\n" + prefix + format_cause(cause));
+  text += "\n" + format_trigger(finding) + "\n" + lines;
+  text += format_answer_line("Violates:", finding.signature.check);
+  std::string found = format_occurrences(finding.occurrences);
   if (finding.operations_after < finding.operations_before) {
-    text += fmt::format("Shrunk:     from {} to {}\n", finding.operations_before,
-                        format_count(finding.operations_after, "operation"));
+    found += fmt::format("; shrunk from {} to {}", finding.operations_before,
+                         format_count(finding.operations_after, "operation"));
   }
-  text += "Reproduce:  " + commands.reproduce + "\n";
-  if (!commands.replay.empty()) text += "Replay:     " + commands.replay + "\n";
-  return text + "\n" + format_trigger(finding) + "\n";
+  text += format_answer_line("Found in:", found) + "Repeat:   " + commands.reproduce + "\n";
+  return commands.replay.empty() ? text : text + "Watch:    " + commands.replay + "\n";
 }
 
-std::string describe_campaign_verdict(const fuzz::server::CampaignResult& result) {
-  std::string text = result.known.empty() ? "no violation" : "no new violation";
-  if (!result.tolerated.empty()) {
-    sim::Severity worst = sim::Severity::transient;
-    for (const auto& entry : result.tolerated) worst = std::max(worst, entry.first.severity);
-    text += fmt::format(" worse than {}", severity_name(worst));
-  }
-  if (!result.findings.empty()) text = format_count(result.findings.size(), "distinct violation");
-  // A finding that occurred in no random run comes from a replay of the model's counterexample.
-  const bool is_replay = !result.findings.empty() && result.findings[0].occurrences.runs == 0;
-  text += " in " + (is_replay ? "a run of the model" : format_count(result.runs, "run"));
-  if (!result.coverage_gap.empty()) text += ", but " + result.coverage_gap;
-  return text + format_early_stop(result.stopped_by);
-}
-
-// Describes the first finding, or else the first documented loss, or returns "".
-std::string describe_campaign_damage(const fuzz::server::CampaignResult& result) {
-  if (!result.findings.empty()) return format_outcome(result.findings.front());
+std::string describe_documented_loss(const fuzz::server::CampaignResult& result) {
   for (const auto& [signature, violation] : result.tolerated_outcomes) {
-    if (violation.is_documented_loss()) return format_outcome(violation);
+    if (violation.is_documented_loss()) return make_sentence(format_outcome(violation));
   }
   return "";
 }
 
 std::string format_campaign_statistics(const fuzz::server::CampaignResult& result) {
-  std::string text = format_labelled_paragraph("Replayed:", printable(result.counterexample));
-  if (result.runs == 0 && !result.findings.empty()) return text;  // only a replay has run
+  std::string text;
   for (const auto& [signature, occurrences] : result.known) {
     const std::string detail = format_server_signature(signature);
-    text += wrap_text(
-        "Not new:    ",
+    text += format_answer_line(
+        "Not new:",
         fmt::format("{}{}, in {}; the old binary also violates it", signature.check,
                     detail.empty() ? "" : " (" + detail + ")", format_occurrences(occurrences)));
   }
   for (const auto& [signature, occurrences] : result.tolerated) {
-    text += wrap_text("Tolerated:  ",
-                      fmt::format("a {0} violation of {1}, in {2}: {3}; see it with --fail-on {0}",
-                                  severity_name(signature.severity), signature.check,
-                                  format_occurrences(occurrences),
-                                  format_outcome(result.tolerated_outcomes.at(signature))));
+    text += format_answer_line("Also:",
+                               fmt::format("{}, in {}; see this violation of {} with --fail-on {}",
+                                           format_outcome(result.tolerated_outcomes.at(signature)),
+                                           format_occurrences(occurrences), signature.check,
+                                           severity_name(signature.severity)));
   }
-  text += fmt::format("Explored:   {}, {} s of simulated time\n", format_count(result.runs, "run"),
-                      format_number(result.virtual_time.us / sim::seconds(1).us));
-  std::vector<std::string> operations;
-  for (const auto& [kind, count] : result.operations) {
-    operations.push_back(fmt::format("{} ({})", printable(kind), format_number(count)));
-  }
-  if (!operations.empty()) text += wrap_list("Operations: ", operations);
-  text += wrap_list("Checks:     ", result.checks);
-  for (const auto& [reason, occurrences] : result.unchecked) {
-    text +=
-        wrap_text("Unchecked:  ", printable(reason) + ", in " + format_occurrences(occurrences));
-  }
-  return text + format_assumptions(result.assumptions);
+  std::vector<std::string> extent = {
+      describe_campaign(result),
+      format_number(result.virtual_time.us / sim::seconds(1).us) + " s of simulated time"};
+  for (const auto& [kind, count] : result.operations)
+    extent.push_back(fmt::format("{} ({})", printable(kind), format_number(count)));
+  text +=
+      format_answer_line("Scenario:", printable(result.title)) + wrap_list("Runs:     ", extent);
+  for (const auto& [reason, occurrences] : result.unchecked)
+    text += format_answer_line("Unchecked:",
+                               printable(reason) + ", in " + format_occurrences(occurrences));
+  if (!result.findings.empty()) return text;  // A failure is valid whatever was assumed.
+  return text + wrap_list("Checked:  ", result.checks) +
+         format_answer_line("Assumes:", join_assumptions(result.assumptions));
 }
 
 Json occurrences_to_json(const fuzz::server::Signature& signature,
@@ -155,7 +143,6 @@ ReportedFinding report_server_finding(const fuzz::server::Finding& finding,
                            .outcome = format_outcome(finding),
                            .cause = finding.violation.cause.text,
                            .commands = commands};
-  reported.text = format_server_finding(finding, commands);
   Json& json = reported.details;
   json = occurrences_to_json(finding.signature, finding.occurrences);
   json["entry"] = text_or_null(finding.violation.cause.entry);  // in docs/findings.md
@@ -166,10 +153,8 @@ ReportedFinding report_server_finding(const fuzz::server::Finding& finding,
   return reported;
 }
 
-Json server_campaign_to_json(const std::optional<std::string>& file,
-                             const fuzz::server::CampaignResult& result) {
+Json server_campaign_to_json(const fuzz::server::CampaignResult& result) {
   Json json;
-  json["target"] = value_or_null(file);
   json["title"] = result.title;
   json["server"] = result.server;
   json["stopped_by"] = result.stopped_by ? Json(sim::to_text(*result.stopped_by)) : Json();
@@ -177,7 +162,6 @@ Json server_campaign_to_json(const std::optional<std::string>& file,
   json["statistics"] = {{"runs", result.runs},
                         {"simulated_us", result.virtual_time.us},
                         {"operations", result.operations}};
-  json["counterexample"] = text_or_null(result.counterexample);
   for (const char* key : {"tolerated", "known"}) json[key] = Json::array();
   for (const auto& [signature, runs] : result.tolerated) {
     json["tolerated"].push_back(occurrences_to_json(signature, runs));
@@ -194,47 +178,60 @@ std::string find_trace_setting(const sim::Trace& trace, const std::string& name)
   return found ? printable(found->second) : "unknown";
 }
 
-// A user pastes the command into a shell, so it contains no text from the untrusted trace.
-std::string make_reproduce_command(const sim::Trace& trace, const std::string& path) {
-  const auto severity = sim::parse_severity(find_trace_setting(trace, "severity"));
-  const bool is_mild = severity && severity != sim::Severity::permanent;
-  return fmt::format("slotlab fuzz {} --server SERVER{} --seed {} --runs 1",
-                     shell_quote(std::filesystem::path(path).replace_extension(".yaml").string()),
-                     is_mild ? fmt::format(" --fail-on {}", sim::severity_name(*severity)) : "",
-                     trace.seed.value_or(1));
+std::string make_reproduce_command(const std::string& path) {
+  return "slotlab check " + shell_quote(path) + " --server SERVER";
 }
 
 }  // namespace
 
-Report make_server_fuzz_report(const std::optional<std::string>& file,
-                               const fuzz::server::CampaignResult& result,
-                               const std::vector<FindingCommands>& commands) {
-  Report report{.format = "slotlab-fuzz-server/2",
-                .status = result.status,
-                .assumptions = result.assumptions};
+std::string describe_campaign(const fuzz::server::CampaignResult& result) {
+  return fmt::format("{} with random timing on {}{}", format_count(result.runs, "run"),
+                     result.server, format_early_stop(result.stopped_by));
+}
+
+Report make_campaign_report(const fuzz::server::CampaignResult& result,
+                            const std::vector<FindingCommands>& commands, const std::string& lines,
+                            const std::vector<std::string>& doubts) {
+  const bool is_in_doubt = result.status == Status::passed && !doubts.empty();
+  Report report{.format = "slotlab-fuzz-server/3",
+                .status = is_in_doubt ? Status::inconclusive : result.status,
+                .unchecked = doubts,
+                .assumptions = result.assumptions,
+                .details = server_campaign_to_json(result)};
   if (!result.coverage_gap.empty()) report.unchecked.push_back(result.coverage_gap);
+  std::vector<std::string> clauses = report.unchecked;
+  if (report.status == Status::passed) {
+    clauses = {fmt::format("no {}failure in {}", result.known.empty() ? "" : "new ",
+                           describe_campaign(result))};
+  } else if (result.stopped_by) {
+    clauses.push_back("only " + describe_campaign(result));
+  }
   for (const auto& [reason, occurrences] : result.unchecked) {
     report.unchecked.push_back(reason + ", in " + format_occurrences(occurrences));
+    if (result.runs_without_verdict > 0) clauses.push_back(report.unchecked.back());
   }
   const std::string unchecked_keys = add_unchecked_keys(report, result.unchecked_keys);
-  const std::string verdict = describe_campaign_verdict(result);
-  std::vector<std::string> clauses = {verdict};
   for (const auto& [error, occurrences] : result.errors) {  // A script or operator has failed.
-    report.unchecked.push_back(error + ", in " + format_occurrences(occurrences));
-    if (result.findings.empty()) clauses.push_back(printable(report.unchecked.back()));
+    clauses.push_back(
+        report.unchecked.emplace_back(error + ", in " + format_occurrences(occurrences)));
   }
-  report.text = format_sample_banner(result.status, describe_campaign_damage(result), clauses) +
-                unchecked_keys + "\n" +
-                wrap_text("Scenario:   ", printable(result.title) + ", " + result.server);
+  for (std::string& clause : clauses) clause = make_sentence(printable(clause));
+
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
-    report.findings.push_back(report_server_finding(result.findings[i], commands[i]));
-    report.text += report.findings.back().text;
+    ReportedFinding& finding =
+        report.findings.emplace_back(report_server_finding(result.findings[i], commands[i]));
+    finding.text = format_server_finding(result.findings[i], result.server, commands[i],
+                                         i == 0 ? unchecked_keys + lines : "");
+    report.text += (i == 0 ? "" : "\n") + finding.text;
+  }
+  if (result.findings.empty()) {
+    report.text = format_sample_banner(report.status, describe_documented_loss(result), clauses) +
+                  unchecked_keys + "\n" + lines;
   }
   const std::string scope = format_campaign_statistics(result);
   report.text += scope;
   add_check_cases(report, result.checks,
-                  {.dialect = result.server, .summary = verdict, .note = scope});
-  report.details = server_campaign_to_json(file, result);
+                  {.dialect = result.server, .summary = join(clauses, " "), .note = scope});
   return report;
 }
 
@@ -246,7 +243,7 @@ std::string format_server_trace(const sim::Trace& trace, const std::string& path
   text += wrap_text("Severity:   ", setting("severity") + ": " + setting("outcome"));
   text += wrap_text("Cause:      ", setting("cause"));
   text += "Logs:       in the .log files beside this trace\n";
-  return text + "Reproduce:  " + make_reproduce_command(trace, path) + "\n";
+  return text + "Reproduce:  " + make_reproduce_command(path) + "\n";
 }
 
 Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
@@ -254,7 +251,7 @@ Json server_trace_to_json(const sim::Trace& trace, const std::string& path) {
   for (const char* name : {"server", "severity", "outcome", "cause"}) {
     json[name] = find_trace_setting(trace, name);
   }
-  json["reproduce"] = make_reproduce_command(trace, path);
+  json["reproduce"] = make_reproduce_command(path);
   json["events"] = map_to_vector(trace.events, server_event_to_json);
   return json;
 }

@@ -1,4 +1,4 @@
-// The reports of `slotlab fuzz --server`.
+// The parts of a report that describe random runs on binaries, for `check` and `fuzz`.
 #pragma once
 
 #include <optional>
@@ -10,10 +10,17 @@
 
 namespace slotlab::cli {
 
-// `file` is the input, if there is one. REQUIRES: `commands` has one element per finding.
-Report make_server_fuzz_report(const std::optional<std::string>& file,
-                               const fuzz::server::CampaignResult& result,
-                               const std::vector<FindingCommands>& commands);
+// Returns a report whose text has each finding with its run, or else the answer and what was
+// checked. `lines` follow the first answer. Each of `doubts` is a reason, outside the runs, for
+// which the answer is inconclusive unless a run fails. REQUIRES: `commands` has one element per
+// finding.
+Report make_campaign_report(const fuzz::server::CampaignResult& result,
+                            const std::vector<FindingCommands>& commands,
+                            const std::string& lines = {},
+                            const std::vector<std::string>& doubts = {});
+
+// Returns a phrase such as "50 runs with random timing on Redis 8.8.0".
+std::string describe_campaign(const fuzz::server::CampaignResult& result);
 
 // Format a trace whose driver is kServerDriver, as it was recorded.
 std::string format_server_trace(const sim::Trace& trace, const std::string& path);

@@ -1,54 +1,32 @@
-// Reports the replay of each counterexample on a server binary: confirmed, diverged (with the first
-// difference from the model) or inconclusive.
 #include "tools/cli/report/server_report.h"
 
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
-#include "models/scenario/server_options.h"
+#include "models/properties/violation_text.h"
 #include "sim/base/printable.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
+#include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/make_trace.h"
 #include "tools/cli/report/colour.h"
-#include "tools/cli/report/table.h"
-#include "tools/cli/report/wrap.h"
+#include "tools/cli/report/server_fuzz_report.h"
+#include "tools/cli/report/verdicts.h"
 
 namespace slotlab::cli {
 namespace {
 
-using replay::Confirmation;
+using fuzz::server::Confirmation;
+using fuzz::server::ReplayVerdict;
 using replay::ReplayResult;
-using replay::ReplayStatus;
 
-const char* replay_status_name(ReplayStatus status) {
-  if (status == ReplayStatus::confirmed) return "confirmed";
-  return status == ReplayStatus::diverged ? "diverged" : "inconclusive";
-}
-
-std::string format_replay_name(const Confirmation& confirmation) {
-  if (confirmation.property.empty()) return "trace without a violation";
-  return confirmation.property + (confirmation.is_counterexample ? " violation" : " witness");
-}
+constexpr std::array kVerdictNames = {"confirmed", "recovered", "diverged", "inconclusive"};
 
 std::string format_replay_position(const ReplayResult& replay) {
   if (replay.event == 0) return "in the initial state";
-  if (replay.event > replay.run_length) return "after the last event";
-  return fmt::format("at event {} of {}", replay.event, replay.run_length);
-}
-
-std::string format_replay_outcome(const ReplayResult& replay) {
-  if (replay.status == ReplayStatus::confirmed) {
-    return fmt::format("{}; {}, {} {} and {} agree", format_count(replay.run_length, "event"),
-                       format_count(replay.states, "node state"), replay.replies,
-                       replay.replies == 1 ? "reply" : "replies",
-                       format_count(replay.packets, "packet"));
-  }
-  const std::string difference =
-      fmt::format("node {}, {}", replay.difference.node, replay.difference.field.name);
-  const std::string cause = replay.status == ReplayStatus::diverged ? difference : replay.reason;
-  return printable(format_replay_position(replay) + ": " + cause);
+  return replay.event > replay.run_length ? "after the last event"
+                                          : fmt::format("at event {}", replay.event);
 }
 
 // Returns the first lines after the banner of a crash report, or else the last lines of the log.
@@ -63,42 +41,71 @@ std::vector<std::string_view> select_log_lines(std::string_view log) {
   return {first, first + kMaxLines};
 }
 
-void append_replay_rows(std::vector<TableRow>& rows, const std::string& name,
-                        const ReplayResult& replay) {
-  const bool confirmed = replay.status == ReplayStatus::confirmed;
-  const std::string status = replay_status_name(replay.status);
-  rows.push_back({name, confirmed ? status : red(to_upper(status)), format_replay_outcome(replay)});
-  const auto add_detail = [&](const char* label, std::string_view text) {
-    rows.push_back({fmt::format("  {:<8}{}", label, printable(text))});
-  };
-  if (!replay.uncompared_replies.empty()) {
-    add_detail("not compared: ", fmt::format("the contents of the replies to {}",
-                                             fmt::join(replay.uncompared_replies, ", ")));
+// Returns a clause that says what the binary has done with a run of the model.
+std::string describe_confirmation(const Confirmation& confirmation, const std::string& server) {
+  const ReplayResult& replay = confirmation.replay;
+  const std::string run = confirmation.outcome ? "the model's counterexample" : "the model's run";
+  const std::string free_run =
+      fmt::format("run freely for {} s",
+                  confirmation.free_time.value_or(sim::Duration{}).us / sim::seconds(1).us);
+  if (confirmation.verdict == ReplayVerdict::confirmed) {
+    return fmt::format(
+        "confirmed on {}: unmodified binaries take the same events{}{}", server,
+        confirmation.free_time ? ", and the damage remains after they have " + free_run
+                               : " with the same result",
+        confirmation.is_old ? "; this is not new, since the old binary fails too" : "");
   }
-  if (!confirmed && replay.event > 0) add_detail("event:", replay.label.text());
-  if (replay.status != ReplayStatus::diverged) return;
-  add_detail("model:", replay.difference.model);
-  add_detail("server:", replay.difference.server);
-  for (const std::string_view line : select_log_lines(replay.log)) add_detail("log:", line);
+  if (confirmation.verdict == ReplayVerdict::recovered) {
+    return fmt::format("the binaries of {} take the events of {} ({}), but recover when they {}",
+                       server, run, format_violation(*confirmation.outcome), free_run);
+  }
+  if (replay.status != replay::ReplayStatus::diverged || confirmation.free_time) {
+    return printable(fmt::format("the replay of {} on {} gives no result {}: {}", run, server,
+                                 format_replay_position(replay), replay.reason));
+  }
+  const replay::Difference& difference = replay.difference;
+  return printable(fmt::format(
+      "the binary of {} leaves {} {}{}: on {}, {} is {} in the model and {} on the binary", server,
+      run, format_replay_position(replay), replay.event > 0 ? " (" + replay.label.text() + ")" : "",
+      difference.node, difference.field.name, difference.model, difference.server));
+}
+
+// The first replay is that of the run which is shown. The others appear if they add something.
+std::string format_replays(const ServerAnswer& answer) {
+  std::string text;
+  for (const Confirmation& each : answer.result.replays) {
+    if (!text.empty() && each.verdict == ReplayVerdict::confirmed && !answer.parts.verbose)
+      continue;
+    std::vector<std::string> lines = {(text.empty() ? "" : each.property + ": ") +
+                                      describe_confirmation(each, answer.binary.description())};
+    const ReplayResult& replay = each.replay;
+    if (!replay.uncompared_replies.empty())
+      lines.push_back("not compared: the contents of the replies to " +
+                      printable(fmt::to_string(fmt::join(replay.uncompared_replies, ", "))));
+    for (const std::string_view line : select_log_lines(replay.log)) {
+      if (each.verdict != ReplayVerdict::confirmed) lines.push_back("log: " + printable(line));
+    }
+    text += format_answer_line("Server:", join(lines, "\n"));
+  }
+  return text;
 }
 
 Json confirmation_to_json(const Confirmation& confirmation) {
   const ReplayResult& replay = confirmation.replay;
   Json json = {
       {"property", text_or_null(confirmation.property)},
-      {"counterexample", confirmation.is_counterexample},
-      {"status", replay_status_name(replay.status)},
+      {"counterexample", confirmation.outcome.has_value()},
+      {"status", kVerdictNames.at(static_cast<std::size_t>(confirmation.verdict))},
       {"events", replay.run_length},
       {"compared",
        {{"states", replay.states}, {"replies", replay.replies}, {"packets", replay.packets}}},
-      {"uncompared_replies", replay.uncompared_replies}};
-  if (replay.status == ReplayStatus::confirmed) return json;
+      {"uncompared_replies", replay.uncompared_replies},
+      {"free_run_us", confirmation.free_time ? Json(confirmation.free_time->us) : Json()}};
+  if (confirmation.verdict == ReplayVerdict::inconclusive) json["reason"] = replay.reason;
+  if (replay.status == replay::ReplayStatus::confirmed) return json;
   json["event"] = replay.event;
   json["event_text"] = replay.label.text();
-  if (replay.status == ReplayStatus::inconclusive) {
-    json["reason"] = replay.reason;
-    return json;
-  }
+  if (replay.status != replay::ReplayStatus::diverged) return json;
   json["node"] = replay.difference.node;
   json["field"] = replay.difference.field.name;
   json["model"] = replay.difference.model;
@@ -107,82 +114,132 @@ Json confirmation_to_json(const Confirmation& confirmation) {
   return json;
 }
 
-std::string describe_replay_method(const ServerReport& report, const CheckTarget& target,
-                                   const cluster::ServerBinary& binary, bool has_cycle) {
-  std::string text;
-  if (report.confirmed > 0) {
-    text += format_labelled_paragraph(
-        "Method:",
-        fmt::format("the replay orders all messages, drops other heartbeats and fires each timer "
-                    "on demand. It shows that the binary can take these steps, not how likely they "
-                    "are. Severities are from the model.{}",
-                    has_cycle ? " A cycle is replayed once." : ""));
+std::string describe_model(const ServerAnswer& answer, bool has_failed) {
+  if (answer.model == nullptr) return answer.model_note;
+  const BriefAnswer brief = make_brief_answer(*answer.model);
+  if (brief.answer == Answer::fail) return describe_answer(brief);
+  const bool is_missed = has_failed && brief.status == Status::passed;
+  if (is_missed) return "it has missed this failure; " + describe_answer(brief);
+  const char* const prefix = brief.answer == Answer::inconclusive ? "no answer; " : "no failure; ";
+  return prefix + describe_answer(brief);
+}
+
+std::vector<std::string> list_doubts(const ServerAnswer& answer) {
+  std::vector<std::string> doubts;
+  for (const Confirmation& each : answer.result.replays) {
+    if (answer.result.leaves_doubt(each))
+      append_if_absent(doubts, describe_confirmation(each, answer.binary.description()));
   }
-  if (report.diverged > 0) {
-    const bool switches_rules = !target.scenario->rules.empty();
-    text += format_labelled_paragraph(
-        "Diverged:",
-        fmt::format("the binary does not behave like the model of {}{}, so it may or may not have "
-                    "the violation. To attach a debugger before event N, add --stop-at N.",
-                    target.dialect, switches_rules ? " with the scenario's rule switches" : ""));
-    if (!protocol::is_same_dialect(target.dialect, binary.dialect)) {
-      text += format_labelled_paragraph(
-          "", fmt::format("The binary reports version {}. For a run of its own dialect, use "
-                          "'slotlab check SCENARIO --server PATH'.",
-                          binary.version()));
-    }
+  if (answer.result.is_model_undecided)
+    doubts.push_back("the model gives no answer: " + describe_inconclusive(*answer.model));
+  return doubts;
+}
+
+// Returns the replay that is the answer, or null. That is a failure, unless a random run is worse.
+// Without a failure or a doubt, it is a confirmed run that the user expects or has asked for.
+const Confirmation* select_shown_replay(const ServerAnswer& answer) {
+  const fuzz::server::ServerCheckResult& result = answer.result;
+  const Confirmation* const failure = result.find_failure();
+  if (result.runs && !result.runs->findings.empty()) {
+    const sim::Severity severity = result.runs->findings.front().signature.severity;
+    const bool is_worse = failure && std::pair(failure->outcome->severity, !answer.prefers_run) >
+                                         std::pair(severity, false);
+    return is_worse ? failure : nullptr;
   }
-  return text;
+  if (failure || result.replays.empty() || result.status() != Status::passed) return failure;
+  const Confirmation& first = result.replays.front();
+  const bool is_wanted = answer.model == nullptr || answer.model->status == Status::passed;
+  return is_wanted && first.verdict == ReplayVerdict::confirmed && !first.is_old ? &first : nullptr;
+}
+
+// Words the answer if it is a run of the model, or if there are no random runs.
+Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown) {
+  const fuzz::server::ServerCheckResult& result = answer.result;
+  Report report{.status = result.status(), .unchecked = list_doubts(answer)};
+  for (const Confirmation& each : result.replays) {
+    if (!each.is_failure) continue;
+    const auto& summary = answer.model ? answer.model->violations[*each.index] : std::nullopt;
+    report.findings.push_back({each.property, each.outcome->severity, format_outcome(*each.outcome),
+                               summary ? summary->cause : ""});
+  }
+  AnswerParts parts = answer.parts;
+  parts.server = format_replays(answer);
+  if (result.runs) {
+    const Report runs = make_campaign_report(
+        *result.runs, std::vector(result.runs->findings.size(), answer.commands));
+    append_range(report.findings, runs.findings);
+    report.details = runs.details;
+    const std::string failure = runs.findings.empty()
+                                    ? "none fails"
+                                    : fmt::format("the one with --seed {} fails too: {}",
+                                                  result.runs->findings.front().occurrences.seed,
+                                                  runs.findings.front().outcome);
+    parts.server += format_answer_line("Runs:", describe_campaign(*result.runs) + "; " + failure);
+  }
+  if (answer.model && (shown || report.unchecked.empty() || result.has_unexpected_goal)) {
+    CheckResult model = *answer.model;
+    if (shown) model.selected_property = shown->index;
+    parts.is_confirmed_failure = shown && shown->is_failure;
+    report.text = format_answer(*answer.target, model, parts);
+  } else if (report.status == Status::passed) {
+    report.text = format_banner(green("PASS"), "The binary takes the events of the trace.") + "\n" +
+                  parts.server;
+  } else {
+    const std::string damage =
+        report.findings.empty() ? "" : make_sentence(report.findings.front().outcome);
+    report.text = format_sample_banner(report.status, damage,
+                                       map_to_vector(report.unchecked, make_sentence)) +
+                  "\n" + parts.server;
+  }
+  return report;
 }
 
 }  // namespace
 
-ServerReport make_server_report(const cluster::ServerBinary& binary,
-                                const cluster::ServerBinaries& named_binaries,
-                                const CheckTarget& target,
-                                const std::vector<Confirmation>& confirmations,
-                                const std::vector<std::string>& model_only) {
-  ServerReport report;
-  std::vector<TableRow> rows;
-  for (const Confirmation& confirmation : confirmations) {
-    const ReplayStatus status = confirmation.replay.status;
-    if (status == ReplayStatus::confirmed) ++report.confirmed;
-    if (status == ReplayStatus::diverged) ++report.diverged;
-    if (status == ReplayStatus::inconclusive) ++report.inconclusive;
-    if (status != ReplayStatus::confirmed && report.problem.empty()) {
-      report.problem =
-          fmt::format("{} on {}: {} {}", format_replay_name(confirmation), binary.description(),
-                      replay_status_name(status), format_replay_outcome(confirmation.replay));
-    }
-    append_replay_rows(rows, format_replay_name(confirmation), confirmation.replay);
-  }
-  if (rows.empty()) {
-    report.verdicts = format_labelled_paragraph(
-        "Server:", binary.description() +
-                       " was NOT TESTED: there is no counterexample to replay. The verdicts apply "
-                       "to the model only; 'slotlab fuzz --server' tests the binary.");
+CaseReport make_server_report(const ServerAnswer& answer) {
+  const fuzz::server::ServerCheckResult& result = answer.result;
+  const Confirmation* const shown = select_shown_replay(answer);
+  const bool has_failed_run = result.runs && !result.runs->findings.empty();
+  CaseReport report{{.status = to_exit_status(result.status())}};
+  Report worded;
+  if (shown || !result.runs || (result.has_unexpected_goal && !has_failed_run)) {
+    worded = make_replay_report(answer, shown);
+    if (shown && answer.model)
+      report.trace = make_trace(*answer.target, *answer.model, *shown->index);
   } else {
-    for (const std::string& name : model_only) {
-      rows.push_back({name, "not tested", "the verdict applies to the model only"});
+    const std::string lines = format_answer_line("Model:", describe_model(answer, has_failed_run)) +
+                              format_replays(answer);
+    worded = make_campaign_report(*result.runs,
+                                  std::vector(result.runs->findings.size(), answer.commands), lines,
+                                  list_doubts(answer));
+    if (answer.model && answer.parts.verbose)
+      worded.text += "\n" + format_verdict_table(*answer.target, *answer.model);
+    if (has_failed_run) {
+      report.trace = result.runs->findings.front().trace;
+      report.logs = result.runs->findings.front().logs;
     }
-    std::string servers = binary.description();  // Followed by each node with another binary.
-    // A node with its own dialect runs on the binary of that name, unless it names another.
-    const scenario::Scenario replayed = scenario::replace_dialects_with_binaries(*target.scenario);
-    for (const scenario::NodeSpec& node : replayed.nodes) {
-      const cluster::ServerBinary* named = find_or_null(named_binaries, node.binary.value);
-      if (node.binary.value.empty() || named == nullptr) continue;
-      servers += fmt::format(", {} on {}", node.name.value, named->description());
-    }
-    report.verdicts = "Replayed on " + servers + ":\n" + format_table(rows, /*indent=*/2);
   }
-  const bool has_cycle = std::ranges::any_of(confirmations, &Confirmation::has_cycle);
-  report.method = describe_replay_method(report, target, binary, has_cycle);
-  report.release = binary.product + " " + binary.version();
-  report.json = {{"path", binary.path},
-                 {"product", binary.product},
-                 {"version", binary.version()},
-                 {"replays", map_to_vector(confirmations, confirmation_to_json)},
-                 {"model_only", model_only}};
+  const Report of_model = answer.model ? summarize_check(*answer.target, *answer.model) : Report{};
+  Json details = of_model.details;
+  details.erase("answer");
+  details["server"] = {{"path", answer.binary.path},
+                       {"product", answer.binary.product},
+                       {"version", answer.binary.version()},
+                       {"replays", map_to_vector(result.replays, confirmation_to_json)},
+                       {"runs", result.runs ? worded.details : Json()}};
+  merge_assumptions(of_model.assumptions, worded.assumptions);
+  report.result = {kCheckFormat,       result.status(), worded.findings, worded.unchecked,
+                   worded.assumptions, details,         worded.text};
+  report.statistics = format_count(result.replays.size(), "replay") + ", " +
+                      format_count(result.runs ? result.runs->runs : 0, "random run");
+  if (report.status == ExitStatus::success) report.note = strip_colours(worded.text);
+  if (report.status != ExitStatus::success) report.text = worded.text;
+  if (!worded.findings.empty()) {
+    report.summary = worded.findings.front().outcome;
+    report.severity = worded.findings.front().severity;
+  } else if (!worded.unchecked.empty()) {
+    report.summary = worded.unchecked.front();
+  }
   return report;
 }
 

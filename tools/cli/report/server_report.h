@@ -1,28 +1,26 @@
-// The part of the report of `slotlab check` that --server adds.
+// The report of `slotlab check --server`. Its answer is the worst result of the model's
+// counterexamples on the binary and of the random runs.
 #pragma once
 
 #include <string>
-#include <vector>
 
-#include "tools/analysis/replay/confirmation.h"
-#include "tools/cli/report/json_report.h"
+#include "tools/analysis/fuzz/server/server_check.h"
+#include "tools/cli/report/suite_report.h"
 
 namespace slotlab::cli {
 
-struct ServerReport {
-  std::size_t confirmed = 0, diverged = 0, inconclusive = 0;  // replays
-  std::string release = {};                                   // Such as "redis 7.0.15".
-  std::string problem = {};   // One line about the first replay that was not confirmed.
-  std::string verdicts = {};  // The result of each replay, and what was not run on the binary.
-  std::string method = {};    // What a confirmation means, or what to do about a divergence.
-  Json json = {};
+struct ServerAnswer {
+  const cluster::ServerBinary& binary;  // the default one
+  const fuzz::server::ServerCheckResult& result;
+  const CheckTarget* target = nullptr;  // Null if the model cannot run the scenario.
+  const CheckResult* model = nullptr;   // Null if it has not been searched.
+  std::string model_note = {};          // The reason for that.
+  FindingCommands commands = {};        // For a failing random run.
+  bool prefers_run = false;             // Shows that run even if a replay fails as severely.
+  AnswerParts parts = {};
 };
 
-// `model_only` names the properties whose verdicts involved no replay.
-ServerReport make_server_report(const cluster::ServerBinary& binary,
-                                const cluster::ServerBinaries& named_binaries,
-                                const CheckTarget& target,
-                                const std::vector<replay::Confirmation>& confirmations,
-                                const std::vector<std::string>& model_only);
+// REQUIRES: explain_violations() has completed `answer.model`.
+CaseReport make_server_report(const ServerAnswer& answer);
 
 }  // namespace slotlab::cli

@@ -9,6 +9,7 @@
 #include "sim/base/quantities.h"
 #include "sim/base/text.h"
 #include "tools/analysis/check/event_clause.h"
+#include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/verdict_text.h"
 #include "tools/cli/report/colour.h"
 #include "tools/cli/report/verdicts.h"
@@ -64,23 +65,9 @@ void summarize_failing_property(const CheckResult& check, std::size_t index, Cas
 }
 
 const char* case_label(const CaseReport& report) {
-  if (report.server && report.server->diverged > 0) return "DIVERGED";
   if (report.status == ExitStatus::success) return "ok";
   if (report.status == ExitStatus::failure) return "FAIL";
   return report.status == ExitStatus::bad_input ? "BAD INPUT" : "INCONCLUSIVE";
-}
-
-// Returns the total numbers of replays, or nullopt without --server.
-std::optional<ServerReport> count_replays(const std::vector<CaseReport>& reports) {
-  std::optional<ServerReport> total;
-  for (const CaseReport& report : reports) {
-    if (!report.server) continue;
-    if (!total) total.emplace();
-    total->confirmed += report.server->confirmed;
-    total->diverged += report.server->diverged;
-    total->inconclusive += report.server->inconclusive;
-  }
-  return total;
 }
 
 Status to_status(ExitStatus status) {
@@ -100,10 +87,6 @@ std::string format_suite_totals(const Suite& suite, const std::vector<CaseReport
   const std::size_t invalid = count_cases(reports, ExitStatus::bad_input);
   if (inconclusive > 0) text += fmt::format(", {} inconclusive", inconclusive);
   if (invalid > 0) text += fmt::format(", {} bad input", invalid);
-  if (const auto replays = count_replays(reports)) {
-    text += fmt::format("\nReplays on the server: {} confirmed, {} diverged, {} inconclusive",
-                        replays->confirmed, replays->diverged, replays->inconclusive);
-  }
   return text + "\n";
 }
 
@@ -125,33 +108,23 @@ void add_case_result(const CaseReport& report, Report& summary) {
 
 }  // namespace
 
-void add_server_report(CaseReport& report, ServerReport server) {
-  if (!server.problem.empty()) {
-    report.status = ExitStatus::inconclusive;
-    report.summary = server.problem;
-  }
-  report.text.insert(0, server.verdicts);
-  report.note += strip_colours(server.verdicts);
-  add_server_result(*report.result, server);
-  report.server = std::move(server);
-}
-
-CaseReport make_unchecked_case(const SuiteCase& test_case, ExitStatus status,
-                               const std::string& reason, std::uint32_t line) {
-  CaseReport report{{.file = test_case.file, .dialect = test_case.dialect.value_or("")}};
-  report.status = status;
+CaseReport make_unchecked_case(ExitStatus status, const std::string& reason, std::uint32_t line) {
+  CaseReport report{{.status = status}};
   report.summary = report.text = reason;
   report.line = line;
   return report;
 }
 
-CaseReport make_case_report(const SuiteCase& test_case, const CheckTarget& target,
-                            const CheckResult& check, const AnswerParts& parts) {
-  CaseReport report{{.file = test_case.file, .dialect = test_case.dialect.value_or("")}};
-  report.status = to_exit_status(check.status);
+CaseReport make_case_report(const CheckTarget& target, const CheckResult& check,
+                            const AnswerParts& parts) {
+  CaseReport report{{.status = to_exit_status(conclude(check, parts))}};
+  report.brief = make_brief_answer(check);
+  if (const auto shown = find_reported_property_or_witness(check))
+    report.trace = make_trace(target, check, *shown);
   report.statistics =
       format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
   report.result = summarize_check(target, check);
+  report.result->status = conclude(check, parts);
   if (check.has_bounded_verdict() || (check.bounded && !check.search.complete)) {
     const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
     report.statistics += ", " + extent;
@@ -183,11 +156,7 @@ std::string format_case_report(const CaseReport& report, std::size_t file_column
 ExitStatus combine_case_statuses(const std::vector<CaseReport>& reports) {
   using enum ExitStatus;
   if (count_cases(reports, bad_input) > 0) return bad_input;
-  // A replay that the server did not confirm makes the suite inconclusive, even if a case fails.
-  const bool has_unconfirmed = std::ranges::any_of(reports, [](const CaseReport& report) {
-    return report.server && !report.server->problem.empty();
-  });
-  if (count_cases(reports, failure) > 0) return has_unconfirmed ? inconclusive : failure;
+  if (count_cases(reports, failure) > 0) return failure;
   return count_cases(reports, inconclusive) > 0 ? inconclusive : success;
 }
 
@@ -204,11 +173,6 @@ Report summarize_suite(const Suite& suite, const std::vector<CaseReport>& report
                     {"failed", count_cases(reports, ExitStatus::failure)},
                     {"inconclusive", count_cases(reports, ExitStatus::inconclusive)},
                     {"bad_input", count_cases(reports, ExitStatus::bad_input)}};
-  if (const auto replays = count_replays(reports)) {
-    json["replays"] = {{"confirmed", replays->confirmed},
-                       {"diverged", replays->diverged},
-                       {"inconclusive", replays->inconclusive}};
-  }
   json["cases"] = Json::array();
   for (const CaseReport& report : reports) {
     json["cases"].push_back(

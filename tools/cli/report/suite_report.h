@@ -1,10 +1,12 @@
-// Reports of `slotlab check` on several scenarios. A case is one scenario in one dialect.
+// The results of `slotlab check`, and its report on several. A case is one scenario in one dialect.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
+#include "sim/trace/trace.h"
+#include "tools/analysis/check/brief_answer.h"
 #include "tools/analysis/check/suite.h"
 #include "tools/cli/report/answer_report.h"
 #include "tools/cli/report/check_summary.h"
@@ -14,19 +16,18 @@ namespace slotlab::cli {
 // The formatted result of one case. The `text` of a pass has only its assumptions. The `note` has
 // the extent of a delay-bounded search, and expected violations.
 struct CaseReport : TestReportCase {
-  std::string statistics = {};              // State count and time; empty if no search ran.
-  std::optional<Report> result = {};        // Unset if no search ran.
-  std::optional<ServerReport> server = {};  // Set by add_server_report().
+  std::string statistics = {};           // State count and time; empty if no search ran.
+  std::optional<Report> result = {};     // Unset if no search ran. Its text is for a single case.
+  BriefAnswer brief = {};                // For a list of dialects.
+  std::optional<sim::Trace> trace = {};  // Of the run that is shown.
+  std::map<std::string, std::string> logs = {};  // Of that run on binaries, by node.
 };
 
-CaseReport make_case_report(const SuiteCase& test_case, const CheckTarget& target,
-                            const CheckResult& check, const AnswerParts& parts);
+CaseReport make_case_report(const CheckTarget& target, const CheckResult& check,
+                            const AnswerParts& parts);
 // For a case that is invalid or was cancelled. `line` locates the `reason` in the file.
-CaseReport make_unchecked_case(const SuiteCase& test_case, ExitStatus status,
-                               const std::string& reason, std::uint32_t line = 0);
-
-// Adds the replays on a server binary. The case becomes inconclusive unless all are confirmed.
-void add_server_report(CaseReport& report, ServerReport server);
+CaseReport make_unchecked_case(ExitStatus status, const std::string& reason,
+                               std::uint32_t line = 0);
 
 // Cases are printed as they finish, so the caller supplies the width of the file column.
 std::string format_case_report(const CaseReport& report, std::size_t file_columns);

@@ -15,6 +15,8 @@ Interrupt::~Interrupt() = default;
 const std::atomic<bool>& Interrupt::flag() { return never_interrupted; }
 
 void add_server_check(CLI::App& /*command*/, ServerCheckOptions& /*options*/) {}
-std::shared_ptr<const ServerCheck> make_server_check(const ServerCheckOptions&) { return nullptr; }
+std::shared_ptr<ServerCheck> make_server_check(const ServerCheckOptions&, const SearchOptions&) {
+  return nullptr;
+}
 
 }  // namespace slotlab::cli

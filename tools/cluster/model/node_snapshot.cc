@@ -48,6 +48,7 @@ protocol::NodeLine make_node_line(const node::DurableState& config, protocol::No
   line.no_addr = record.no_addr;
   line.no_failover = record.no_failover;
   if (record.master != protocol::kNoNode) line.master_id = settings.directory[record.master].id;
+  if (record.shard != protocol::kNoNode) line.shard_id = settings.directory[record.shard].id;
   line.epoch = record.config_epoch;
   line.connected = line.myself || !(record.pfail || record.fail || record.no_addr);
   for (std::size_t run = 0; run < config.owner.runs().size(); ++run) {

@@ -76,7 +76,10 @@ Judgement check_replicas(Cluster& cluster, const ClusterSnapshot& members) {
     for (const NodeSnapshot& master : members.nodes) {
       if (master.status != sim::Status::up || !master.view || !replica.view) continue;
       if (master.view->myself().id != replica.view->myself().master_id) continue;
-      if (is_running_binary(cluster, replica))
+      // A replica that is cut off cannot reach its master's offset, so the check does not apply.
+      const bool is_cut_off =
+          !replica.in_sync.value_or(false) && cluster.is_partitioned(replica.name);
+      if (is_running_binary(cluster, replica) && !is_cut_off)
         result.merge(check_replica(cluster, replica, master));
     }
   }
@@ -159,8 +162,8 @@ struct FinalChecks {
       if (const auto ttl = client.read_even_if_down({"PTTL", key})) {  // in spite of CLUSTERDOWN
         result.add(monitor.values().check_ttl(key, ttl));
       } else {
-        result.unchecked.insert(explain_failed_read(properties::kNoKeyLoss, key, members,
-                                                    verdicts.do_down_nodes_stay_down()));
+        result.merge(monitor.values().judge_failed_read(properties::kNoKeyLoss, key, members,
+                                                        verdicts.do_down_nodes_stay_down()));
       }
     }
     return result;

@@ -1,4 +1,4 @@
-// The judge of a running cluster, on model nodes or on server binaries, for `fuzz --server` and
+// The judge of a running cluster, on model nodes or on server binaries, for random runs and for
 // `test`. The caller reports the run with record_*(), then calls await_quiescence() and finish().
 // The members are the nodes that belong to the checked cluster; the others are not judged.
 #pragma once
@@ -26,7 +26,7 @@ struct FinalJudgement : Judgement {
 
 class Monitor {
  public:
-  // Checks the properties in `named`, and those that `subcommand` (`test` or `fuzz --server`)
+  // Checks the properties in `named`, and those that `subcommand` (`test` or a random run)
   // checks by default. `cluster` and `scenario` must outlive the monitor.
   // REQUIRES: the cluster is in the scenario's initial state, and has no other monitor.
   Monitor(Cluster& cluster, const scenario::Scenario& scenario, Subcommand subcommand,
@@ -75,7 +75,7 @@ class Monitor {
   FinalJudgement finish();
 
  private:
-  ClusterSnapshot take_final_members();  // in `fuzz --server`, nodes that are down now stay down
+  ClusterSnapshot take_final_members();  // in a random run, nodes that are down now stay down
 
   Cluster& cluster_;
   const scenario::Scenario& scenario_;

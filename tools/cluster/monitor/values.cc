@@ -28,13 +28,6 @@ bool is_slot_unserved(protocol::Slot slot, const properties::ClusterSnapshot& me
 
 }  // namespace
 
-Unchecked explain_failed_read(const char* check, const std::string& key,
-                              const properties::ClusterSnapshot& members, bool is_final) {
-  if (is_slot_unserved(protocol::key_slot(key), members, is_final))
-    return {.check = check, .reason = "no node serves a key", .is_slot_unserved = true};
-  return {.check = check, .reason = "a key cannot be read from its owner"};
-}
-
 std::optional<bool> has_copy(const std::string& key, const properties::ClusterSnapshot& members) {
   bool is_known = true;
   for (const properties::NodeSnapshot& node : members.nodes) {
@@ -131,6 +124,15 @@ std::optional<Violation> Values::check_ttl(const std::string& key,
       .property = properties::kNoKeyLoss, .kind = Violation::Kind::expiring_key, .key = key};
 }
 
+Judgement Values::judge_failed_read(const char* check, const std::string& key,
+                                    const properties::ClusterSnapshot& members, bool is_final) {
+  if (is_slot_unserved(protocol::key_slot(key), members, is_final))
+    return {.unchecked = {Unchecked{check, "no node serves a key", key}}};
+  Violation violation{.property = check, .kind = Violation::Kind::unreadable_key, .key = key};
+  violation.set_rating(history_.rate_loss(key, /*content=*/kKeyExists, is_final));
+  return {.violations = {violation}};
+}
+
 void Values::read_key(const std::string& key, RoutingClient& reader,
                       const properties::ClusterSnapshot& members, bool is_final,
                       Judgement& result) {
@@ -146,7 +148,7 @@ void Values::read_key(const std::string& key, RoutingClient& reader,
       return result.add(violation);
     }
   }
-  result.unchecked.insert(explain_failed_read(properties::kNoLostWrites, key, members, is_final));
+  result.merge(judge_failed_read(properties::kNoLostWrites, key, members, is_final));
 }
 
 Judgement Values::read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,

@@ -18,7 +18,7 @@ namespace slotlab::cluster {
 // A check that could not be completed, and so has not passed.
 struct Unchecked {
   std::string check, reason;
-  bool is_slot_unserved = false;  // a key cannot be read, and the state of its slot explains why
+  std::string unserved_key = {};  // cannot be read, and the state of its slot explains why
   auto operator<=>(const Unchecked&) const = default;
 };
 
@@ -34,10 +34,6 @@ struct Judgement {
     unchecked.insert(other.unchecked.begin(), other.unchecked.end());
   }
 };
-
-// Tells why `key`, which `check` needs, could not be read.
-Unchecked explain_failed_read(const char* check, const std::string& key,
-                              const properties::ClusterSnapshot& members, bool is_final);
 
 // Whether a key has a copy that is served, or that a failover would serve. Returns nullopt if no
 // copy was found, but the keys of some node are unknown.
@@ -67,6 +63,10 @@ class Values {
   // Checks a reply to PTTL for a key that should never expire.
   std::optional<Violation> check_ttl(const std::string& key,
                                      const std::optional<protocol::Reply>& ttl) const;
+  // No client can read `key`, which `check` needs. That is a violation, unless the state of the
+  // slot explains it. The caller then knows whether that state has been reported.
+  Judgement judge_failed_read(const char* check, const std::string& key,
+                              const properties::ClusterSnapshot& members, bool is_final);
   // Evaluates the property no-lost-writes by reading every key in `registers` with `reader`.
   Judgement read_all(RoutingClient& reader, const properties::ClusterSnapshot& members,
                      bool is_final);

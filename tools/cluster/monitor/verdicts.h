@@ -12,7 +12,7 @@ namespace slotlab::cluster {
 using properties::SnapshotResult;
 using protocol::SlotRanges;
 
-// The command of Slotlab that is running: kToolTest (`test`) or kServerFuzz (`fuzz --server`).
+// The command of Slotlab that is running: kToolTest (`test`) or kServerFuzz (a random run).
 using Subcommand = properties::Backends;
 inline constexpr const char* kUnknownKeys = "the keys of a node are unknown";
 

@@ -43,6 +43,10 @@ class ProcessCluster final : public Cluster {
   // that time. The caller runs the scenario's operators, clients and faults.
   // ERRORS: throws InputError for a name not in `binaries`, or an unsupported or rejected option.
   ProcessCluster(const scenario::Scenario& scenario, ProcessClusterOptions options);
+  // Takes over servers that another driver has started, on hosts 1, 2, ... in the order of
+  // `setups`. REQUIRES: `simulation` outlives the cluster.
+  ProcessCluster(sim::process::Simulation& simulation, const std::vector<ServerSetup>& setups,
+                 ServerBinaries binaries);
   ~ProcessCluster() override;
 
   const std::vector<Endpoint>& endpoints() const override;
@@ -136,7 +140,8 @@ class ProcessCluster final : public Cluster {
   void report_log_events();  // passes the events in new log lines to the listener
 
   ProcessClusterOptions options_;
-  sim::process::Simulation simulation_;
+  std::unique_ptr<sim::process::Simulation> own_simulation_;  // null if it was taken over
+  sim::process::Simulation& simulation_;
   std::unique_ptr<State> state_;
   ClusterListener* listener_ = nullptr;
   std::vector<LogReader> listener_logs_;  // of each node, if there is a listener

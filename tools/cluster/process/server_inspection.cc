@@ -35,6 +35,9 @@ properties::LocalView query_local_view(Cluster& cluster, const std::string& node
   view.current_epoch = parse_info_number(info, "cluster_current_epoch");
   view.config_epoch = parse_info_number(info, "cluster_my_epoch");
   view.state_ok = find_info_field(info, "cluster_state") == "ok";
+  protocol::NodeLine& myself = *find_first_if(view.nodes, &protocol::NodeLine::myself);
+  const auto shard = myself.master ? cluster.query(node, {"CLUSTER", "MYSHARDID"}) : std::nullopt;
+  if (shard && !shard->is_error()) myself.shard_id = shard->text;  // an error before Redis 7.2
   return view;
 }
 

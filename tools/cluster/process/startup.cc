@@ -75,7 +75,8 @@ void run_setup_command(ProcessCluster& cluster, const std::string& node, const p
 
 ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessClusterOptions options)
     : options_(std::move(options)),
-      simulation_(options_.simulation),
+      own_simulation_(std::make_unique<sim::process::Simulation>(options_.simulation)),
+      simulation_(*own_simulation_),
       state_(std::make_unique<State>()) {
   SIM_ASSERT(!options_.starts_without_files || starts_empty(scenario));
   if (!options_.password.empty()) {
@@ -104,6 +105,17 @@ ProcessCluster::ProcessCluster(const scenario::Scenario& scenario, ProcessCluste
     }
   }
   finish_setup(blocks_gossip);
+}
+
+ProcessCluster::ProcessCluster(sim::process::Simulation& simulation,
+                               const std::vector<ServerSetup>& setups, ServerBinaries binaries)
+    : options_{std::move(binaries)}, simulation_(simulation), state_(std::make_unique<State>()) {
+  for (const ServerSetup& setup : setups) {
+    const auto host = static_cast<sim::process::HostId>(state_->endpoints.size() + 1);
+    state_->endpoints.push_back(setup.endpoint);
+    state_->members[setup.endpoint.name] = {host, std::make_shared<ServerSetup>(setup),
+                                            setup.binary};
+  }
 }
 
 void ProcessCluster::finish_setup(bool blocks_gossip) {

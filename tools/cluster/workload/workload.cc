@@ -136,10 +136,7 @@ void Workload::write_element(const std::string& tag, DataType type) {
 void Workload::check_key(const std::string& key, const KeyHistory& history, ValueCheck& result) {
   const auto value = client_.read_even_if_down(make_commands(history.type, key).read);
   const auto ttl = value ? client_.read_even_if_down({"PTTL", key}) : std::nullopt;
-  if (!ttl) {
-    ++result.unreadable_keys;
-    return;
-  }
+  if (!ttl) return result.unreadable_keys.push_back(key);
   const std::multiset<std::string> elements = extract_elements(*value);
   using enum properties::Violation::Kind;
   const auto add = [&](properties::Violation violation) {

@@ -23,7 +23,7 @@ void record_write(client::Register& history, const client::RegisterValue& value,
 
 struct ValueCheck {
   std::vector<properties::Violation> anomalies;
-  std::size_t unreadable_keys = 0;  // keys that were not checked, because no node serves them
+  std::vector<std::string> unreadable_keys;
 };
 
 // A parsed write of a Workload. parse_element_write() returns nullopt for any other command.

@@ -30,8 +30,9 @@ ActorGroup::Member& ActorGroup::find_member(const std::string& name) {
   return *member;
 }
 
-void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep&,
+void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep& step,
                                std::function<void()> take) {
+  if (!step.fair && !context_.request.takes_optional_steps) return;
   Member& member = members_.at(id);
   if (member.phase != member.actor->phase()) member.steps_in_phase = 0;
   member.phase = member.actor->phase();
@@ -39,7 +40,11 @@ void ActorGroup::schedule_step(sim::ActorId id, const sim::EnabledStep&,
   const std::uint64_t level =
       std::min<std::uint64_t>(++member.steps_in_phase / kStepsBeforeBackoff, 6);
   const sim::Duration backoff = std::min(sim::microseconds(10u << (3 * level)), kMaxBackoff);
-  context_.loop.schedule(sample_duration(random_, backoff, backoff + max_pause_), std::move(take));
+  context_.loop.schedule(
+      sample_duration(random_, backoff, backoff + max_pause_), [this, &member, take] {
+        context_.on_actor_step(member.name);  // A fault may now disable the step.
+        take();
+      });
 }
 
 void ActorGroup::send_command(sim::ActorId id, sim::ActorId node, const protocol::Command& command,

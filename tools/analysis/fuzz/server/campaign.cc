@@ -40,10 +40,10 @@ struct RunSummary {  // the parts of a RunOutcome that the campaign needs, in a 
   std::vector<std::string> operations, unchecked, unchecked_keys, errors;
   std::vector<Goal> achieved;
   std::vector<std::string> ignored_errors;  // by script step; "" if it had none
-  bool has_verdict = false;
+  bool has_verdict = false, has_failed_step = false;
   auto members() {
     return std::tie(seed, duration, failures, operations, unchecked, unchecked_keys, errors,
-                    achieved, ignored_errors, has_verdict);
+                    achieved, ignored_errors, has_verdict, has_failed_step);
   }
 };
 
@@ -74,13 +74,14 @@ RunSummary run_seed(const CampaignOptions& options, Runner& runner, std::uint64_
   summary.duration = outcome.duration;
   summary.has_verdict = outcome.is_complete;
   for (const RunViolation& violation : outcome.violations) {
-    if (violation.severity >= options.fail_on) summary.has_verdict = true;
+    if (options.is_failure(violation.property, violation.severity)) summary.has_verdict = true;
     summary.failures.push_back({seed, violation, make_signature(options, violation, outcome)});
   }
   summary.operations = outcome.operations;
   if (options.is_from_file()) {  // the steps of a generated scenario need not succeed
     summary.errors.assign(outcome.errors.begin(), outcome.errors.end());
     summary.ignored_errors = outcome.ignored_errors;
+    summary.has_failed_step = outcome.has_failed_step;
   }
   summary.unchecked.assign(outcome.unchecked.begin(), outcome.unchecked.end());
   summary.unchecked_keys = outcome.unchecked_keys;
@@ -93,7 +94,8 @@ RunSummary run_seed(const CampaignOptions& options, Runner& runner, std::uint64_
 // A failure is reported if it is severe enough, and the old binaries, if any, do not have it.
 // Without old binaries, every failure keeps its default origin, which is `new_binary`.
 bool is_reportable(const CampaignOptions& options, const FailingRun& failure) {
-  return failure.signature.severity >= options.fail_on && failure.origin == Origin::new_binary;
+  return options.is_failure(failure.signature.check, failure.signature.severity) &&
+         failure.origin == Origin::new_binary;
 }
 
 using OldFailures = std::set<std::pair<Signature, std::vector<std::string>>>;  // with damaged keys
@@ -125,7 +127,7 @@ void run_group(const CampaignOptions& options, std::uint64_t group, std::vector<
     options.budget.check();
     RunSummary run = run_seed(options, runner, seed);
     for (FailingRun& failure : run.failures) {
-      if (!options.old_binaries.empty() && failure.signature.severity >= options.fail_on)
+      if (!options.old_binaries.empty() && is_reportable(options, failure))
         failure.origin = find_cached_origin(options, failure, old_failures);
     }
     runs.push_back(std::move(run));
@@ -142,16 +144,19 @@ class Campaign {
   CampaignResult run() {
     describe_setup();
     if (options_.breakpoint) run_to_breakpoint(options_);
-    if (options_.runs > 0) search();
+    search();
     shrink_failures();
     collect_findings();
     if (!result_.findings.empty()) {
       result_.status = Status::failed;
-    } else if (result_.runs > 0) {
+    } else {
       report_failing_steps();
       result_.coverage_gap = has_unknown_origin_ ? "a failure is too rare to tell whether it is new"
                                                  : find_coverage_gap(options_, result_);
-      if (result_.coverage_gap.empty() && !is_interrupted()) result_.status = Status::passed;
+      // Only a search through generated scenarios has no end, other than its time limit.
+      const bool is_cut_short =
+          options_.is_from_file() ? result_.stopped_by.has_value() : is_interrupted();
+      if (result_.coverage_gap.empty() && !is_cut_short) result_.status = Status::passed;
     }
     return std::move(result_);
   }
@@ -207,6 +212,7 @@ class Campaign {
   void add_run(const RunSummary& run) {
     ++result_.runs;
     if (!run.has_verdict) ++result_.runs_without_verdict;
+    if (run.has_failed_step) ++result_.runs_with_failed_step;
     result_.virtual_time = result_.virtual_time + run.duration;
     for (const std::string& kind : run.operations) ++result_.operations[kind];
     for (const std::string& reason : run.unchecked)

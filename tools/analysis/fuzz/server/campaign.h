@@ -21,7 +21,8 @@ struct CampaignOptions {
   std::optional<scenario::Scenario> scenario = {};
   std::uint64_t seed = 1;  // of the first run
   std::uint64_t runs = 1000;
-  sim::Severity fail_on = sim::Severity::permanent;  // milder violations are only counted
+  std::optional<sim::Severity> fail_on = {};  // see select_fail_on(); the rest is only counted
+  bool checks_goals = true;  // false: the `sometimes` properties are left to the model
   // The binaries before a patch, if any. Failures that they also have are only counted.
   cluster::ServerBinaries old_binaries = {};
   std::optional<Breakpoint> breakpoint = {};  // in the run of `seed`
@@ -32,8 +33,10 @@ struct CampaignOptions {
   scenario::Scenario make_scenario(std::uint64_t run_seed) const {
     return scenario ? *scenario : generate_scenario(run_seed, binaries);
   }
-  RunRequest make_request(std::uint64_t run_seed) const {
-    return {.seed = run_seed, .seeks_transient_violations = fail_on == sim::Severity::transient};
+  RunRequest make_request(std::uint64_t run_seed) const { return {run_seed, fail_on}; }
+  bool is_failure(const std::string& check, sim::Severity severity) const {
+    return severity >= (scenario ? select_fail_on(*scenario, check, fail_on)
+                                 : fail_on.value_or(sim::Severity::permanent));
   }
 };
 
@@ -64,9 +67,8 @@ struct Occurrences {
 };
 
 struct Finding {
-  Signature signature;  // identifies the failure across runs and builds
-  // Its seed is that of the run that was shrunk. It has no runs for a counterexample of the model.
-  Occurrences occurrences;
+  Signature signature;      // identifies the failure across runs and builds
+  Occurrences occurrences;  // its seed is that of the run that was shrunk
   // The size of the scenario before and after shrinking.
   std::size_t operations_before = 0, operations_after = 0;  // script steps and fault rules
   // The remaining members describe the shrunk run, which trace.seed repeats.
@@ -90,11 +92,10 @@ struct CampaignResult {
   std::map<Signature, Occurrences> known;      // failures that the old binaries also have
   std::map<Signature, Occurrences> tolerated;  // below CampaignOptions::fail_on
   std::map<Signature, properties::Violation> tolerated_outcomes;  // an example of each
-  // A sentence on the replay of the model's counterexample (counterexample.h), or "". Untrusted.
-  std::string counterexample;
   std::uint64_t runs = 0;
-  std::uint64_t runs_without_verdict = 0;  // incomplete, with at most tolerated violations
-  std::set<Goal> achieved;                 // by any run
+  std::uint64_t runs_without_verdict = 0;   // incomplete, with at most tolerated violations
+  std::uint64_t runs_with_failed_step = 0;  // see RunOutcome::has_failed_step
+  std::set<Goal> achieved;                  // by any run
   sim::Duration virtual_time;
   std::map<std::string, std::uint64_t> operations;  // by kind
   std::map<std::string, Occurrences> unchecked;     // checks without a result, by the reason

@@ -64,7 +64,7 @@ std::string describe_goal(const Goal& goal) {
       {Goal::slot_moved, "moved the slot in step {}"},
       {Goal::nodes_joined, "joined the nodes in step {}"},
       {Goal::fault_injected, "injected the {}"},
-      {Goal::check_evaluated, "evaluated {}"},
+      {Goal::goal_evaluated, "evaluated {}"},
       {Goal::state_reached, "reached the goal '{}'"}};
   return fmt::format(fmt::runtime(kPhrases.at(goal.kind)), goal.subject);
 }
@@ -77,7 +77,8 @@ std::vector<Goal> list_common_goals(const scenario::Scenario& scenario) {
   // `slotlab check`. Its steps then need not take effect.
   const bool defines_own_success = !scenario.script && !scenario::has_default_checks(scenario);
   for (const scenario::OperatorSpec& spec : scenario.operators) {
-    goals.push_back({Goal::operator_finished, spec.name.value});
+    if (!scenario.has_check(properties::kCommandRefused))
+      goals.push_back({Goal::operator_finished, spec.name.value});
     for (const oper::Step& step : spec.steps) {
       if (const auto goal = find_effect_goal(step); goal && !defines_own_success)
         goals.push_back(*goal);
@@ -85,10 +86,6 @@ std::vector<Goal> list_common_goals(const scenario::Scenario& scenario) {
   }
   for (const scenario::FaultSpec& rule : list_fault_rules(scenario))
     goals.push_back({Goal::fault_injected, scenario::format_fault_name(rule)});
-  // A run misses these goals if it ends early, or if a check has no result, as for an unread key.
-  for (const auto& check : scenario.checks) goals.push_back({Goal::check_evaluated, check.name()});
-  for (const std::string& check : properties::list_default_checks(properties::kServerFuzz))
-    goals.push_back({Goal::check_evaluated, check});
   return goals;
 }
 
@@ -104,7 +101,6 @@ void add_script_goals(const std::vector<scenario::ScriptStep>& steps, std::vecto
   for (std::size_t i = 0; i < steps.size(); ++i) {
     if (steps[i].ignores_errors) goals.push_back({Goal::step_well_formed, name_step(i)});
   }
-  goals.push_back({Goal::check_evaluated, properties::kWorkloadValues});  // of workloads, if any
 }
 
 // Some run must reach each `sometimes` property, and none may if the scenario calls it unreachable.
@@ -112,6 +108,8 @@ std::string find_reachability_gap(const scenario::Scenario& scenario, const std:
                                   const std::set<Goal>& achieved) {
   for (const scenario::CheckSpec& check : scenario.checks) {
     if (check.modality != sim::Modality::sometimes) continue;
+    const Goal evaluated{Goal::goal_evaluated, check.name()};
+    if (!achieved.contains(evaluated)) return "no run " + describe_goal(evaluated);
     const Goal goal{Goal::state_reached, check.name()};
     const bool is_wanted =
         find_expectation(scenario, check, dialect) != scenario::Expectation::unreachable;
@@ -146,8 +144,10 @@ std::string find_gap_of_file(const CampaignOptions& options, const CampaignResul
   std::vector<Goal> goals = list_common_goals(scenario);
   if (scenario.script) add_script_goals(scenario.script->steps, goals);
   if (std::string missed = find_missed_goal(goals, result); !missed.empty()) return missed;
-  if (const std::uint64_t runs = result.runs_without_verdict; runs > 0)
-    return format_count(runs, "run") + " did not reach the final state or a verdict";
+  if (const std::uint64_t runs = result.runs_with_failed_step; runs > 0)
+    return fmt::format("a step of the script fails in {} of {}", runs,
+                       format_count(result.runs, "run"));
+  if (!options.checks_goals) return "";
   const std::string& dialect = options.binaries.at("").dialect;  // "" names the default binary.
   return find_reachability_gap(scenario, dialect, result.achieved);
 }
@@ -177,8 +177,12 @@ void record_operator_results(RunContext& context, const ActorGroup& actors) {
 }
 
 std::string find_coverage_gap(const CampaignOptions& options, const CampaignResult& result) {
-  if (options.is_from_file()) return find_gap_of_file(options, result);
-  return find_gap_of_generator(options, result);
+  if (result.runs == 0) return "no run was completed";
+  const std::string gap = options.is_from_file() ? find_gap_of_file(options, result)
+                                                 : find_gap_of_generator(options, result);
+  if (!gap.empty() || result.runs_without_verdict == 0) return gap;
+  return fmt::format("a check has no result in {} of {}", result.runs_without_verdict,
+                     format_count(result.runs, "run"));
 }
 
 }  // namespace slotlab::fuzz::server

@@ -85,7 +85,7 @@ struct RunShrinker {
 Signature make_signature(const CampaignOptions& options, const RunViolation& violation,
                          const RunOutcome& outcome) {
   const std::string defect = format_defect(violation);
-  const bool is_only_counted = violation.severity < options.fail_on;
+  const bool is_only_counted = !options.is_failure(violation.property, violation.severity);
   if (is_only_counted) return {violation.property, violation.severity, defect, {}};
   std::set<std::string> kinds;
   if (defect.empty() && violation.cause.mechanism.empty()) {

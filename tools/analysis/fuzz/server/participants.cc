@@ -54,10 +54,16 @@ client::Register make_register_accepting(const std::set<client::RegisterValue>& 
 
 // Each write of a workload adds an element to a key. A crash or failover may excuse its loss.
 void check_workload(cluster::Workload& workload, cluster::Monitor& monitor,
-                    cluster::Judgement& result) {
+                    const ClusterSnapshot& members, cluster::Judgement& result) {
   cluster::ValueCheck values = workload.check_values();
-  if (values.unreadable_keys > 0)
-    result.unchecked.emplace(properties::kWorkloadValues, "no node serves a key");
+  for (const std::string& key : values.unreadable_keys) {
+    if (monitor.values().is_unchecked(key)) {
+      values.anomalies.push_back({.key = key});
+    } else {
+      result.merge(monitor.values().judge_failed_read(properties::kWorkloadValues, key, members,
+                                                      /*is_final=*/true));
+    }
+  }
   for (Violation& anomaly : values.anomalies) {
     if (monitor.values().is_unchecked(anomaly.key)) {
       result.unchecked.emplace(properties::kWorkloadValues, "the script may have changed a key");
@@ -249,7 +255,8 @@ cluster::RoutingClient& RunParticipants::prepare_reads() {
 }
 
 void RunParticipants::add_own_checks(const ClusterSnapshot& members, cluster::Judgement& result) {
-  for (cluster::Workload& workload : context_.workloads) check_workload(workload, monitor_, result);
+  for (cluster::Workload& workload : context_.workloads)
+    check_workload(workload, monitor_, members, result);
   result.add(find_slot_left_open(context_.open_slots.left_by_tools, members));
 }
 

@@ -1,8 +1,5 @@
-// The members are the nodes that belong to the checked cluster.
-//
-// A check can have no result, for example if a key cannot be read. The run then lists it for the
-// user in RunOutcome::unchecked, and misses its Goal::check_evaluated. The campaign can still pass
-// if another run achieves that goal. Only "P leads to Q" needs a result in every run.
+// The members are the nodes that belong to the checked cluster. A run in which a check has no
+// result lists it in RunOutcome::unchecked, and is not complete.
 #include "tools/analysis/fuzz/server/property_checks.h"
 
 namespace slotlab::fuzz::server {
@@ -11,55 +8,17 @@ namespace {
 using properties::Violation;
 using sim::Verdict;
 
-// Returns the checks without a result. A run that has found no violation may have missed the loss
-// of keys that were written outside the cluster, because these are not tracked.
-std::set<cluster::Unchecked> list_unchecked(RunContext& context,
-                                            const cluster::FinalJudgement& result) {
-  std::set<cluster::Unchecked> unchecked = result.unchecked;
-  if (!context.outcome.violations.empty()) return unchecked;
-  for (const std::string& node : context.list_members_with_untracked_keys()) {
-    unchecked.emplace(properties::kNoLostWrites,
-                      "the keys that " + node + " stored before it joined the cluster");
-  }
-  return unchecked;
-}
-
-void record_coverage(RunContext& context, const cluster::FinalJudgement& result) {
-  std::vector<std::string> evaluated = properties::list_default_checks(properties::kServerFuzz);
-  evaluated.emplace_back(properties::kWorkloadValues);
-  // sample_sometimes_properties() records the `sometimes` checks itself.
-  for (const scenario::CheckSpec& check : context.monitor.checks()) {
-    if (check.modality != sim::Modality::sometimes) evaluated.push_back(check.name());
-  }
-  const bool has_damage = std::ranges::any_of(result.violations, [](const Violation& each) {
-    return each.severity > sim::Severity::transient;
-  });
-  for (const auto& [check, reason, is_slot_unserved] : list_unchecked(context, result)) {
-    context.outcome.unchecked.insert(check + ": " + reason);
-    // If lasting damage explains why a key cannot be read, the check still counts as evaluated.
-    const bool is_explained = has_damage && is_slot_unserved;
-    if (!is_explained) std::erase(evaluated, check);
-  }
-  for (const std::string& name : evaluated)
-    context.outcome.achieved.insert({Goal::check_evaluated, name});
-}
-
-bool has_undecided_leads_to(const RunContext& context, const cluster::FinalJudgement& result) {
-  return std::ranges::any_of(context.monitor.checks(), [&](const scenario::CheckSpec& check) {
-    return check.modality == sim::Modality::leads_to &&
-           contains(result.unchecked, check.name(), &cluster::Unchecked::check);
-  });
-}
-
-// The violation with the greatest rank is reported. At equal severity, unfinished work such as an
-// open slot ranks below the others, unless a tool has left the slot open and reported success.
-std::pair<sim::Severity, bool> rank_violation(const Violation& violation) {
+// The violation with the greatest rank is reported: a failure, and then the most severe. At equal
+// severity, unfinished work such as an open slot ranks below the others, unless a tool has left the
+// slot open and reported success.
+auto rank_violation(const RunContext& context, const Violation& violation) {
   using properties::kNoOpenSlots, properties::kReplicasHaveMaster, properties::kSlotsMoved;
   const std::string& property = violation.detected_by();  // for "P leads to Q", this is Q
   const bool is_unfinished_work =
       property == kNoOpenSlots || property == kReplicasHaveMaster || property == kSlotsMoved;
-  return {violation.severity,
-          !is_unfinished_work || violation.kind == Violation::Kind::left_open_by_tool};
+  return std::tuple(violation.severity >= context.select_fail_on(violation.property),
+                    violation.severity,
+                    !is_unfinished_work || violation.kind == Violation::Kind::left_open_by_tool);
 }
 
 // These keys show whether the binary from before a patch does the same damage. A violation names
@@ -84,13 +43,29 @@ void report_worst(RunContext& context, const cluster::FinalJudgement& result,
                   std::vector<Violation> violations) {
   append_range(violations, result.violations);
   if (violations.empty()) return;
-  RunViolation worst{*std::ranges::max_element(violations, {}, rank_violation)};
+  const auto rank = [&](const Violation& each) { return rank_violation(context, each); };
+  RunViolation worst{std::ranges::max(violations, {}, rank)};
   for (const Violation& other : violations) {
     if (other.severity != worst.severity || other.property == worst.property) continue;
     append_if_absent(worst.other_checks, other.property);
   }
   worst.damaged_keys = list_damaged_keys(context, violations, result.members);
   context.add_violation(std::move(worst));
+}
+
+// A key in a slot that no node serves cannot be read. That is a violation of its own only if no
+// other lasting damage is reported, of which it would be a consequence.
+void judge_unserved_keys(RunContext& context, cluster::FinalJudgement& result) {
+  const auto is_lasting = [](const Violation& each) {
+    return each.severity > sim::Severity::transient;
+  };
+  for (const auto& [check, reason, key] : result.unchecked) {
+    if (key.empty() || std::ranges::any_of(result.violations, is_lasting)) continue;
+    result.violations.push_back(
+        {.property = check, .kind = Violation::Kind::unreadable_key, .key = key});
+    result.violations.back().set_rating(context.monitor.rate(properties::kStateOk, result.members));
+  }
+  std::erase_if(result.unchecked, [](const auto& each) { return !each.unserved_key.empty(); });
 }
 
 // Makes the monitor's final checks, and those of the keys that scripts and operators have written.
@@ -103,6 +78,11 @@ cluster::FinalJudgement judge_end_state(RunContext& context) {
   cluster::FinalJudgement result = context.monitor.finish();
   if (context.monitor.is_checked(properties::kNoLostWrites))
     result.merge(context.direct_writes.judgement());
+  judge_unserved_keys(context, result);
+  for (const std::string& node : context.list_members_with_untracked_keys()) {
+    result.unchecked.emplace(properties::kNoLostWrites,
+                             "the keys that " + node + " stored before it joined the cluster");
+  }
   return result;
 }
 
@@ -120,24 +100,34 @@ void sample_sometimes_properties(RunContext& context) {
     const Verdict verdict = context.monitor.evaluate(check.name(), members).verdict;
     if (verdict == Verdict::holds) context.outcome.achieved.insert(goal);
     if (verdict != Verdict::inconclusive)
-      context.outcome.achieved.insert({Goal::check_evaluated, check.name()});
+      context.outcome.achieved.insert({Goal::goal_evaluated, check.name()});
   }
 }
 
 // Rates each violation as if the cluster recovers. If it does not, check_end_state() finds it.
 std::vector<Violation> sample_invariants(RunContext& context) {
+  // A snapshot is costly. Unless a transient violation is a failure, one seed of each group
+  // samples.
+  const bool is_sampled_seed = context.request.seed % kSeedsPerGroup == 1;
+  const auto is_strict = [&](const std::string& check) {
+    return context.select_fail_on(check) == sim::Severity::transient;
+  };
+  std::vector<std::string> invariants;
+  for (const scenario::CheckSpec& check : context.monitor.checks()) {
+    if (check.modality == sim::Modality::always && (is_sampled_seed || is_strict(check.name())))
+      invariants.push_back(check.name());
+  }
+  if (context.request.fail_on == sim::Severity::transient)
+    invariants.emplace_back(properties::kStateOk);
+  if (invariants.empty()) return {};
   std::vector<Violation> violations;
   const properties::ClusterSnapshot members = context.monitor.take_members();
-  const auto sample = [&](const std::string& property) {
+  for (const std::string& property : invariants) {
     const properties::SnapshotResult result = context.monitor.evaluate(property, members);
-    if (result.verdict != Verdict::violated) return;
+    if (result.verdict != Verdict::violated) continue;
     violations.push_back(result.violation);
     violations.back().set_rating(properties::classify({.has_recovered = true}));
-  };
-  for (const scenario::CheckSpec& check : context.monitor.checks()) {
-    if (check.modality == sim::Modality::always) sample(check.name());
   }
-  if (context.request.seeks_transient_violations) sample(properties::kStateOk);
   return violations;
 }
 
@@ -159,8 +149,7 @@ void check_end_state(RunContext& context, const cluster::Participants& participa
   if (state == cluster::Quiescence::unknown || would_pass_too_early) {
     context.outcome.unchecked.insert("the final state: the cluster did not become quiescent");
     // A sampled violation is at least transient, whether or not the cluster would recover.
-    if (context.request.seeks_transient_violations && !sampled.empty())
-      context.add_violation({*std::ranges::max_element(sampled, {}, rank_violation)});
+    if (!sampled.empty()) report_worst(context, {}, sampled);
     return;
   }
   sample_sometimes_properties(context);
@@ -169,8 +158,9 @@ void check_end_state(RunContext& context, const cluster::Participants& participa
   // Defects are wrong CLUSTER SLOTS replies and failure flags. They are always reported.
   for (const Violation& defect : result.defects) context.add_violation({defect});
 
-  context.outcome.is_complete = !has_undecided_leads_to(context, result);
-  record_coverage(context, result);
+  context.outcome.is_complete = result.unchecked.empty();
+  for (const cluster::Unchecked& each : result.unchecked)
+    context.outcome.unchecked.insert(each.check + ": " + each.reason);
   // These notes do not affect the verdict.
   for (const std::string& node : result.foreign_nodes)
     context.outcome.unchecked.insert(node + ", which belongs to another cluster");

@@ -1,5 +1,6 @@
 #include "tools/analysis/fuzz/server/random_faults.h"
 
+#include "models/operator/operator.h"
 #include "models/scenario/fault_syntax.h"
 
 namespace slotlab::fuzz::server {
@@ -52,8 +53,7 @@ RandomFaults::RandomFaults(RunContext& context, ActorGroup& actors)
   for (const scenario::FaultSpec& rule : list_fault_rules(context.scenario)) {
     const std::string name = scenario::format_fault_name(rule);
     sim::Random random = context.make_random(name + std::to_string(rules_by_name[name]++));
-    // A third of the runs do not use this rule.
-    const std::uint64_t count = random.bernoulli(1, 3) ? 0 : random.between(1, rule.max_count);
+    const std::uint64_t count = random.between(1, rule.max_count);
     for (std::uint64_t i = 0; i < count; ++i) plan(rule, sim::Random(random.bits()));
   }
 }
@@ -76,8 +76,28 @@ void RandomFaults::on_step() {
   for (Injection& injection : injections_) {
     const std::uint64_t progress = injection.rule.window ? get_phase(injection) : steps_;
     if (progress >= injection.trigger) trigger(injection);
+    // The window has closed with a reply that changes nothing, such as an empty list of keys.
+    if (injection.rule.window && progress > injection.window.last) inject(injection);
   }
   ++steps_;
+}
+
+void RandomFaults::before_step(const std::string& actor) {
+  if (!contains(context_.scenario.operators, Sourced<std::string>{actor},
+                &scenario::OperatorSpec::name))
+    return;
+  const auto& op = static_cast<const oper::Operator&>(*actors_.find_member(actor).actor);
+  if (op.phase() >= op.plan().size()) return;
+  const bool is_last_step =
+      op.phase() + 1 == op.plan().size() && (!op.config().tool || op.state().planned);
+  for (Injection& injection : injections_) {
+    const scenario::FaultSpec& rule = injection.rule;
+    const bool closes_window = rule.window && rule.window->operator_name == actor &&
+                               op.phase() == injection.window.last && !op.plan()[op.phase()].move;
+    const bool is_target = scenario::fault_syntax(rule.kind).targets_operators() &&
+                           contains(list_targets(context_.scenario, rule), actor);
+    if (closes_window || (is_target && is_last_step)) inject(injection);
+  }
 }
 
 void RandomFaults::trigger_remaining() {
@@ -150,7 +170,8 @@ bool RandomFaults::inject_into_actor(const sim::Fault& fault) {
 
 void RandomFaults::inject(Injection& injection) {
   const scenario::FaultSpec& rule = injection.rule;
-  if (rule.window && !injection.window.contains(get_phase(injection))) return;  // too late or early
+  if (rule.window && get_phase(injection) < injection.window.first) return;  // it has not opened
+  if (std::exchange(injection.is_done, true)) return;
   const bool targets_actor = scenario::fault_syntax(rule.kind).targets_operators();
   // Half of the faults last long enough for a failover.
   const sim::Duration timeout = context_.node_timeout();

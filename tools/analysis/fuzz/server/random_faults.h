@@ -1,4 +1,4 @@
-// Injects the faults that a scenario permits, at random points of a run.
+// Injects each of a scenario's faults at a random point of every run in which its window opens.
 #pragma once
 
 #include <list>
@@ -13,12 +13,14 @@ std::vector<scenario::FaultSpec> list_fault_rules(const scenario::Scenario& scen
 
 class RandomFaults {
  public:
-  // Plans up to FaultSpec::max_count injections per rule, independently of the other rules. A rule
+  // Plans 1 to FaultSpec::max_count injections per rule, independently of the other rules. A rule
   // may have a window: the range of an operator's steps (phases) in which it applies.
   RandomFaults(RunContext& context, ActorGroup& actors);
 
   // Triggers the injections that are due. Call it at the start and after each actor or script step.
   void on_step();
+  // Injects the faults for which it would be too late after the next step of `actor`.
+  void before_step(const std::string& actor);
   // Triggers the injections that were planned for a step that the run has not reached.
   void trigger_remaining();
   // Returns true if no injection or recovery is scheduled.
@@ -33,7 +35,7 @@ class RandomFaults {
     sim::Window window = {};
     // When it is due: the operator's phase if the rule has a window, else a count of on_step().
     std::uint64_t trigger = 0;
-    bool triggered = false;
+    bool triggered = false, is_done = false;
   };
 
   void plan(const scenario::FaultSpec& rule, sim::Random random);

@@ -2,6 +2,7 @@
 // script, the actors and the faults until all are idle, and then the final checks.
 #include "tools/analysis/fuzz/server/run.h"
 
+#include "models/scenario/default_checks.h"
 #include "models/scenario/server_options.h"
 #include "tools/analysis/fuzz/server/coverage.h"
 #include "tools/analysis/fuzz/server/participants.h"
@@ -16,6 +17,19 @@ scenario::Scenario remove_script_and_faults(scenario::Scenario scenario) {
   scenario.script.reset();
   scenario.faults.clear();
   return scenario;
+}
+
+scenario::Scenario remove_random_faults(scenario::Scenario scenario) {
+  scenario.faults.clear();
+  for (scenario::OperatorSpec& spec : scenario.operators) spec.may_abort = false;
+  return scenario;
+}
+
+bool has_undone_steps(const scenario::Scenario& scenario, const RunOutcome& outcome) {
+  const auto is_unfinished = [&](const scenario::OperatorSpec& spec) {
+    return !outcome.achieved.contains({Goal::operator_finished, spec.name.value});
+  };
+  return !outcome.errors.empty() || std::ranges::any_of(scenario.operators, is_unfinished);
 }
 
 bool forms_cluster(const scenario::Scenario& scenario) {
@@ -61,25 +75,27 @@ bool has_stable_start(const scenario::Scenario& scenario, cluster::Cluster& clus
              sim::Verdict::holds;
 }
 
-ActorGroup::Members clone_operators_and_clients(const scenario::CompiledScenario& compiled) {
-  const sim::SystemSpec& spec = compiled.system->spec();
+ActorGroup::Members clone_operators_and_clients(const properties::ActorRoles& roles,
+                                                const sim::World& model) {
   ActorGroup::Members members;
-  for (std::size_t i = compiled.roles->nodes.size(); i < spec.actors.size(); ++i) {
-    members[sim::ActorId{static_cast<std::uint8_t>(i)}] = {spec.names[i], spec.actors[i]->clone()};
+  for (std::size_t i = roles.nodes.size(); i < model.system().actor_count(); ++i) {
+    const sim::ActorId id{static_cast<std::uint8_t>(i)};
+    members[id] = {model.system().name(id), model.actor(id).clone()};
   }
   return members;
 }
 
 class Execution {
  public:
-  Execution(RunContext& context, sim::Duration max_actor_pause)
+  Execution(RunContext& context, const sim::World& model, sim::Duration max_actor_pause)
       : context_(context),
-        actors_(context, clone_operators_and_clients(context.compiled),
+        actors_(context, clone_operators_and_clients(*context.compiled.roles, model),
                 context.make_random("pauses"), max_actor_pause, [this] { on_progress(); }),
         script_(context),
         faults_(context, actors_),
         participants_(context, actors_) {
     context.on_script_step = [this] { on_progress(); };
+    context.on_actor_step = [this](const std::string& actor) { faults_.before_step(actor); };
     context.on_fault = [this] {
       sample_sometimes_properties(context_);
       context_.monitor.sample_premises();  // the P of each check "P leads to Q"
@@ -97,7 +113,9 @@ class Execution {
     if (context_.must_stop()) return;
     // After a script has stopped at an error, the final state is not checked if there is a verdict
     // already, or an active fault, which the remaining steps might have ended.
-    const bool can_judge = context_.outcome.violations.empty() && context_.active_faults().empty();
+    const auto is_permanent = [&](const sim::Fault& fault) { return faults_.is_permanent(fault); };
+    const bool can_judge = context_.outcome.violations.empty() &&
+                           std::ranges::all_of(context_.active_faults(), is_permanent);
     if (script_.has_stopped() && !can_judge) return;
     // A node that the script crashed stays down. All other faults of the script end now.
     for (const sim::Fault& fault : std::vector(context_.active_faults())) {  // recover() erases
@@ -119,10 +137,10 @@ class Execution {
     participants_.rate_wrong_reads();  // sets their severity before a later fault can excuse them
     sample_sometimes_properties(context_);
     context_.monitor.sample_premises();  // the P of each check "P leads to Q"
-    const RunRequest& request = context_.request;
-    const bool is_sampled_seed = request.seed % kSeedsPerGroup == 1;  // one in each group
-    if (!request.seeks_transient_violations && !is_sampled_seed) return;
-    if (sampled_violations_.empty()) sampled_violations_ = sample_invariants(context_);
+    for (const properties::Violation& each : sample_invariants(context_)) {
+      if (!contains(sampled_violations_, each.property, &properties::Violation::property))
+        sampled_violations_.push_back(each);
+    }
   }
 
   // Waits without a limit for the script and the faults, which always end, but only for `limit` for
@@ -141,10 +159,37 @@ class Execution {
   ScriptRunner script_;
   RandomFaults faults_;
   RunParticipants participants_;
-  std::vector<properties::Violation> sampled_violations_;  // of the first sample that had any
+  std::vector<properties::Violation> sampled_violations_;  // the first of each invariant
 };
 
 }  // namespace
+
+sim::Severity select_fail_on(const scenario::Scenario& scenario, const std::string& check,
+                             std::optional<sim::Severity> fail_on) {
+  const bool is_named = !scenario::has_default_checks(scenario) &&
+                        contains(scenario.checks, check, &scenario::CheckSpec::name);
+  if (fail_on || !is_named) return fail_on.value_or(sim::Severity::permanent);
+  const bool is_expected = std::ranges::any_of(scenario.expects, [&](const auto& each) {
+    return each.check.value == check && each.expectation == scenario::Expectation::violated;
+  });
+  return is_expected ? sim::Severity::documented : sim::Severity::transient;
+}
+
+RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledScenario& compiled,
+                        cluster::ProcessCluster& servers, const sim::World& model,
+                        const std::string& property) {
+  scenario = remove_random_faults(std::move(scenario));
+  scenario.checks = {
+      {.property = {property}, .then = {}, .modality = sim::Modality::eventually_always}};
+  // These checks need the history of the run, which the monitor has not seen.
+  scenario.skipped_checks = properties::list_names(&properties::PropertyInfo::is_skippable);
+  RunContext context(scenario, compiled, servers, {.takes_optional_steps = false});
+  Execution execution(context, model, /*max_actor_pause=*/sim::milliseconds(1));
+  context.advance(context.node_timeout());  // in which all nodes reconnect and hear from each other
+  execution.run();
+  context.outcome.duration = context.elapsed();
+  return std::move(context.outcome);
+}
 
 // The model supplies only the initial state, the operators and the clients. It is built without the
 // nodes' dialects, which here only select binaries.
@@ -164,6 +209,22 @@ Runner::Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries
 }
 
 RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& request) {
+  const auto fails = [&](const RunViolation& violation) {
+    return violation.severity >= select_fail_on(scenario, violation.property, request.fail_on);
+  };
+  RunOutcome outcome = execute(scenario, request);
+  const bool needs_control = !list_fault_rules(scenario).empty() && !request.breakpoint &&
+                             has_undone_steps(scenario, outcome);
+  if (!needs_control || std::ranges::any_of(outcome.violations, fails)) return outcome;
+  RunOutcome control = execute(remove_random_faults(scenario), request);
+  if (std::ranges::any_of(control.violations, fails)) return control;
+  outcome.achieved.merge(control.achieved);
+  outcome.has_failed_step = control.has_failed_step;
+  if (control.has_failed_step) outcome.errors = control.errors;
+  return outcome;
+}
+
+RunOutcome Runner::execute(const scenario::Scenario& scenario, const RunRequest& request) {
   const std::uint64_t group_start = request.seed / kSeedsPerGroup * kSeedsPerGroup;
   sim::Random profile =
       sim::Random(group_start + request.seed % kProfilesPerGroup).stream("profile");
@@ -177,7 +238,7 @@ RunOutcome Runner::run(const scenario::Scenario& scenario, const RunRequest& req
   const std::uint64_t earlier_work = cluster_.simulation().event_count();
   RunContext context(scenario, compiled_, cluster_, request);
   const auto max_pause_us = sample<std::uint64_t>(profile, {100, 500, 2000, 20'000, 500'000});
-  Execution(context, sim::microseconds(max_pause_us)).run();
+  Execution(context, sim::World(compiled_.system), sim::microseconds(max_pause_us)).run();
   if (!cluster_.failures().empty()) {
     // Report only the server's failure: any other violation is likely to be a consequence of it.
     context.outcome.violations.clear();

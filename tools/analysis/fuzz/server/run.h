@@ -35,14 +35,20 @@ struct Breakpoint {
 
 struct RunRequest {
   std::uint64_t seed = 1;
-  // Evaluate state-ok and the invariants after each step. Otherwise one seed per group samples.
-  bool seeks_transient_violations = false;
+  std::optional<sim::Severity> fail_on = {};  // see select_fail_on()
   bool records = false;                       // fill RunOutcome::events and logs
   std::optional<sim::Duration> horizon = {};  // abandon the run after this time
   // Speeds up shrinking: wait only briefly for a recovery, so a slow one seems permanent.
   bool is_provisional = false;
   std::optional<Breakpoint> breakpoint = {};  // REQUIRES: `records`
+  bool takes_optional_steps = true;           // false: operators and clients idle where they may
 };
+
+// Returns the mildest violation of `check` that is a failure on a binary. Unless the user gives
+// `fail_on`, that is a permanent one. But a property that the scenario names is judged as written,
+// except that a violation which it expects is a failure only if it does lasting damage.
+sim::Severity select_fail_on(const scenario::Scenario& scenario, const std::string& check,
+                             std::optional<sim::Severity> fail_on);
 
 // A coverage goal: something that at least one run must achieve for a search to pass.
 struct Goal {
@@ -56,8 +62,8 @@ struct Goal {
     slot_moved,    // by an operator's step that an `if` may skip
     nodes_joined,  // by an operator's MEET
     fault_injected,
-    check_evaluated,
-    state_reached,  // one in which a `sometimes` property holds
+    goal_evaluated,  // a `sometimes` property
+    state_reached,   // one in which it holds
   };
   Kind kind = script_completed;
   std::string subject = {};  // the name of the step, kind of migration, operator, fault or check
@@ -81,7 +87,8 @@ struct RunOutcome {
   std::map<std::string, std::string> logs;  // by node
   std::set<std::string> errors;  // where the script or an operator has failed, with the reply
   std::vector<std::string> ignored_errors;  // by step, one that did not stop the script, or ""
-  bool is_complete = false;  // the final state was checked, and every `leads-to` has a verdict
+  bool has_failed_step = false;  // of the script, although it may not fail and no fault has hit it
+  bool is_complete = false;      // the final state was checked, and every check has a verdict
 };
 
 // The servers of one group of seeds. The threading rules and errors of ProcessCluster apply.
@@ -90,6 +97,8 @@ class Runner {
   Runner(const scenario::Scenario& scenario, const cluster::ServerBinaries& binaries,
          std::uint64_t group, const std::atomic<bool>* interrupt, bool debuggable = false);
 
+  // If the run has random faults and leaves steps undone, it is repeated without them, to learn
+  // whether those steps work at all.
   // REQUIRES: the seed is in the group, and `scenario` differs from the constructor's at most in
   // its script and faults.
   RunOutcome run(const scenario::Scenario& scenario, const RunRequest& request);
@@ -97,11 +106,19 @@ class Runner {
   std::uint64_t count_work() const { return work_; }
 
  private:
+  RunOutcome execute(const scenario::Scenario& scenario, const RunRequest& request);
+
   scenario::CompiledScenario compiled_;
   cluster::ProcessCluster cluster_;
   bool may_idle_ = false;  // time can pass before a run without changing the initial state
   std::shared_ptr<const cluster::ProcessCluster::SavedState> start_;
   std::uint64_t work_ = 0;
 };
+
+// Lets the servers of a replay run until they are quiescent, and evaluates only `property`. The
+// operators and clients continue from `model`, the state in which the replay has ended.
+RunOutcome continue_run(scenario::Scenario scenario, const scenario::CompiledScenario& compiled,
+                        cluster::ProcessCluster& servers, const sim::World& model,
+                        const std::string& property);
 
 }  // namespace slotlab::fuzz::server

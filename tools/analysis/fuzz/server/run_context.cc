@@ -243,6 +243,7 @@ bool RunContext::apply(const sim::Fault& fault) {
   std::erase_if(active_faults_, [&](const sim::Fault& each) { return ends_fault(fault, each); });
   const bool persists = !fault.recovery && scenario::fault_syntax(fault.kind).has_recovery();
   if (persists) active_faults_.push_back(fault);
+  last_fault_by_node_[fault.actor] = last_fault_by_node_[fault.peer] = cluster.now();
   return true;
 }
 
@@ -269,6 +270,14 @@ void RunContext::recover(sim::Fault fault) {
   if (!scenario::fault_syntax(fault.kind).has_recovery()) return;
   fault.recovery = true;
   inject(fault);
+}
+
+bool RunContext::was_faulty(const std::string& node, sim::Instant since) const {
+  const auto involves_node = [&](const auto& fault) {
+    return fault.actor == node || fault.peer == node;
+  };
+  const sim::Instant* const last = find_or_null(last_fault_by_node_, node);
+  return (last && *last >= since) || std::ranges::any_of(active_faults_, involves_node);
 }
 
 bool RunContext::is_partitioned(const std::string& a, const std::string& b) const {

@@ -56,6 +56,9 @@ class RunContext {
   bool is_up(const std::string& node) const { return cluster.status(node) == sim::Status::up; }
   bool is_down(const std::string& node) const { return cluster.status(node) == sim::Status::down; }
 
+  sim::Severity select_fail_on(const std::string& check) const {
+    return server::select_fail_on(scenario, check, request.fail_on);
+  }
   // Returns true if a server has failed or the run has reached RunRequest::horizon.
   bool must_stop() const;
   // Runs the event loop until `time` has elapsed, `until` holds, or must_stop() is true.
@@ -73,6 +76,7 @@ class RunContext {
   void recover(sim::Fault fault);
   const std::vector<sim::Fault>& active_faults() const { return active_faults_; }
   std::optional<sim::Instant> last_fault() const { return last_fault_; }  // or recovery
+  bool was_faulty(const std::string& node, sim::Instant since) const;     // at any time until now
   bool is_partitioned(const std::string& a, const std::string& b) const;  // in either direction
 
   // Sends SIGTERM, or returns false if the node is down. Call record_exit() once it has exited.
@@ -101,8 +105,9 @@ class RunContext {
   OpenSlotBlame open_slots;
   RunOutcome outcome;
 
-  std::function<void()> on_script_step;  // a step of the script has ended
-  std::function<void()> on_fault;        // reachability may have changed
+  std::function<void()> on_script_step;                   // a step of the script has ended
+  std::function<void(const std::string&)> on_actor_step;  // it is about to take one
+  std::function<void()> on_fault;                         // reachability may have changed
 
  private:
   struct NodeBefore {  // the receiver of a command, at the time when that is sent
@@ -125,6 +130,7 @@ class RunContext {
   sim::Duration node_timeout_;
   std::vector<sim::Fault> active_faults_;
   std::optional<sim::Instant> last_fault_;
+  std::map<std::string, sim::Instant> last_fault_by_node_;
   std::set<std::string> exiting_nodes_;  // the nodes that got SIGTERM and have not exited
   // By node and connection.
   std::map<std::pair<std::string, std::uint32_t>, scenario::ConnectionState> connections_;

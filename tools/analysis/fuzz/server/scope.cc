@@ -61,15 +61,10 @@ std::vector<std::string> list_checks(const scenario::Scenario& scenario, bool is
 }
 
 std::vector<scenario::Assumption> list_assumptions(const CampaignOptions& options) {
-  const std::string sampled_runs = options.fail_on == sim::Severity::transient
-                                       ? "every run"
-                                       : fmt::format("1 of {} runs", kSeedsPerGroup);
   std::vector<scenario::Assumption> list = {
       {"sampled-runs", "sampled runs (not exhaustive)"},
       {"simulated-host", "simulated network and disk, no thread races, computing takes no time"},
-      {"sampled-states",
-       "properties evaluated in the final state, invariants also after each step of " +
-           sampled_runs}};
+      {"sampled-states", "no property is evaluated between two steps"}};
   if (options.fail_on != sim::Severity::transient) {
     list.push_back(
         {"outages-ignored", "an outage that ends is reported only with --fail-on transient"});

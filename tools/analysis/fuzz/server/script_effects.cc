@@ -133,6 +133,7 @@ void ScriptEffects::await() {
   while (!context_.must_stop() && has_pending_effect()) {
     if (context_.cluster.now() >= deadline) {
       context_.outcome.achieved.erase({Goal::script_completed});
+      context_.outcome.has_failed_step = true;
       return;
     }
     context_.advance(kMigrationPollInterval);

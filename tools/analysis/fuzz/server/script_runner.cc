@@ -61,6 +61,7 @@ void ScriptRunner::end_step(const Step& step) {
     step.report_failure(context_.summarize(step.error));
   } else {
     has_stopped_ = true;
+    if (!step.was_hit()) context_.outcome.has_failed_step = true;
     context_.open_slots.excused = protocol::kEverySlot;  // any slot may now stay open
     context_.outcome.errors.insert(
         fmt::format("the script stopped at {}: {}", step.name, context_.summarize(step.error)));
@@ -92,7 +93,14 @@ void Step::report_failure(const std::string& reason) const {
     context.outcome.ignored_errors[index] = reason;
   } else {
     context.outcome.errors.insert(name + ": " + reason);
+    if (!was_hit()) context.outcome.has_failed_step = true;
   }
+}
+
+bool Step::was_hit() const {
+  const auto* send = std::get_if<scenario::SendAction>(&spec.action);
+  return std::ranges::any_of(send ? send->nodes : context.scenario.node_names(),
+                             [&](const auto& node) { return context.was_faulty(node, start); });
 }
 
 void Step::trace(const std::string& text) const {

@@ -46,6 +46,7 @@ struct Step {
 
   // Lists the step as failed in the run's outcome, even if it has ended successfully before.
   void report_failure(const std::string& reason) const;
+  bool was_hit() const;                       // by a fault of a node that it uses
   void trace(const std::string& text) const;  // adds the event "step 3 TEXT"
   std::size_t number() const { return index + 1; }
   void count_operation(std::string kind) const { context.outcome.operations.push_back(kind); }

@@ -83,6 +83,11 @@ class Slotlab:
         """Adds --json, checks the exit status and returns the parsed report."""
         return json.loads(self.output(*args, "--json", status=status))
 
+    def check_runs(self, *args, status=0):
+        """Returns the report of `check --server`, together with the keys of its random runs."""
+        report = self.json("check", *args, status=status)
+        return (report["server"]["runs"] or {}) | report
+
     def expect(self, status, message, *args, **options):
         """Checks the exit status and that `message` is printed.
 

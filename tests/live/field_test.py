@@ -11,7 +11,7 @@ NONE = "NO FAILURE FOUND"
 @pytest.mark.parametrize(
     "name, release, status, answer, evidence",
     [
-        ("slot-left-out", VALKEY, 1, "FAIL slot 5461 has no owner", "but slot 5461 is not"),
+        ("slot-left-out", VALKEY, 1, "FAIL Slot 5461 has no owner", "but slot 5461 is not"),
         ("restart-reopens-a-slot", REDIS, 0, NONE, "no-open-slots"),
         ("replica-of-a-replica", REDIS, 1, "FAIL A2 replicates A", "A becomes a replica of A1"),
         ("replica-of-a-replica", VALKEY, 0, NONE, "replicas-have-master"),
@@ -25,13 +25,13 @@ NONE = "NO FAILURE FOUND"
 )
 def test_report(slotlab, name, release, status, answer, evidence):
     args = [ROOT / f"tests/data/field/{name}.yaml", "--server", install_server(release)]
-    text = " ".join(slotlab.output("fuzz", *args, "--runs", 1, status=status).split())
+    text = " ".join(slotlab.output("check", *args, "--runs", 1, status=status).split())
     assert text.startswith(answer) and evidence in text and "New" not in text
 
 
 def test_promoted_replica_trims_a_completed_export(slotlab):
     trace = ROOT / "tests/data/field/promoted-replica-trims.trace"
-    slotlab.expect(1, "violation confirmed", "check", trace, "--server", install_server(REDIS))
+    slotlab.expect(1, "confirmed on", "check", trace, "--server", install_server(REDIS))
 
 
 @pytest.mark.parametrize("database", [0, 1])

@@ -20,7 +20,7 @@ def run(slotlab, write_file):
     def run(*steps, status, release="valkey-9.1.0"):
         path = write_file(CLUSTER + "".join(f"  - {step}\n" for step in steps))
         args = ("--server", install_server(release), "--runs", 1, "--threads", 1)
-        return slotlab.json("fuzz", path, *args, status=status)
+        return slotlab.check_runs(path, *args, status=status)
 
     return run
 

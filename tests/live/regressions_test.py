@@ -1,4 +1,4 @@
-"""`fuzz --server` fails on the release before a fix of redis/redis, and passes on one after it.
+"""`check --server` fails on the release before a fix of redis/redis, and passes on one after it.
 
 Each pair was confirmed on ordinary servers, without Slotlab. `./dev servers` installs them.
 """
@@ -35,7 +35,7 @@ def install(version):
 @pytest.mark.parametrize("number, old, new, checks, symptom", PAIRS)
 def test_pair(slotlab, number, old, new, checks, symptom):
     (path,) = (ROOT / "tests/live/regressions").glob(f"{number}-*.yaml")
-    args = ["fuzz", path, "--runs", 100]
+    args = ["check", path, "--runs", 100]
     if "binary: old" in path.read_text():
         args += ["--server", "old=" + install("7.0.12")]
     (finding,) = slotlab.json(*args, "--server", install(old), status=1)["findings"]
@@ -50,7 +50,7 @@ def test_pair(slotlab, number, old, new, checks, symptom):
 @pytest.mark.parametrize("name", HARMLESS)
 def test_no_false_alarm(slotlab, name):
     path = f"scenarios/findings/{name}.yaml"
-    report = slotlab.json("fuzz", path, "--server", install("8.8.0"), "--runs", 1500)
+    report = slotlab.check_runs(path, "--server", install("8.8.0"), "--runs", 1500)
     assert report["statistics"]["runs"] == 1500
     assert report["tolerated"] == []
 
@@ -72,7 +72,7 @@ check: {always: [no-key-loss, slot-has-owner]}
 expect: {no-key-loss: violated, slot-has-owner: violated}
 """)
     server = install_server("redis-7.0.15")
-    args = ["fuzz", path, "--server", server, "--runs", 1, "--against"]
-    assert "both binaries" in slotlab.json(*args, server)["counterexample"]
+    args = ["check", path, "--server", server, "--runs", 1, "--against"]
+    slotlab.expect(0, "the old binary fails too", *args, server)
     (finding,) = slotlab.json(*args, install_server("redis-7.2.11"), status=1)["findings"]
     assert finding["property"] == "slot-has-owner"

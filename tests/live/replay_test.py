@@ -64,7 +64,7 @@ RUNS = {
 
 def list_replays(slotlab, server, *args):
     """Checks scenarios with --server; returns the replays, each with the name of its file."""
-    result = slotlab.run("check", *args, "--server", server, "--json", timeout=7200)
+    result = slotlab.run("check", *args, "--server", server, "--runs=1", "--json", timeout=7200)
     assert result.returncode in (0, 1, 3), result.stdout + result.stderr
     return [
         {"file": case["file"], **replay, "log": None}
@@ -143,7 +143,7 @@ def test_a_trace_of_the_wrong_dialect_diverges(slotlab, live_options, write_file
     other = "redis-8" if live_options.dialect.startswith("valkey") else "valkey-9"
     for dialect, status, message in [
         (live_options.dialect, 0, "confirmed"),
-        (other, 3, "DIVERGED at event 1 of 1: node A, reply to CLUSTER SETSLOT"),
+        (other, 3, "on A, reply to CLUSTER SETSLOT"),
     ]:
         trace = record_trace(slotlab, scenario, dialect, "operator")
         slotlab.expect(status, message, "check", trace, "--server", live_options.server)

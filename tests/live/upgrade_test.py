@@ -90,20 +90,20 @@ def test_old_replica_rejects_a_command(slotlab, live_options, write_file, keeps_
         "full_syncs": not keeps_dump,
     }
     servers = ["--server", live_options.server, "--server", "old=" + install_server("redis-7.2.11")]
-    args = ["fuzz", write_file(UPGRADE_WITH_A_WRITE % values), *servers, "--runs", 1]
+    args = ["check", write_file(UPGRADE_WITH_A_WRITE % values), *servers, "--runs", 1]
     if is_rejected and keeps_dump:
         slotlab.expect(1, "'HGET b f: is 2', but A replied 1", *args)
     else:
         slotlab.expect(0, "NO FAILURE FOUND", *args)
 
 
-def test_fuzz_runs_each_node_on_its_binary(slotlab, servers):
-    report = slotlab.json("fuzz", SCENARIOS[-1], *servers, "--runs", 4, status=1)
-    assert [each["property"] for each in report["findings"]] == ["no-lost-writes"]
+def test_each_node_runs_on_its_binary(slotlab, servers):
+    report = slotlab.json("check", SCENARIOS[-1], *servers, "--runs", 4, status=1)
+    assert [each["property"] for each in report["findings"] if "events" in each] == ["no-lost-writes"]
 
 
 def test_binary_must_match_the_dialect(slotlab, live_options, write_file):
-    args = ["fuzz", SCENARIOS[-1], "--server", live_options.server]
+    args = ["check", SCENARIOS[-1], "--server", live_options.server]
     slotlab.expect_error("add --server redis-7.2.11=PATH", *args)
     wrong = f"redis-7.2.11={live_options.server}"
     slotlab.expect_error("but its binary is", *args, "--server", wrong)
@@ -127,7 +127,7 @@ script:
 """)
     old = "old=" + install_server("redis-7.2.11")
     args = ("--server", live_options.server, "--server", old, "--runs", 1)
-    slotlab.expect(1, "no-server-crash", "fuzz", path, *args)
+    slotlab.expect(1, "no-server-crash", "check", path, *args)
 
 
 def test_atomic_migration_that_never_completes(slotlab, servers, write_file):
@@ -139,5 +139,5 @@ cluster:
 script:
   - {migrate: %s, atomic: true}
 """ % ("9000, to: A" if "valkey" in servers[1] else "7, to: B"))
-    report = slotlab.json("fuzz", path, *servers, "--runs", 1, status=3)
+    report = slotlab.json("check", path, *servers, "--runs", 1, status=3)
     assert report["unchecked"][0] == "no run completed step 1"

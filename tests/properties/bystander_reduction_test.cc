@@ -41,7 +41,6 @@ TEST(BystanderReduction, KeepsAllVoters) {
     CheckTarget target = load_target(file, dialect, {});
     prune_bystanders(target);
     SearchOptions options;
-    options.allow_bounded = true;
     options.max_delays = 0;
     EXPECT_EQ(check_target(target, options).status, Status::passed) << dialect;
   }

@@ -11,13 +11,14 @@
 #include <fstream>
 
 #include "models/scenario/tree.h"
+#include "sim/base/ranges.h"
 #include "sim/shrink.h"
 #include "tests/properties/random_scenarios.h"
 #include "tools/analysis/check/check.h"
 #include "tools/analysis/check/make_trace.h"
 #include "tools/analysis/check/run_verdicts.h"
+#include "tools/analysis/check/search.h"
 #include "tools/analysis/check/trace_replay.h"
-#include "tools/analysis/fuzz/fuzz.h"
 #include "tools/cli/program.h"
 
 namespace slotlab::cli {
@@ -70,15 +71,16 @@ Verdicts search_verdicts(const std::string& text, SearchKind kind) {
 }
 
 // Runs a random search. Properties for which it finds no violation are inconclusive.
-Verdicts random_search_verdicts(const std::string& text, std::size_t properties) {
-  const fuzz::FuzzResult result =
-      fuzz::fuzz_scenario(parse_target("random.yaml", text, std::nullopt, SearchKind::exact),
-                          {.runs = 20, .max_events = 100, .fail_on = sim::Severity::transient});
-  Verdicts verdicts(properties, sim::Verdict::inconclusive);
-  for (const fuzz::Finding& finding : result.findings) {
-    verdicts[*finding.result.selected_property] = sim::Verdict::violated;
-  }
-  return verdicts;
+Verdicts random_search_verdicts(const std::string& text) {
+  const CheckTarget target = parse_target("random.yaml", text, std::nullopt, SearchKind::exact);
+  const BoundedSearch walks{.options = {.max_level_work = 0,
+                                        .max_total_work = UINT64_MAX,
+                                        .max_walks = 20,
+                                        .max_walk_events = 100,
+                                        .settles_every_walk = true}};
+  return map_to_vector(search(target, walks).search.properties, [](const auto& property) {
+    return property.run ? property.verdict : sim::Verdict::inconclusive;
+  });
 }
 
 RC_GTEST_PROP(RandomScenarios, AllSearchesAgree, ()) {
@@ -86,7 +88,7 @@ RC_GTEST_PROP(RandomScenarios, AllSearchesAgree, ()) {
   RC_LOG() << text;
   const Verdicts full = search_verdicts(text, SearchKind::full);
   expect_agreement(full, search_verdicts(text, SearchKind::exact), "the exact search");
-  expect_agreement(full, random_search_verdicts(text, full.size()), "the random search");
+  expect_agreement(full, random_search_verdicts(text), "the random search");
   const auto inconclusive_count = std::ranges::count(full, sim::Verdict::inconclusive);
   RC_CLASSIFY(inconclusive_count == 0, "all decided by the full search");
 }
@@ -164,7 +166,6 @@ using Argv = std::vector<std::string>;
 const std::vector<Argv> kCommandLines = {
     {"check", "--max-depth", "5"},
     {"check", "--max-depth", "4", "--json"},
-    {"fuzz", "--runs", "5", "--events", "60"},
     {"show", "--seed", "3", "--events", "60"},
     {"show", "--seed", "4", "--events", "20", "--format", "html"},
     {"crash-points", "--max-states", "50"},

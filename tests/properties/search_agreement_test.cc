@@ -76,7 +76,6 @@ RC_GTEST_PROP(Searches, AgreeOnClustersWithReplicas, ()) {
       nodes[i].epoch = {.value = epochs[i], .at = nodes[i].name.at};
   }
   SearchOptions options;
-  options.allow_bounded = true;
   options.max_states = 5000;
   prune_bystanders(target);
   const sim::ExploreResult checked = check_target(target, options).search;

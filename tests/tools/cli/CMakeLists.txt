@@ -59,8 +59,10 @@ if(SLOTLAB_SIMULATES_PROCESSES)
   slotlab_pytest(compare_transcripts_test LABELS sanitize)
   slotlab_pytest(serve_commands_test LABELS sanitize)
   slotlab_pytest(serve_server_test LABELS slow sanitize)
-  # `check --server` and `fuzz --server` on the server on PATH, in virtual time.
-  foreach(name agreement all_clear check_server end_state fuzz_incidents fuzz_server renaming)
+  # `check --server` on the server on PATH, in virtual time.
+  foreach(name agreement all_clear check_server end_state random_runs renaming script)
     slotlab_pytest(${name}_test LABELS slow live)
   endforeach()
+  slotlab_pytest(one_answer_test LABELS slow live ARGS -k "not generated")
+  slotlab_pytest(one_answer_sample_test FILE one_answer_test.py LABELS slow huge ARGS -k generated)
 endif()

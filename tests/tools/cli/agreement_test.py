@@ -32,19 +32,15 @@ def rate_by_check(slotlab, path, name, *options):
     return next(each["severity"] for each in properties if each["name"] == name)
 
 
-def rate_by_fuzz(slotlab, path, name, *options):
-    report = report_of(slotlab, "fuzz", path, *options)
-    return worst(report["findings"] + report["tolerated"], name)
-
-
 @pytest.fixture
 def on_server(slotlab, live_options):
-    """A function that returns the violations of `fuzz --server`."""
+    """A function that returns the violations of the random runs on a binary."""
 
     def run(path, *options, runs=1):
-        args = ["fuzz", path, "--server", live_options.server, "--runs", runs, *options]
+        args = ["check", path, "--server", live_options.server, "--runs", runs, *options]
         report = report_of(slotlab, *args)
-        return report["findings"] + report["tolerated"]
+        found = [each for each in report["findings"] if "events" in each]  # not by a replay
+        return found + report["server"]["runs"]["tolerated"]
 
     return run
 
@@ -78,7 +74,6 @@ def test_model_and_binary_agree(slotlab, on_server, file, name, severity):
     path = DATA / f"{file}.yaml"
     bound = ["--delays", 1] if file == "copy-on-replica" else []
     assert rate_by_check(slotlab, path, name, *bound) == severity
-    assert rate_by_fuzz(slotlab, path, name, "--runs", 200) == severity
     assert worst(on_server(path, runs=16), name) == severity
 
 
@@ -170,7 +165,7 @@ def test_other_cluster_neither_causes_nor_hides_a_failure(
 
 
 def test_script_without_a_successful_step(slotlab, live_options):
-    args = ["fuzz", DATA / "no-step-succeeds.yaml", "--server", live_options.server, "--runs", 1]
+    args = ["check", DATA / "no-step-succeeds.yaml", "--server", live_options.server, "--runs", 1]
     slotlab.expect(3, "no run completed any step", *args)
 
 
@@ -329,21 +324,20 @@ def generate_procedure(generator, dialect):
 
 
 def test_generated_procedures(slotlab, on_server, live_options, write_file, pytestconfig):
-    """`check` is exhaustive, so no run is worse. Both samplers find what needs no delay."""
+    """`check` is exhaustive, so no run is worse. The binary finds what needs no delay."""
     for index in range(count_samples(pytestconfig, 4)):
         name, text = generate_procedure(random.Random(f"{SEED}/{index}"), live_options.dialect)
         path = write_file(text)
         server = ["--server", live_options.server, "--dialect", live_options.dialect]
         (result,) = report_of(slotlab, "check", path, *server)["properties"]  # confirmed, or 3
         model = ORDER.index(result["severity"])
-        sampled = ORDER.index(rate_by_fuzz(slotlab, path, name, "--runs", 100))
         is_likely = model > 1 and not result["delays"]
-        for runs in (8, 64, 512):  # only some runs have the fault
+        for runs in (8, 64, 512):
             binary = ORDER.index(worst(on_server(path, runs=runs), name))
             if binary >= model or not is_likely:
                 break
-        assert max(sampled, binary) <= model, text
-        assert sampled == binary == model or not is_likely, text
+        assert binary <= model, text
+        assert binary == model or not is_likely, text
 
 
 LOSSES = [

@@ -28,10 +28,10 @@ BREAK_REPLICATION = ["CONFIG SET masterauth wrong masteruser unknown", "CLIENT K
 
 
 @pytest.fixture
-def fuzz(slotlab, live_options, write_file):
+def check(slotlab, live_options, write_file):
     def run(text, status):
         args = [write_file(text), "--server", live_options.server, "--runs", 1, "--seed", 2]
-        return slotlab.json("fuzz", *args, "--threads", 1, status=status)
+        return slotlab.check_runs(*args, "--threads", 1, status=status)
 
     return run
 
@@ -62,21 +62,21 @@ def fuzz(slotlab, live_options, write_file):
     ],
     ids=["passing premise", "redirection loop", "script with a client", "stranded key"],
 )
-def test_lasting_violation_on_a_binary(fuzz, text, name):
-    (finding,) = fuzz(text, 1)["findings"]
+def test_lasting_violation_on_a_binary(check, text, name):
+    (finding,) = check(text, 1)["findings"]
     assert (finding["property"], finding["severity"]) == (name, "permanent")
 
 
-def test_premise_that_was_not_seen(fuzz):
+def test_premise_that_was_not_seen(check):
     text = ANCHORS + "script: [{to: B, send: CLUSTER SETSLOT 3300 IMPORTING A}]\n"
     text += "check: {leads-to: [{%s: no-open-slots}]}\n"
-    assert fuzz(text % "crashed", 0)["unchecked"] == []
-    assert "premise" in fuzz(text % "unowned", 3)["unchecked"][-1]
+    assert check(text % "crashed", 0)["unchecked"] == []
+    assert "premise" in check(text % "unowned", 3)["unchecked"][-1]
 
 
-def test_replica_that_never_syncs_is_inconclusive(fuzz):
+def test_replica_that_never_syncs_is_inconclusive(check):
     steps = "".join(f"  - {{to: B1, send: {command}}}\n" for command in BREAK_REPLICATION)
-    assert fuzz(f"{CLUSTER}script:\n{steps}", 3)["unchecked"][0].endswith("replicas-agree")
+    assert check(f"{CLUSTER}script:\n{steps}", 3)["unchecked"][0].endswith("replicas-agree")
 
 
 def send(node, command):
@@ -146,14 +146,14 @@ def test_open_slot_excuses_no_other_damage(
     expect_tool(status, message, commands, *options)
 
 
-def test_excused_loss_hides_no_unreadable_key(fuzz):
+def test_excused_loss_hides_no_unreadable_key(check):
     script = """script:
   - {to: A, send: ACL SETUSER default -get}
   - {to: C, send: SET a 1}
   - {crash: C, for: 100ms, delete: data}
 """
-    unchecked = fuzz(CLUSTER + script, 3)["unchecked"]
-    assert any("a key cannot be read from its owner" in reason for reason in unchecked)
+    (finding,) = check(CLUSTER + script, 1)["findings"]
+    assert "cannot be read" in finding["outcome"]
 
 
 def test_ignored_properties_are_named(slotlab, expect_tool, write_file):
@@ -179,11 +179,9 @@ def test_ignored_properties_are_named(slotlab, expect_tool, write_file):
 def test_random_runs_evaluate_goals(
     slotlab, live_options, write_file, goal, expectation, status, message
 ):
-    move = OPEN_AND_CLOSE.replace("STABLE", "NODE B")
-    path = write_file(f"{ANCHORS}{move}check: {{always: [one-owner], sometimes: [{goal}]}}\n"
+    path = write_file(f"{ANCHORS}script:{STEAL}check: {{always: [one-owner], sometimes: [{goal}]}}\n"
                       f"expect: {{one-owner: holds, {goal}: {expectation}}}\n")
-    slotlab.expect(status, message, "fuzz", path, "--runs", 20)
-    slotlab.expect(status, message, "fuzz", path, "--runs", 2, "--server", live_options.server)
+    slotlab.expect(status, message, "check", path, "--runs", 2, "--server", live_options.server)
 
 
 def test_crash_points_shows_an_outage_and_an_ignored_count(slotlab, write_file):

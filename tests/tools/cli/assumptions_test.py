@@ -151,12 +151,6 @@ def test_expired_last_election_is_not_a_counterexample(slotlab, write_file):
     slotlab.expect(0, "with no delay after 1 election", "check", path, "--verbose")
 
 
-def test_random_search_agrees(slotlab, write_file):
-    path = write_election(write_file, "eventually-always: [slot-has-owner]", "slot-has-owner", 0)
-    slotlab.expect(3, "but some runs need more than 0 elections", "fuzz", path, "--runs", 30)
-    slotlab.output("fuzz", ELECTION, "--runs", 30)
-
-
 def test_violation_that_further_elections_do_not_fix_is_reported(slotlab, write_file):
     path = write_election(write_file, "eventually-always: [no-open-slots]", "no-open-slots", 0)
     path.write_text(path.read_text() + "views: {B: {importing: {7: C}}}\n")
@@ -232,7 +226,7 @@ def test_command_that_is_not_modelled_is_inconclusive(slotlab, write_file, comma
     steps = [{"step": i, "to": "B", "send": each} for i, each in enumerate(commands, 1)]
     operator = json.dumps({"on-error": "continue", "steps": steps})
     path = write_file(f"{TWO_MASTERS}operator: {operator}\n{CHECK_OWNER}")
-    for command in (["check"], ["check", "--delays", 0], ["fuzz", "--runs", 5]):
+    for command in (["check"], ["check", "--delays", 0]):
         assert slotlab.run(*command, path).returncode == (0 if is_modelled else 3)
         assert ("does not implement" in run_unwrapped(slotlab, *command, path)) != is_modelled
 

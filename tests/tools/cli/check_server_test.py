@@ -39,25 +39,24 @@ def server(dialect):
 
 
 def test_confirms_every_counterexample_and_nothing_else(slotlab, server):
-    report = slotlab.json("check", FINDING, *server)["server"]
+    report = slotlab.json("check", FINDING, *server, status=1)["server"]
     assert [(replay["property"], replay["status"]) for replay in report["replays"]] == [
         ("no-key-loss", "confirmed"),
         ("slot-has-owner", "confirmed"),
     ]
     assert all(all(replay["compared"].values()) for replay in report["replays"])
-    assert report["model_only"] == ["procedure-done"]
 
 
-def test_holds_says_nothing_about_the_binary(slotlab, server, tmp_path):
-    output = slotlab.expect(0, "was NOT TESTED", "check", RIGHT_ORDER, *server, "--quiet")
-    assert "confirmed" not in output
-    slotlab.output("check", RIGHT_ORDER, *server, "--junit", tmp_path / "r.xml")
-    assert "was NOT TESTED" in ElementTree.parse(tmp_path / "r.xml").find(".//system-out").text
+def test_binary_runs_if_the_model_finds_nothing(slotlab, server, tmp_path):
+    output = slotlab.expect(0, "No failure in 50 runs", "check", RIGHT_ORDER, *server)
+    assert output.startswith("NO FAILURE FOUND")
+    slotlab.output("check", RIGHT_ORDER, *server, "--runs", 2, "--junit", tmp_path / "r.xml")
+    assert "in 2 runs" in ElementTree.parse(tmp_path / "r.xml").find(".//system-out").text
 
 
 def test_the_binary_selects_the_dialect(slotlab, dialect, write_file):
     text = re.sub("(?m)^dialect:.*", "dialect: valkey-9", (ROOT / FINDING).read_text())
-    report = slotlab.json("check", write_file(text), *SERVER)
+    report = slotlab.json("check", write_file(text), *SERVER, status=1)
     assert report["dialect"].startswith(dialect.rsplit(".", 1)[0])
 
 
@@ -87,27 +86,26 @@ def test_reports_each_kind_of_difference(
     assert (found["event"], found["node"], found["field"], *values) == expected
 
 
-def test_a_divergence_is_reported_and_repeats(slotlab, dialect):
-    args = ("check", NEEDS_BUMP, *SERVER, "--dialect", dialect + "-bump-on-import", "--quiet")
-    output = slotlab.expect(3, "DIVERGED at event", *args)
-    assert "confirmed" not in output
-    assert output == slotlab.output(*args, status=3)
+def test_random_runs_decide_if_the_binary_leaves_the_counterexample(slotlab, dialect):
+    """The model has a bug that the binary lacks, as after a fix."""
+    args = ("check", NEEDS_BUMP, *SERVER, "--dialect", dialect + "-bump-on-import")
+    output = slotlab.expect(0, "leaves the model's counterexample at event", *args)
+    assert output.startswith("NO FAILURE FOUND") and "confirmed" not in output
+    assert output == slotlab.output(*args)
 
 
-def test_a_divergence_takes_precedence_in_a_suite(slotlab, dialect, tmp_path):
+def test_damage_fails_a_suite_that_expects_it(slotlab, server, tmp_path):
     junit = tmp_path / "r.xml"
-    wrong_dialect = ("--dialect", dialect + "-bump-on-import")
-    args = (NEEDS_BUMP, WRONG_ORDER, *SERVER, *wrong_dialect, "--junit", junit)
-    report = slotlab.json("check", *args, status=3)
-    assert [case["status"] for case in report["cases"]] == ["DIVERGED", "FAIL"]
-    assert "diverged at event" in ElementTree.parse(junit).find(".//error").get("message")
+    report = slotlab.json("check", NEEDS_BUMP, WRONG_ORDER, *server, "--junit", junit, status=1)
+    assert [case["status"] for case in report["cases"]] == ["PASS", "FAIL"]
+    assert "no owner" in ElementTree.parse(junit).find(".//failure").get("message")
 
 
 @pytest.mark.parametrize(
     "command, status, message",
     [
         ("INFO", 0, "not compared: the contents of the replies to INFO"),
-        ("RESTORE b 0 x", 3, "INCONCLUSIVE at event 1"),
+        ("RESTORE b 0 x", 3, "gives no result at event 1"),
     ],
 )
 def test_says_what_it_cannot_compare(slotlab, dialect, write_file, command, status, message):
@@ -115,17 +113,16 @@ def test_says_what_it_cannot_compare(slotlab, dialect, write_file, command, stat
     slotlab.expect(status, message, "check", trace, *SERVER)
 
 
-def test_a_saved_counterexample_has_the_status_of_its_check(slotlab, dialect, tmp_path):
+def test_a_saved_counterexample_is_replayed(slotlab, dialect, tmp_path):
     trace = tmp_path / "run.trace"
-    for rules, status in [(dialect, 0), (dialect + "-bump-on-import", 1)]:
-        slotlab.output("check", WRONG_ORDER, "--dialect", rules, "--trace", trace, status=status)
-        slotlab.expect(status, "violation confirmed", "check", trace, *SERVER)
-    slotlab.expect_error("replayed as recorded", "check", trace, *SERVER, "--dialect", dialect)
+    slotlab.output("check", WRONG_ORDER, "--dialect", dialect, "--trace", trace)
+    slotlab.expect(1, "the damage remains", "check", trace, *SERVER)
+    slotlab.expect_error("runs on the binary as it is", "check", trace, *SERVER, "--dialect", dialect)
 
 
 @pytest.mark.parametrize(
     "action, status, message",
-    [("resume", 0, "confirmed"), ("interrupt", 3, "interrupted"), ("crash", 3, "node B, process")],
+    [("resume", 1, "confirmed"), ("interrupt", 3, "interrupted"), ("crash", 3, "node B, process")],
 )
 def test_stop_at(slotlab, server, action, status, message):
     command = [slotlab.path, "check", WRONG_ORDER, *server, "--quiet", "--stop-at", "1"]
@@ -151,7 +148,7 @@ def test_stop_at(slotlab, server, action, status, message):
         ("requires --server", (WRONG_ORDER, "--stop-at", "1")),
         ("cannot stop at event 999", (WRONG_ORDER, *SERVER, "--stop-at", "999")),
         ("there is no counterexample", (RIGHT_ORDER, *SERVER, "--stop-at", "1")),
-        ("requires a single file", (WRONG_ORDER, FINDING, *SERVER, "--stop-at", "1")),
+        ("require a single scenario", (WRONG_ORDER, FINDING, *SERVER, "--stop-at", "1")),
         ("textbook model", (SMALL_MODEL, *SERVER)),
         ("README.md", (WRONG_ORDER, "--server", "./README.md")),
     ],

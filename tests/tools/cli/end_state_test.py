@@ -30,11 +30,11 @@ def operator(*steps, cluster=CLUSTER):
 
 @pytest.fixture
 def answer(slotlab, live_options, write_file):
-    """Returns the first paragraph of the report of `fuzz --server`, on one line."""
+    """Returns the first paragraph of the report of `check --server`, on one line."""
 
     def run(text, status, runs=1):
         args = [write_file(text), "--server", live_options.server, "--runs", runs, "--threads", 1]
-        return " ".join(slotlab.output("fuzz", *args, status=status).split("\n\n")[0].split())
+        return " ".join(slotlab.output("check", *args, status=status).split("\n\n")[0].split())
 
     return run
 
@@ -131,7 +131,7 @@ def test_condition_that_skips_the_move_in_every_run(answer):
 
 def test_unchecked_keys_are_named_below_the_verdict(slotlab, live_options, write_file):
     path = write_file(script("to: B, send: HSET c x 1", "to: A, send: INCR f"))
-    lines = slotlab.output("fuzz", path, "--server", live_options.server, "--runs", 1).splitlines()
+    lines = slotlab.output("check", path, "--server", live_options.server, "--runs", 1).splitlines()
     assert lines[0].startswith(NONE)
     assert lines[1] == "Unchecked keys: 'c' after HSET, 'f' after INCR"
 

@@ -98,7 +98,7 @@ cluster:
 """
 
 
-# SOURCE: Redis 8.8.0 loses the key in this scenario under `fuzz --server`.
+# SOURCE: Redis 8.8.0 loses the key in this scenario in random runs.
 def test_replica_copies_a_master_that_restarts_empty(slotlab, write_file):
     text = ONE_SHARD + "faults: [{crash: A}]\nservers: {persist-keys: false}\n"
     text += "check: {always: [no-key-loss]}\nexpect: {no-key-loss: violated}\n"
@@ -126,7 +126,7 @@ def test_disabled_elections_are_not_hidden(slotlab, write_file):
     text = FOUR_NODES + A_FAILS + "servers: {max-elections: 0}\n"
     text += make_operator("to: B, send: CLUSTER SETSLOT 7 IMPORTING A")
     path = write_file(text + "check: {always: [one-owner]}\nexpect: {one-owner: holds}\n")
-    assumptions = slotlab.json("fuzz", path, "--runs", 20)["assumptions"]
+    assumptions = slotlab.json("check", path)["assumptions"]
     assert assumptions["election-bound"] == "at most 0 elections per run"
     options = ["--process", "A", "--delays", 0]
     slotlab.expect(0, "at most 0 elections per run", "crash-points", path, *options)

@@ -15,13 +15,12 @@ STATUSES = {
     # These scenarios expect their results.
     "check epochs/collision": 0,
     "check redirections/moved-ask-tryagain": 0,
-    "check demo/wrong-order --server redis-server": 0,
+    "check --crash B --between 3,4 --server redis-server": 1,
     # A table has the status of its worst cell.
     "crash-points": 1,
     "crash-points reshard --process operator --repair fix": 1,
     "crash-points manual/wrong-order --permute-steps --keep '1<2<3<6'": 1,
-    # The wrong order loses the slot, and concurrent operations lose keys.
-    "fuzz manual/wrong-order": 1,
+    # Concurrent operations lose keys.
     "fuzz --count 10 --out violations": 1,
     # Generated operations may or may not fail. A substitution selects a finding instead.
     "fuzz --server redis-server --runs 10 --out violations": 1,
@@ -103,7 +102,7 @@ def test_examples_run(slotlab, tmp_path):
         connection = Connection(cluster.nodes["A"], timeout=120)
         (directory / "nodes.txt").write_text(connection.call("CLUSTER", "NODES"))
         connection.close()
-    slotlab.run("fuzz", "scenarios/manual/wrong-order.yaml", "--trace", directory / "run.trace")
+    slotlab.run("check", "scenarios/manual/wrong-order.yaml", "--trace", directory / "run.trace")
     failures = []
     for example in list_examples(slotlab):
         result = run_example(slotlab, example, directory)

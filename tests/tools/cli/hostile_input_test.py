@@ -61,7 +61,7 @@ def test_output_has_no_commands_from_files(slotlab, tmp_path, text):
     path = tmp_path / "a\x1b]0;x\x07\x1b[2J\n::warning::x #\x1b[31m#[error].yaml"
     path.write_text(SCENARIO.replace("title: t", f"title: '{text}'") + CHECK)
     (tmp_path / "bad\n::warning::\x1b[2J.yaml").write_text("?")
-    for args in (["check", path], ["check", tmp_path], ["show", path], ["fuzz", path, "--runs", 1]):
+    for args in (["check", path], ["check", tmp_path], ["show", path]):
         result = slotlab.run(*args)
         for line in (result.stdout + result.stderr).split("\n"):
             assert not line.lstrip().startswith("::") and "##[" not in line

@@ -38,7 +38,6 @@ def make_commands(path):
     yield ["check", "--json", "--threads", "1", "--max-states", "60000", str(path)]
     if str(path).endswith(".yaml"):
         yield ["check", "--json", "--delays", "1", "--max-states", "60000", str(path)]
-        yield ["fuzz", "--json", "--runs", "300", str(path)]
         yield [
             "test",
             "--json",
@@ -87,7 +86,7 @@ def test_ranks_share_generated_scenarios(slotlab, pytestconfig):
 
 def test_ranks_share_runs_on_servers(slotlab, pytestconfig):
     race = "findings/two-reshards-at-once"
-    args = ["fuzz", race, "--json", "--server", "redis-server", "--seed", "31", "--runs", "200"]
+    args = ["check", race, "--json", "--server", "redis-server", "--seed", "31", "--runs", "200"]
     status, report = run_ranks(slotlab, args)
     assert report["findings"]
     for ranks in pytestconfig.getoption("ranks").split(","):

@@ -77,11 +77,11 @@ def test_json_output_has_a_format_version(slotlab, tmp_path):
         (["check", RIGHT_ORDER, "--search", "ful"], "full}"),
         (["check", RIGHT_ORDER, "--dialect", "redis-7"], "redis-7.0"),
         (["show", RIGHT_ORDER, WRONG_ORDER], "unexpected argument"),
-        (["check", RIGHT_ORDER, WRONG_ORDER, "--trace", "a.trace"], "a single scenario file"),
-        (["fuzz", RIGHT_ORDER, "--fail-on", "mild"], "{transient,documented,permanent}"),
+        (["check", RIGHT_ORDER, WRONG_ORDER, "--trace", "a.trace"], "a single scenario"),
+        (["check", RIGHT_ORDER, "--fail-on", "mild"], "{transient,documented,permanent}"),
         (["show", RIGHT_ORDER, "--seed", "18446744073709551616"], "--seed"),
         (["show", RIGHT_ORDER, "--events", "3"], "--events requires --seed"),
-        (["fuzz", RIGHT_ORDER, "--against", "old"], "--against requires --server"),
+        (["check", RIGHT_ORDER, "--against", "old"], "--against requires --server"),
         (["show", SMALL_MODEL], "textbook model"),
         (["list", "faults", "dialects"], "unexpected argument"),
         (["check", "textbook:two-phase-comit/3"], "two-phase-commit"),
@@ -188,7 +188,6 @@ def test_output_cannot_overwrite_input_or_other_output(slotlab, tmp_path):
         ("check", user_path, "--trace", user_path),
         ("show", user_path, "-o", user_path),
         ("check", user_path, "--trace", tmp_path / "." / "mine.yaml"),
-        ("fuzz", user_path, "--trace", user_path),
         ("test", user_path, "--record", user_path, "--", "true"),
     ):
         slotlab.expect_error("is also an input", *args)
@@ -233,7 +232,6 @@ def test_builtin_scenarios(slotlab, tmp_path):
         ("crash-points", "rebalance", "--process", "operator"),
         ("show", RIGHT_ORDER),
         ("crash-points", RIGHT_ORDER, "--permute-steps", "--keep", "1<2<3<4<5<6"),
-        ("fuzz", RIGHT_ORDER, "--runs", 2),
     ),
 )
 def test_assumptions_are_printed(slotlab, args):

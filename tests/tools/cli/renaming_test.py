@@ -64,7 +64,7 @@ def assert_same_results(slotlab, write_file, scenario, keys, *options):
     results = []
     for names, key_names in (NEUTRAL, NEUTRAL_KEYS), (WORDS, HOSTILE_KEYS):
         path = write_file(rename(scenario, names, key_names))
-        findings = slotlab.json("fuzz", path, "--threads", 1, *options, status=1)["findings"]
+        findings = slotlab.json("check", path, "--threads", 1, *options, status=1)["findings"]
         results.append([[str(finding[key]) for key in keys] for finding in findings])
     assert [list(map(translate, each)) for each in results[0]] == results[1], scenario
 

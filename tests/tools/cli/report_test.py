@@ -21,7 +21,6 @@ OWNER = "slot-has-owner"
         (["check", RIGHT_ORDER, WRONG_ORDER], 0, None),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--dialect", "redis-7.0-bump-on-import"], 1, OWNER),
         (["check", RIGHT_ORDER, WRONG_ORDER, "--max-depth", 2], 3, None),
-        (["fuzz", WRONG_ORDER, "--runs", 200, "--property", OWNER], 1, OWNER),
         (["crash-points", WRONG_ORDER, "--process", "operator"], 1, OWNER),
         (["crash-points", "reshard", "--process", "operator", "--max-states", 2], 3, None),
         (["crash-points", WRONG_ORDER, *ORDERS], 1, OWNER),
@@ -47,7 +46,7 @@ def test_missing_violation_is_a_finding(slotlab, write_file):
 
 
 @pytest.mark.parametrize(
-    "args", [["fuzz", "--runs", 1], ["show", "--seed", 1], ["crash-points", "--max-states", 1]]
+    "args", [["check", "--delays", 0], ["show", "--seed", 1], ["crash-points", "--max-states", 1]]
 )
 def test_every_search_names_the_bound_on_imports(slotlab, args):
     path = ROOT / "tests/data/assumptions/import-retried-forever.yaml"

@@ -56,7 +56,6 @@ def test_json_is_identical(slotlab, pytestconfig, reference, scenario):
     thread_counts = range(1, pytestconfig.getoption("max_threads") + 1)
     for args in [
         *(("check", scenario, "--threads", str(count)) for count in thread_counts),
-        ("fuzz", scenario, "--runs", "40", "--threads", "2"),
         ("show", scenario, "--seed", "7"),
     ]:
         expected = mask_json(capture_output(reference, *args, "--json"))

@@ -157,14 +157,9 @@ operator:
 
 
 def test_redirection_loop_is_permanent_unless_it_ends(slotlab, write_file):
-    slotlab.expect(1, "are redirected in a loop", "fuzz", write_file(MIGRATING_FIRST), "--runs", 50)
+    slotlab.expect(1, "are redirected in a loop", "check", write_file(MIGRATING_FIRST))
     text = MIGRATING_FIRST + "    - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}\n"
     assert check(slotlab, write_file(text))["severity"] == "transient"
-
-
-def test_fuzz_folds_routine_events(slotlab):
-    output = slotlab.expect(1, "B1 is promoted", "fuzz", DEMO / "undone-failover.yaml")
-    assert "HEARTBEAT" not in output and len(output.splitlines()) < 50
 
 
 # The slot is lost only after MSET, which always overflows the replication link.
@@ -187,4 +182,4 @@ expect: {slot-has-owner: violated}
 
 
 def test_transient_violation_does_not_hide_a_permanent_one_that_overflows(slotlab, write_file):
-    slotlab.expect(3, "overflows a link", "fuzz", write_file(OVERFLOW_AND_CRASH), "--runs", 300)
+    slotlab.expect(3, "overflows a link", "check", write_file(OVERFLOW_AND_CRASH))

@@ -21,7 +21,6 @@ PLAIN = CLUSTER + STEPS + CHECK
 SEARCHES = [
     ["check"],
     ["check", "--delays", 1],
-    ["fuzz", "--runs", 20],
     ["check", "--goal", "procedure-done"],
     ["show"],
     ["show", "--seed", 1],
@@ -103,7 +102,7 @@ operator:
     - {{step: 3, to: B1, send: CLUSTER FAILOVER}}
 max-delays: 1
 {CHECK}"""
-    for command in (["check"], ["fuzz", "--runs", 300], ["show"]):
+    for command in (["check"], ["show"]):
         slotlab.expect(3, "reaches B1 before its first sync", *command, write_file(text))
     wait = "- {step: 2, to: B1, send: INFO replication, until: contains master_link_status:up}"
     slotlab.output("check", write_file(text.replace("# wait", wait)))

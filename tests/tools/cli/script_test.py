@@ -25,7 +25,7 @@ def run(slotlab, live_options, write_file):
         text = f"{cluster}servers: {{node-timeout-ms: 1000, {servers}}}\nscript:\n"
         path = write_file(text + "".join(f"  - {step}\n" for step in steps))
         args = ["--server", live_options.server, "--runs", 1, "--threads", 1, *options]
-        return slotlab.json("fuzz", path, *args, status=status)
+        return slotlab.check_runs(path, *args, status=status)
 
     return run
 
@@ -261,7 +261,7 @@ def test_signatures_of_known_mechanisms_are_on_the_campaign_page():
 )
 def test_invalid_step(slotlab, live_options, write_file, step, message):
     path = write_file(f"{CLUSTER}script: [{step}]\n")
-    slotlab.expect_error(message, "fuzz", path, "--server", live_options.server)
+    slotlab.expect_error(message, "check", path, "--server", live_options.server)
 
 
 IMPORT = "{migrate: 3300, to: B, last-step: 3}"
@@ -308,7 +308,7 @@ def test_lacks_is_never_vacuous(run, slotlab, live_options, write_file):
     run("{log: B, assert: lacks <A.old.id>}", status=3)
     for text in ("<A.ID>", "<Z.id>"):
         path = write_file(f"{CLUSTER}script: [{{log: B, assert: lacks {text}}}]\n")
-        slotlab.expect(2, "unknown placeholder", "fuzz", path, "--server", live_options.server)
+        slotlab.expect(2, "unknown placeholder", "check", path, "--server", live_options.server)
 
 
 def test_checks_that_read_the_log_cannot_pass_without_it(run):
@@ -466,7 +466,7 @@ def test_write_of_a_key_of_the_clients_is_not_a_pass(run, slotlab, live_options,
     report = run(*steps, cluster=cluster + "check: {always: [no-lost-writes]}\n", status=3)
     assert "key b" in str(report["unchecked"])
     path = write_file(f"{cluster}script: [{steps[0]}]\n")
-    slotlab.expect_error("a key of the clients", "fuzz", path, "--server", live_options.server)
+    slotlab.expect_error("a key of the clients", "check", path, "--server", live_options.server)
 
 
 def test_deletion_before_a_write_is_not_the_cause_of_its_loss(run):
@@ -493,7 +493,7 @@ def test_write_that_races_with_a_migration_raises_no_alarm(slotlab, live_options
         for write in f"SET b {value}", "DEL b", f"MSET b {value}":
             steps.append(f"{{to: [A, B], send: {write}, on-error: continue}}")
     path = write_file(f"{NO_KEYS}script: [{', '.join(steps)}]\n")
-    slotlab.output("fuzz", path, "--server", live_options.server, "--runs", 100, "--threads", 1)
+    slotlab.output("check", path, "--server", live_options.server, "--runs", 100, "--threads", 1)
 
 
 def test_unanswered_write_may_or_may_not_take_effect(run):

@@ -5,6 +5,7 @@
 #include "models/protocol/node_names.h"
 #include "sim/base/text.h"
 #include "tools/analysis/fuzz/server/excerpt.h"
+#include "tools/analysis/fuzz/server/sampling.h"
 
 namespace slotlab::fuzz::server {
 namespace {
@@ -13,6 +14,14 @@ bool is_syntax_error(const std::string& output) {
   return contains_any(to_lower(output),
                       {"unknown command", "unknown subcommand", "unknown --cluster", "syntax error",
                        "unrecognized option", "wrong number of arg", "invalid ", "not an integer"});
+}
+
+// A process takes time to start, so one node can be running before the next one is.
+sim::Duration sample_startup_time(const RunContext& context, const scenario::ScriptStep& step) {
+  const auto* action = std::get_if<scenario::FaultAction>(&step.action);
+  if (!action || action->fault.kind != sim::FaultKind::crash || !action->fault.recovery) return {};
+  sim::Random random = context.make_random("start of " + action->fault.actor);
+  return sample_duration(random, sim::microseconds(10), sim::milliseconds(10));
 }
 
 }  // namespace
@@ -29,7 +38,8 @@ void ScriptRunner::schedule_step(std::size_t index) {
     return;
   }
   ++active_steps_;
-  context_.loop.schedule(specs_[index].after, [this, index] { start_step(index); });
+  const sim::Duration delay = specs_[index].after + sample_startup_time(context_, specs_[index]);
+  context_.loop.schedule(delay, [this, index] { start_step(index); });
 }
 
 void ScriptRunner::start_step(std::size_t index) {

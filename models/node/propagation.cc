@@ -84,16 +84,19 @@ void propagate_set(Context& context, SlotClass slot, const std::string& key,
   propagate_command(context, std::move(command));
 }
 
-void propagate_delete(Context& context, SlotClass slot, const std::string& key) {
-  feed_exports(context, {.slot = slot, .removed = true, .key = key});
-  replicate_delete(context, slot, key);
+void propagate_delete(Context& context, SlotClass slot, const std::vector<std::string>& keys) {
+  for (const std::string& key : keys)
+    feed_exports(context, {.slot = slot, .removed = true, .key = key});
+  replicate_delete(context, slot, keys);
 }
 
-void replicate_delete(Context& context, SlotClass slot, const std::string& key) {
+void replicate_delete(Context& context, SlotClass slot, const std::vector<std::string>& keys) {
+  SIM_ASSERT(!keys.empty());
   ReplicatedCommand command;
   command.kind = ReplicatedCommand::Kind::remove;
   command.slot = slot;
-  command.key = key;
+  command.key = keys.front();
+  command.args.assign(keys.begin() + 1, keys.end());
   propagate_command(context, std::move(command));
 }
 

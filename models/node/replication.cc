@@ -434,6 +434,7 @@ ApplyResult apply_replicated(Context& context, const protocol::ReplicatedCommand
       return ApplyResult::applied;
     case ReplicatedCommand::Kind::remove:
       remove_key_from(context, command.slot, command.key);
+      for (const std::string& key : command.args) remove_key_from(context, command.slot, key);
       return ApplyResult::applied;
     case ReplicatedCommand::Kind::setslot:
       break;

@@ -27,9 +27,10 @@ void reset_replication_links(Context& context, sim::ActorId peer);
 // `rdb_version` is that of the payload if the write is a RESTORE, or 0.
 void propagate_set(Context& context, SlotClass slot, const std::string& key,
                    const StoredValue& stored, std::uint8_t rdb_version);
-void propagate_delete(Context& context, SlotClass slot, const std::string& key);
+// A replica deletes all `keys` at once. REQUIRES: there is at least one.
+void propagate_delete(Context& context, SlotClass slot, const std::vector<std::string>& keys);
 // Propagates a deletion to the replicas only.
-void replicate_delete(Context& context, SlotClass slot, const std::string& key);
+void replicate_delete(Context& context, SlotClass slot, const std::vector<std::string>& keys);
 // Appends a command to the stream, if this master has one.
 void propagate_command(Context& context, protocol::ReplicatedCommand command);
 

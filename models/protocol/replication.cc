@@ -26,7 +26,8 @@ std::string to_text(const ReplicatedCommand& command, const Directory&) {
   std::string out = "replicated ";
   if (command.kind == Kind::set) out += fmt::format("SET {} {}", command.key, command.value);
   if (command.kind == Kind::remove) out += fmt::format("DEL {}", command.key);
-  if (command.kind == Kind::setslot) out += join_with_spaces(command.args);
+  if (command.kind == Kind::remove && !command.args.empty()) out += ' ';
+  out += join_with_spaces(command.args);
   return append_number(out += " (offset ", command.offset) += ')';
 }
 

@@ -91,7 +91,7 @@ struct ReplicatedCommand final : sim::Message {
   SlotClass slot = 0;             // set, remove
   std::string key, value;         // set, remove
   std::uint64_t ttl_ms = 0;       // set; 0: no expiry
-  std::vector<std::string> args;  // setslot
+  std::vector<std::string> args;  // setslot; remove: the keys after `key`
   std::uint8_t rdb_version = 0;   // set: of the payload of a RESTORE; 0: every version accepts it
   std::optional<ShardUpdate> handover;  // setslot: `args` is then only a label
   auto members() const {

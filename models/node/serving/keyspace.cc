@@ -166,7 +166,7 @@ void remove_key(Context& context, const std::string& key) {
 
 void remove_key_from(Context& context, SlotClass slot, const std::string& key) {
   context.state.unlogged.erase(key);
-  if (remove_key_unpropagated(context, slot, key)) propagate_delete(context, slot, key);
+  if (remove_key_unpropagated(context, slot, key)) propagate_delete(context, slot, {key});
 }
 
 void remove_all_keys(Context& context) {
@@ -174,7 +174,7 @@ void remove_all_keys(Context& context) {
   for (std::size_t slot = 0; slot < context.state.keys.size(); ++slot) {
     Keys& keys = context.state.keys[slot];
     for (const auto& [key, value] : keys) {
-      propagate_delete(context, static_cast<SlotClass>(slot), key);
+      propagate_delete(context, static_cast<SlotClass>(slot), {key});
     }
     keys.clear();
   }
@@ -201,7 +201,7 @@ void delete_keys_in_slot(Context& context, SlotClass slot) {
     const std::optional<StoredValue> stored = remove_key_unpropagated(context, slot, name);
     SIM_ASSERT(stored.has_value());
     if (context.rule(Rule::dirty_deletion_propagated)) {
-      replicate_delete(context, slot, name);
+      replicate_delete(context, slot, {name});
     } else if (keeps_unlogged(context)) {
       context.state.unlogged[name] = {.slot = slot, .stored = *stored};
     }

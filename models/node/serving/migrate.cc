@@ -122,13 +122,16 @@ void close_connection(Context& context) {
   if (!context.uses_handover()) context.memory().data_connection %= kConnectionIdModulus;
 }
 
-// Propagates all deletions to the replicas and the AOF together, at the end of the command.
+// Propagates all deletions to the replicas and the AOF as one DEL, at the end of the command.
+// SOURCE: Redis 8.8.0, migrateCommand.
 Reply finish_migrate(Context& context, Reply reply) {
   Migration& migration = *context.memory().migration;
+  std::vector<std::string> keys;
   for (const auto& [key, stored] : migration.deleted_keys) {
     context.state.unlogged.erase(key);
-    propagate_delete(context, migration.slot, key);
+    keys.push_back(key);
   }
+  if (!keys.empty()) propagate_delete(context, migration.slot, keys);
   if (context.uses_handover()) handover::finish_export(context, migration);
   update_write_offset(context, migration.caller, !migration.deleted_keys.empty());
   migration.deleted_keys.clear();

@@ -99,7 +99,7 @@ def test_old_replica_rejects_a_command(slotlab, live_options, write_file, keeps_
 
 def test_each_node_runs_on_its_binary(slotlab, servers):
     report = slotlab.json("check", SCENARIOS[-1], *servers, "--runs", 4, status=1)
-    assert [each["property"] for each in report["findings"] if "events" in each] == ["no-lost-writes"]
+    assert {each["property"] for each in report["findings"]} == {"no-lost-writes"}
 
 
 def test_binary_must_match_the_dialect(slotlab, live_options, write_file):

@@ -179,7 +179,8 @@ def test_ignored_properties_are_named(slotlab, expect_tool, write_file):
 def test_random_runs_evaluate_goals(
     slotlab, live_options, write_file, goal, expectation, status, message
 ):
-    path = write_file(f"{ANCHORS}script:{STEAL}check: {{always: [one-owner], sometimes: [{goal}]}}\n"
+    path = write_file(f"{ANCHORS}script:{STEAL}"
+                      f"check: {{always: [one-owner], sometimes: [{goal}]}}\n"
                       f"expect: {{one-owner: holds, {goal}: {expectation}}}\n")
     slotlab.expect(status, message, "check", path, "--runs", 2, "--server", live_options.server)
 

@@ -458,5 +458,5 @@ def test_cause_follows_the_key_if_another_slot_is_migrating(slotlab, write_file)
 
 
 def test_table_does_not_describe_replication_as_gossip(slotlab):
-    report = slotlab.output("check", "scenarios/reports/replica-keeps-the-importing-mark.yaml")
-    assert "sync D1 and D receive from each" in flatten(report)
+    report = slotlab.output("check", "--crash", "A", "--between", "3,4", "--delays", 2, status=1)
+    assert "sync A1 receives from A" in flatten(report)

@@ -117,7 +117,7 @@ def test_a_saved_counterexample_is_replayed(slotlab, dialect, tmp_path):
     trace = tmp_path / "run.trace"
     slotlab.output("check", WRONG_ORDER, "--dialect", dialect, "--trace", trace)
     slotlab.expect(1, "the damage remains", "check", trace, *SERVER)
-    slotlab.expect_error("runs on the binary as it is", "check", trace, *SERVER, "--dialect", dialect)
+    slotlab.expect_error("as it is", "check", trace, *SERVER, "--dialect", dialect)
 
 
 @pytest.mark.parametrize(

@@ -130,7 +130,7 @@ def test_verbose_adds_sections_to_one_report(slotlab, target):
     assert all(line in remaining for line in plain)  # in the same order
     labels = [line.split()[0] for line in full if re.match("[A-Z][a-z]+:", line)]
     assert len(labels) == len(set(labels))
-    assert {"Checked:", "Explored:"} <= set(labels)
+    assert {"Assumes:", "Explored:"} <= set(labels)
 
 
 @pytest.mark.parametrize("flags", (("--max-states", "50"), ("--max-depth", "3")))
@@ -168,7 +168,7 @@ def test_json_keys_are_documented(slotlab):
     for target in (SMALL_MODEL, WRONG_ORDER):
         report = json.loads(slotlab.run("check", target, "--json").stdout)
         assert list(report) == CHECK_KEYS
-        assert report["format"] == "slotlab-check/3"
+        assert report["format"] == "slotlab-check/4"
         for item in report["properties"]:
             assert list(item) == PROPERTY_KEYS
     document = (ROOT / "docs/reference/formats.md").read_text(encoding="utf-8")
@@ -210,7 +210,7 @@ def test_quiet_prints_the_verdicts_and_assumptions(slotlab):
 
 def test_property_option_selects_the_trace(slotlab, tmp_path):
     for name, heading in [
-        ("crashed", "Shortest witness for crashed"),
+        ("crashed", "witness for crashed"),
         ("views-agree", "Shortest counterexample for views-agree"),
     ]:
         path = tmp_path / f"{name}.trace"

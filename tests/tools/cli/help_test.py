@@ -22,7 +22,7 @@ STATUSES = {
     "crash-points manual/wrong-order --permute-steps --keep '1<2<3<6'": 1,
     # Concurrent operations lose keys.
     "fuzz --count 10 --out violations": 1,
-    # Generated operations may or may not fail. A substitution selects a finding instead.
+    # Generated operations may or may not fail. A substitution makes any outage fail.
     "fuzz --server redis-server --runs 10 --out violations": 1,
     # Only a run that is shown as text has a verdict.
     "show run.trace": 1,
@@ -59,7 +59,7 @@ SUBSTITUTIONS = {
     "src/valkey-server --against old/valkey-server": "redis-8 --against redis-8 --only probe",
     "--against redis-7.2.4": "--against redis-7.2.4 --only probe",
     "--against model": "--against model --only walk --walks 1",
-    "--server redis-server --runs 10": "findings/two-reshards-at-once --server redis-server",
+    "--server redis-server --runs 10": "--server redis-server --runs 10 --fail-on transient",
     " --port 7000": "",
     "scenarios/transcripts": "scenarios/transcripts/bumpepoch-alone.json",
 }

@@ -43,6 +43,11 @@ def test_random_runs_alone_find_an_unreadable_key(slotlab):
     assert [each["severity"] for each in report["findings"] if "events" in each] == ["permanent"]
 
 
+def test_replica_applies_the_deletions_of_one_migrate_together(slotlab):
+    args = ["--crash", "A", "--between", "3,4", "--delays", 2, "--server", install_server(REDIS)]
+    slotlab.expect(1, "the damage remains", "check", *args)
+
+
 def test_every_run_has_the_fault(slotlab):
     args = ["--crash", "C1", "--between", "4,5", "--delays", 0, "--runs", 10]
     statistics = slotlab.check_runs(*args, "--server", install_server(REDIS))["statistics"]
@@ -64,7 +69,7 @@ def test_damage_that_binaries_repair_is_not_confirmed(slotlab):
 
 
 def test_failure_that_the_model_misses_is_named(slotlab):
-    """Without this rule, the model of the binary keeps the keys of a lost slot."""
+    """The race needs a delay, which --delays 0 forbids in the model."""
     args = ["check", "findings/two-reshards-at-once", "--server", install_server(REDIS)]
     slotlab.expect(1, "it has missed this failure", *args, "--delays", 0, "--runs", 5000)
 
@@ -103,7 +108,8 @@ def generate_scenario(index):
     if second:
         text += f"  other: {second}\n"
     if not second or choose([True, False, False]):
-        node, step = choose(["A", "B", "C", "A", "B"] + ["A1", "B1"] * replicas), choose(range(1, 6))
+        node = choose(["A", "B", "C", "A", "B"] + ["A1", "B1"] * replicas)
+        step = choose(range(1, 6))
         fault = choose(
             [f"crash: {node}, restart: never", f"crash: {node}", f"pause: {node}"]
             + [f"partition: [{node}, {'B' if node == 'C' else 'C'}]"]

@@ -157,12 +157,12 @@ operator:
 
 
 def test_redirection_loop_is_permanent_unless_it_ends(slotlab, write_file):
-    slotlab.expect(1, "are redirected in a loop", "check", write_file(MIGRATING_FIRST))
+    slotlab.expect(0, "are redirected in a loop", "check", write_file(MIGRATING_FIRST))
     text = MIGRATING_FIRST + "    - {step: 1, to: B, send: CLUSTER SETSLOT 12182 IMPORTING A}\n"
     assert check(slotlab, write_file(text))["severity"] == "transient"
 
 
-# The slot is lost only after MSET, which always overflows the replication link.
+# The slot is lost only after MSET, which overflows a replication link of the default size.
 OVERFLOW_AND_CRASH = """title: t
 cluster:
   A: {slots: [7, 12182], keys: {12182: [foo]}}
@@ -172,14 +172,15 @@ operator:
   steps:
     - {step: 1, to: B, send: CLUSTER SETSLOT 7 IMPORTING A}
     - {step: 5, to: A, send: CLUSTER SETSLOT 7 NODE B}
-    - {step: write, to: A, send: "MSET {foo}a 1 {foo}b 1 {foo}c 1 {foo}d 1"}
+    - step: write
+      to: A
+      send: MSET {foo}a 1 {foo}b 1 {foo}c 1 {foo}d 1 {foo}e 1 {foo}f 1 {foo}g 1 {foo}h 1 {foo}i 1
     - {step: 4, to: B, send: CLUSTER SETSLOT 7 NODE B}
 faults: [{crash: B, restart: never, between-steps: [write, 4]}]
-network: {max-messages-in-flight: 3}
 check: {always: [slot-has-owner]}
 expect: {slot-has-owner: violated}
 """
 
 
 def test_transient_violation_does_not_hide_a_permanent_one_that_overflows(slotlab, write_file):
-    slotlab.expect(3, "overflows a link", "check", write_file(OVERFLOW_AND_CRASH))
+    assert check(slotlab, write_file(OVERFLOW_AND_CRASH))["severity"] == "permanent"

@@ -85,7 +85,8 @@ std::optional<std::size_t> find_reported_property(const CheckResult& result) {
   const auto& properties = result.search.properties;
   if (const auto selected = result.selected_property)
     return properties[*selected].run ? selected : std::nullopt;
-  // The least rank wins: unexpected first, then the most severe, then the simplest.
+  // The least rank wins: unexpected first, then the most severe, then an invariant, which
+  // names the event that does the damage, and then the simplest.
   const auto rank = [&](std::size_t p) {
     const auto severity = properties[p].severity.value_or(sim::Severity::permanent);
     // The exhaustive search does not count delays.
@@ -94,6 +95,7 @@ std::optional<std::size_t> find_reported_property(const CheckResult& result) {
             ? 0
             : result.origins[p].delays;
     return std::tuple(!result.unexpected[p], -static_cast<int>(severity),
+                      properties[p].modality != sim::Modality::always,
                       count_faults(*properties[p].run), delays, properties[p].run->actions.size());
   };
   std::optional<std::size_t> first;

@@ -61,8 +61,10 @@ CaseReport check_case(CheckOptions options, const SuiteCase& question, bool is_s
   options.search.budget.stopwatch = {};  // The time limit applies per case.
   const auto file = question.file.empty() ? std::nullopt : std::optional(question.file);
   const bool is_varied = options.variation != Variation{};
-  AnswerParts parts{
-      .trace = options.trace.value_or(""), .suggests_trace = is_single, .verbose = options.verbose};
+  AnswerParts parts{.trace = options.trace.value_or(""),
+                    .suggests_trace = is_single,
+                    .verbose = options.verbose,
+                    .quiet = options.quiet};
   ProgressLine progress(!options.quiet);
   const AnalysisContext context = progress.make_context(
       is_single ? "" : question.file + " " + question.dialect.value_or("") + ": ");

@@ -22,6 +22,7 @@ struct AnswerParts {
   std::string trace = {};               // The file to which the run was saved.
   bool suggests_trace = true;           // If `trace` is empty, suggests the option --trace.
   bool verbose = false;                 // Appends every verdict, event and bound.
+  bool quiet = false;                   // With a binary, prints only the first paragraph.
 };
 
 // Returns the status that the report stands for. A pass does not count if the comparison was cut

@@ -59,7 +59,7 @@ std::string describe_confirmation(const Confirmation& confirmation, const std::s
     return fmt::format("the binaries of {} take the events of {} ({}), but recover when they {}",
                        server, run, format_violation(*confirmation.outcome), free_run);
   }
-  if (replay.status != replay::ReplayStatus::diverged || confirmation.free_time) {
+  if (replay.status != replay::ReplayStatus::diverged) {
     return printable(fmt::format("the replay of {} on {} gives no result {}: {}", run, server,
                                  format_replay_position(replay), replay.reason));
   }
@@ -70,13 +70,13 @@ std::string describe_confirmation(const Confirmation& confirmation, const std::s
       difference.node, difference.field.name, difference.model, difference.server));
 }
 
-// The first replay is that of the run which is shown. The others appear if they add something.
-std::string format_replays(const ServerAnswer& answer) {
+// `shown` is the replay that the report is about. The others appear if they add something.
+std::string format_replays(const ServerAnswer& answer, const Confirmation* shown) {
   std::string text;
   for (const Confirmation& each : answer.result.replays) {
-    if (!text.empty() && each.verdict == ReplayVerdict::confirmed && !answer.parts.verbose)
-      continue;
-    std::vector<std::string> lines = {(text.empty() ? "" : each.property + ": ") +
+    const bool is_main = &each == (shown ? shown : &answer.result.replays.front());
+    if (!is_main && each.verdict == ReplayVerdict::confirmed && !answer.parts.verbose) continue;
+    std::vector<std::string> lines = {(is_main ? "" : each.property + ": ") +
                                       describe_confirmation(each, answer.binary.description())};
     const ReplayResult& replay = each.replay;
     if (!replay.uncompared_replies.empty())
@@ -163,7 +163,7 @@ Report make_replay_report(const ServerAnswer& answer, const Confirmation* shown)
                                summary ? summary->cause : ""});
   }
   AnswerParts parts = answer.parts;
-  parts.server = format_replays(answer);
+  parts.server = format_replays(answer, shown);
   if (result.runs) {
     const Report runs = make_campaign_report(
         *result.runs, std::vector(result.runs->findings.size(), answer.commands));
@@ -208,7 +208,7 @@ CaseReport make_server_report(const ServerAnswer& answer) {
       report.trace = make_trace(*answer.target, *answer.model, *shown->index);
   } else {
     const std::string lines = format_answer_line("Model:", describe_model(answer, has_failed_run)) +
-                              format_replays(answer);
+                              format_replays(answer, shown);
     worded = make_campaign_report(*result.runs,
                                   std::vector(result.runs->findings.size(), answer.commands), lines,
                                   list_doubts(answer));
@@ -239,6 +239,11 @@ CaseReport make_server_report(const ServerAnswer& answer) {
     report.severity = worded.findings.front().severity;
   } else if (!worded.unchecked.empty()) {
     report.summary = worded.unchecked.front();
+  }
+  if (answer.parts.quiet) {
+    const bool has_passed = report.status == ExitStatus::success;
+    report.result->text = format_sample_banner(
+        result.status(), "", {make_sentence(has_passed ? report.statistics : report.summary)});
   }
   return report;
 }

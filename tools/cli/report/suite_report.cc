@@ -125,7 +125,7 @@ CaseReport make_case_report(const CheckTarget& target, const CheckResult& check,
       format_count(check.search.states, "state") + ", " + format_seconds(check.search.seconds);
   report.result = summarize_check(target, check);
   report.result->status = conclude(check, parts);
-  if (check.has_bounded_verdict() || (check.bounded && !check.search.complete)) {
+  if (check.has_bounded_verdict() || check.search.stopped_by == sim::StopCause::delays) {
     const std::string extent = "bounded: " + describe_bounded_search(*check.bounded);
     report.statistics += ", " + extent;
     report.note = extent + "\n";

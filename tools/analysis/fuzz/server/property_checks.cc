@@ -14,8 +14,9 @@ using sim::Verdict;
 auto rank_violation(const RunContext& context, const Violation& violation) {
   using properties::kNoOpenSlots, properties::kReplicasHaveMaster, properties::kSlotsMoved;
   const std::string& property = violation.detected_by();  // for "P leads to Q", this is Q
-  const bool is_unfinished_work =
-      property == kNoOpenSlots || property == kReplicasHaveMaster || property == kSlotsMoved;
+  const bool is_unfinished_work = property == kNoOpenSlots || property == kReplicasHaveMaster ||
+                                  property == kSlotsMoved ||
+                                  property == properties::kOneMasterPerShard;
   return std::tuple(violation.severity >= context.select_fail_on(violation.property),
                     violation.severity,
                     !is_unfinished_work || violation.kind == Violation::Kind::left_open_by_tool);

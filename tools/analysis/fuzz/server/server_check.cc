@@ -85,12 +85,14 @@ Confirmation confirm_damage(const CheckTarget& target, const sim::Run& run, Clas
   Confirmation result{
       .replay = replay_pinned(target, *classifier.continuation().system(), actions, options)};
   result.verdict = judge_events(result.replay);
-  if (!can_recover || (!end && result.verdict != ReplayVerdict::confirmed)) return result;
+  if (!can_recover) return result;
   if (end && contains(end->violations, sim::Severity::permanent, &RunViolation::severity)) {
     result.verdict = ReplayVerdict::confirmed;
-  } else {
+  } else if (result.verdict == ReplayVerdict::confirmed) {
     result.verdict =
         end && end->is_complete ? ReplayVerdict::recovered : ReplayVerdict::inconclusive;
+  } else {
+    return result;
   }
   if (!end) return result;
   result.free_time = end->duration;

@@ -41,6 +41,7 @@ class Finding:
     is_mixed: bool = False
     runs: int = RUNS
     model_severity: str = "permanent"
+    replay: str = "confirmed"  # "recovered" for a deadlock that a timeout ends on servers
 
     def script(self, kind):
         return f"{DIRECTORY}/{self.name}/{kind}.scenario"
@@ -101,11 +102,11 @@ FINDINGS = [
     Finding(
         "reshard-during-atomic-migration", "A reshard during an atomic migration loses writes",
         LOST_WRITE, "procedure-terminates",
-        f"{DIRECTORY}/workarounds/atomic-then-reshard.scenario", REDIS[-2:],
+        f"{DIRECTORY}/workarounds/atomic-then-reshard.scenario", REDIS[-2:], replay="recovered",
     ),
     Finding(
         "moves-both-ways", "Opposite reshards block two masters",
-        "replied cluster_state:fail", "procedure-terminates", ONE_AT_A_TIME,
+        "replied cluster_state:fail", "procedure-terminates", ONE_AT_A_TIME, replay="recovered",
     ),
     Finding(
         "reshard-after-fix", "A reshard right after `fix` loses a slot",
@@ -199,7 +200,7 @@ def format_evidence(finding):
     servers = "--server $SERVER" + " --server old=$OLD_SERVER" * finding.is_mixed
     return (
         format_table(list_columns(), [list_cells(finding)])
-        + f"\n```sh\nslotlab fuzz {files['trigger']} \\\n  {servers} --runs {finding.runs}\n```\n"
+        + f"\n```sh\nslotlab check {files['trigger']} \\\n  {servers} --runs {finding.runs}\n```\n"
         + f"\nFiles: {links}.\n"
     )
 

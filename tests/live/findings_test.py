@@ -28,9 +28,9 @@ def make_server_options(finding, release):
     return ["--server", install_server(release), *old]
 
 
-def run_to_verdict(slotlab, *args):
+def run_to_verdict(slotlab, *args, statuses=(0, 1)):
     result = slotlab.run(*args, "--threads", 1, "--json")
-    assert result.returncode in (0, 1), result.stderr + result.stdout[-3000:]
+    assert result.returncode in statuses, result.stderr + result.stdout[-3000:]
     return json.loads(result.stdout)
 
 
@@ -39,7 +39,7 @@ def reproduces(slotlab, finding, release, repetition):
     seed = ["--seed", 1000 * repetition] if repetition else []
     servers = make_server_options(finding, release)
     args = [finding.script("trigger"), *servers, "--runs", finding.runs, *seed]
-    failures = run_to_verdict(slotlab, "fuzz", *args)["findings"]
+    failures = run_to_verdict(slotlab, "check", *args)["findings"]
     outcomes = [each["outcome"] for each in failures]
     assert not outcomes or re.search(finding.symptom, "\n".join(outcomes)), outcomes
     entry = f"docs/findings.md, finding {catalog.FINDINGS.index(finding) + 1}"
@@ -50,33 +50,36 @@ def reproduces(slotlab, finding, release, repetition):
 
 def assert_harmless(slotlab, path, servers, runs, expected_details=()):
     """Allows no documented violation either, except for a slot that the script leaves open."""
-    report = run_to_verdict(slotlab, "fuzz", path, *servers, "--runs", runs)
+    report = run_to_verdict(slotlab, "check", path, *servers, "--runs", runs)
+    random_runs = report["server"]["runs"]
     others = report["findings"] + [
         each
-        for each in report["tolerated"]
+        for each in random_runs["tolerated"]
         if each["severity"] == "documented"
         and each["property"] != "no-open-slots"
         and each["detail"] not in expected_details
     ]
     assert [each["outcome"] for each in others] == []
-    assert report["statistics"]["runs"] == runs
+    assert random_runs["statistics"]["runs"] == runs
 
 
 def is_violated_in_model(slotlab, write_file, finding, release):
-    """Also requires that the binary confirms the model's counterexample."""
+    """Also requires that the binary takes the events of the model's counterexample."""
     text = (ROOT / finding.scenario).read_text(encoding="utf-8")
     if finding.is_mixed:
         old = f"dialect: {catalog.OLDER[release]}, binary: old}}"
         text = re.sub(r"dialect: [\w.-]+}", old, text)
     servers = make_server_options(finding, release)
     dialect = ["--dialect", MEASURED_DIALECTS[release]] if release in MEASURED_DIALECTS else []
-    report = run_to_verdict(slotlab, "check", write_file(text), *servers, *dialect)
+    args = ["check", write_file(text), *servers, *dialect]
+    statuses = (1, 3) if finding.replay == "recovered" else (0, 1)
+    report = run_to_verdict(slotlab, *args, statuses=statuses)
     MEASURED_DIALECTS[release] = report["dialect"]
     (result,) = [each for each in report["properties"] if each["name"] == finding.model_property]
     if result["verdict"] in ("holds", "bounded"):
         return False
     replays = {each["property"]: each["status"] for each in report["server"]["replays"]}
-    assert replays[finding.model_property] == "confirmed"
+    assert replays[finding.model_property] == finding.replay
     assert result["severity"] == finding.model_severity
     return True
 
@@ -123,7 +126,7 @@ def list_modelled_findings():
 def test_model_and_binary_name_the_same_mechanism(slotlab, finding, release):
     number = catalog.FINDINGS.index(finding) + 1
     args = [finding.script("trigger"), *make_server_options(finding, release)]
-    failures = run_to_verdict(slotlab, "fuzz", *args, "--runs", finding.runs)["findings"]
+    failures = run_to_verdict(slotlab, "check", *args, "--runs", finding.runs)["findings"]
     details = [each["detail"] for each in failures if f"{each['entry']}.".endswith(f" {number}.")]
     assert details
     report = run_to_verdict(slotlab, "check", finding.scenario, "--dialect", release)
@@ -200,7 +203,7 @@ def test_workaround_needs_the_final_poll(slotlab, write_file):
     path = ROOT / catalog.DIRECTORY / "workarounds/old-election.scenario"
     text = path.read_text(encoding="utf-8")
     servers = ["--server", install_server(CURRENT[0])]
-    report = run_to_verdict(slotlab, "fuzz", write_file(text), *servers, "--runs", 1)
+    report = run_to_verdict(slotlab, "check", write_file(text), *servers, "--runs", 1)
     (finding,) = report["findings"]
     assert "GET c returned" in finding["outcome"] and "expected 'new'" in finding["outcome"]
     assert finding["entry"].endswith("finding 7")
@@ -233,7 +236,7 @@ script:
   - {to: S, send: DBSIZE, assert: is 0}
   - {to: D, send: DBSIZE, assert: is 1}
 """ % moves)
-    args = ["fuzz", path, "--server", install_server(catalog.VALKEY[-1]), "--runs", 1]
+    args = ["check", path, "--server", install_server(catalog.VALKEY[-1]), "--runs", 1]
     if 1 in databases:
         slotlab.expect(0, "'b' after SET outside database 0", *args)  # the assertions hold
     else:
@@ -282,7 +285,7 @@ def test_campaign(slotlab, write_file, name, release):
         text = text.replace("CANCELSLOTMIGRATIONS", "MIGRATION CANCEL ALL")
     servers = ["--server", install_server(release)]
     if release in ONLY_ON.get(name, CURRENT):
-        report = run_to_verdict(slotlab, "fuzz", write_file(text), *servers, "--runs", 1)
+        report = run_to_verdict(slotlab, "check", write_file(text), *servers, "--runs", 1)
         assert any(re.search(symptom, each["outcome"]) for each in report["findings"])
         assert all(each["entry"] for each in report["findings"])
         text = re.sub(*replacement, text)
@@ -311,7 +314,7 @@ script:
 def test_campaign_cause_of_a_long_fix(slotlab, write_file, seed):
     """A long nodes.conf is read at intervals. A gives up slot 0 before its new owner is read."""
     args = ["--server", install_server(CURRENT[0]), "--runs", 1, "--seed", seed]
-    report = run_to_verdict(slotlab, "fuzz", write_file(FIX_WITH_LONG_CONFIG), *args)
+    report = run_to_verdict(slotlab, "check", write_file(FIX_WITH_LONG_CONFIG), *args)
     assert "is serving slot 0 when fix reassigns it" in report["findings"][0]["cause"]
 
 

@@ -200,7 +200,7 @@ def test_documented_exit_statuses(slotlab, tmp_path):
         (("show", wrong, "--seed", "32", "--trace", trace), 1),
         (("show", trace), 1),
         (("step", trace, "--do", "check"), 0),
-        (("fuzz", wrong), 1),
+        (("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1"), 1),
         (("check", wrong, "--goal", "unowned"), 0),
         (("crash-points", wrong, "--permute-steps", "--keep", "1<2<3<4<6"), 1),
         (("show", trace, "--format", "mermaid"), 0),

@@ -21,6 +21,9 @@ dependencies:
   - yaml-cpp
   # For the tests.
   - benchmark
+  - diff-cover
+  - gcovr
+  - git
   - gtest
   - pytest
   - rapidcheck

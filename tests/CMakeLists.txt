@@ -101,7 +101,7 @@ slotlab_gtest(migrate_core_counts_test models_test *MigrateCoreCountsSlow* LABEL
 slotlab_gtest(tools_test tools_test -${slow}:Soak.* LABELS sanitize)
 slotlab_gtest(tools_slow_test tools_test ${slow} LABELS slow)
 if(CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "sanitize=thread")
-  slotlab_gtest(sim_threads_test sim_test -${slow}:Guests.*:Coordinator.*)
+  slotlab_gtest(sim_threads_test sim_test -${slow}:Guest*:Coordinator.*)
 endif()
 slotlab_gtest(published_counts_test models_test *Huge* LABELS slow huge)
 slotlab_gtest(ownership_test properties_test SlotOwnership.*

@@ -13,6 +13,7 @@ namespace slotlab::sim::process {
 // The real descriptors with which a guest starts.
 inline constexpr int kLibraryDescriptor = 3;
 inline constexpr int kMemoryDescriptor = 4;
+inline constexpr int kCoverageDescriptor = 5;  // an array of ControlBlock::counter_count Counters
 
 inline constexpr std::uint32_t kMaxGuests = 8192;  // including the copies in snapshots
 
@@ -20,6 +21,7 @@ enum class GuestOrder : int {
   none,
   run,   // continue as ControlBlock::task until all threads block
   copy,  // create a suspended copy that uses ControlBlock::new_mailbox
+  exit,  // add the coverage counters to their totals, and exit without an outcome
 };
 
 enum class GuestOutcome : int {
@@ -33,12 +35,20 @@ enum class GuestOutcome : int {
   failed,    // `text` is the reason
 };
 
+// One of the 64-bit execution counters in a coverage build.
+struct Counter {
+  std::uint64_t offset;  // its address minus that of the program's entry point, modulo 2^64
+  std::uint64_t total;   // over all processes that have ended
+};
+
 struct ControlBlock {
   GuestOutcome outcome;
   int code;
   int coordinator_pid;
   bool debuggable;
   std::uint32_t new_mailbox;  // also of a program that is starting
+  std::size_t counter_count;  // of a program that is starting
+  bool saves_coverage;        // that program starts with the totals, and is not simulated
   Ref<Task> task;
   char text[1024];
   GuestOrder mailboxes[kMaxGuests];

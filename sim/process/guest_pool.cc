@@ -11,6 +11,7 @@
 #include <cstring>
 #include <ctime>
 
+#include "sim/base/assert.h"
 #include "sim/base/printable.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -27,6 +28,7 @@ constexpr timespec kWatchdogInterval = {0, 20'000'000};
 // The CPU time that a hanging guest gets to record its stack, and the number of attempts.
 constexpr Duration kHangReportTime = milliseconds(500);
 constexpr int kMaxHangSignals = 4;
+constexpr std::size_t kMaxMessageBytes = 400;
 
 // System time is excluded, because page faults become slow when memory is scarce.
 // SOURCE: Linux, make_process_cpuclock(pid, CPUCLOCK_VIRT) in include/linux/posix-timers.h.
@@ -54,6 +56,11 @@ struct LinuxPool final : GuestPool, std::enable_shared_from_this<LinuxPool> {
   Kernel& kernel() override { return *shared_kernel; }
   std::unique_ptr<Guest> load(const Program& program) override;
 
+  int start(const Program& program, const MemoryFile& output) {
+    control->counter_count = program.coverage ? program.coverage->counter_count : 0;
+    return launch(program, memory, output);
+  }
+
   MemoryFile memory{"slotlab-kernel"};
   ControlBlock* control = nullptr;
   Kernel* shared_kernel = nullptr;
@@ -64,8 +71,11 @@ struct LinuxPool final : GuestPool, std::enable_shared_from_this<LinuxPool> {
 class LinuxGuest final : public Guest {
  public:
   // Reserves a mailbox for the process that is created next.
-  LinuxGuest(std::shared_ptr<LinuxPool> pool, std::string name)
-      : pool_(std::move(pool)), control_(*pool_->control), name_(std::move(name)) {
+  LinuxGuest(std::shared_ptr<LinuxPool> pool, std::string name, bool has_coverage)
+      : pool_(std::move(pool)),
+        control_(*pool_->control),
+        name_(std::move(name)),
+        has_coverage_(has_coverage) {
     while (pool_->used_mailboxes[mailbox_]) {
       if (++mailbox_ == kMaxGuests) fail("too many processes and snapshots");
     }
@@ -77,7 +87,11 @@ class LinuxGuest final : public Guest {
 
   ~LinuxGuest() override {
     if (pid_ != 0) {
-      kill(pid_, SIGKILL);
+      if (has_coverage_ && awaits_order_) {
+        send(GuestOrder::exit);
+      } else {
+        kill(pid_, SIGKILL);
+      }
       while (waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) continue;
     }
     pool_->used_mailboxes[mailbox_] = false;
@@ -87,11 +101,12 @@ class LinuxGuest final : public Guest {
 
   void load(const Program& program) {
     const MemoryFile loader_output("slotlab-loader");
-    pid_ = launch(program, pool_->memory, loader_output);
+    pid_ = pool_->start(program, loader_output);
     while (poll_outcome() == GuestOutcome::none) {
       check_interrupt();
       // The loader only warns if it cannot preload the library.
-      const std::string message = loader_output.read_first_line();
+      const std::string output = loader_output.read();
+      const std::string message = output.substr(0, std::min(output.find('\n'), kMaxMessageBytes));
       if (pid_ == 0 || message.find("LD_PRELOAD") != std::string::npos) {
         fail("cannot be loaded into the simulation: " + (message.empty() ? "it ended" : message));
       }
@@ -109,12 +124,13 @@ class LinuxGuest final : public Guest {
   }
 
   std::unique_ptr<Guest> copy() override {
-    auto result = std::make_unique<LinuxGuest>(pool_, name_);
+    auto result = std::make_unique<LinuxGuest>(pool_, name_, has_coverage_);
     send(GuestOrder::copy);
     while (poll_outcome() == GuestOutcome::none) {
       if (pid_ == 0) fail_killed();
     }
     result->pid_ = control_.code;
+    result->awaits_order_ = true;
     return result;
   }
 
@@ -140,6 +156,7 @@ class LinuxGuest final : public Guest {
   }
 
   void send(GuestOrder order) {
+    awaits_order_ = false;
     std::atomic_ref(control_.mailboxes[mailbox_]).store(order);
     syscall(SYS_futex, &control_.mailboxes[mailbox_], FUTEX_WAKE, 1);
   }
@@ -155,6 +172,7 @@ class LinuxGuest final : public Guest {
       pid_ = 0;
     }
     const GuestOutcome outcome = word.exchange(GuestOutcome::none);
+    awaits_order_ = outcome == GuestOutcome::blocked || outcome == GuestOutcome::copied;
     if (outcome == GuestOutcome::failed) fail(read_text());
     return outcome;
   }
@@ -199,13 +217,16 @@ class LinuxGuest final : public Guest {
   std::shared_ptr<LinuxPool> pool_;
   ControlBlock& control_;
   std::string name_;
+  bool has_coverage_;
+  bool awaits_order_ = false;  // false while it runs, and once it has reported its end
   std::uint32_t mailbox_ = 0;
   int pid_ = 0;
   int wait_status_ = 0;
 };
 
 std::unique_ptr<Guest> LinuxPool::load(const Program& program) {
-  auto guest = std::make_unique<LinuxGuest>(shared_from_this(), program.path);
+  auto guest =
+      std::make_unique<LinuxGuest>(shared_from_this(), program.path, program.coverage != nullptr);
   guest->load(program);
   return guest;
 }
@@ -214,6 +235,25 @@ std::unique_ptr<Guest> LinuxPool::load(const Program& program) {
 
 std::shared_ptr<GuestPool> GuestPool::create(bool debuggable, const std::atomic<bool>* interrupt) {
   return std::make_shared<LinuxPool>(debuggable, interrupt);
+}
+
+// libgcov merges and locks the files. It reports a file that it cannot open only on standard error.
+// SOURCE: GCC 12, gcov_exit_open_gcda_file in libgcc/libgcov-driver-system.c.
+void save_coverage(const Program& program) {
+  SIM_ASSERT(program.coverage != nullptr);
+  LinuxPool pool(/*debuggable=*/false, /*interrupt_flag=*/nullptr);
+  pool.control->saves_coverage = true;
+  const MemoryFile output("slotlab-output");
+  const int pid = pool.start(program, output);
+  int status = 0;
+  while (waitpid(pid, &status, 0) < 0 && errno == EINTR) continue;
+  const std::string text = output.read();
+  const std::size_t complaint = text.find("profiling:");
+  if (status == 0 && complaint == text.npos) return;
+  const std::string reason =
+      complaint == text.npos ? "the program has failed" : text.substr(complaint);
+  throw SimulationError(printable(fmt::format("{}: cannot save its coverage counters: {}",
+                                              program.path, reason.substr(0, reason.find('\n')))));
 }
 
 }  // namespace slotlab::sim::process

@@ -32,4 +32,15 @@ class GuestPool {
   virtual std::unique_ptr<Guest> load(const Program& program) = 0;
 };
 
+// Returns totals of zero for the counters of an executable that GCC has built with -fprofile-arcs.
+// Returns null for any other executable, or if it is stripped. Each process of a Program with this
+// Coverage adds its counters when it ends or is destroyed, in any simulation and on any thread.
+std::shared_ptr<Coverage> track_coverage(const std::string& path);
+
+// Adds the totals to the executable's .gcda files, which is where gcov reads them. For this, the
+// program runs outside any simulation, and the counters of that run are added too.
+// REQUIRES: `program` has a Coverage, and arguments with which it exits at once with status 0.
+// ERRORS: throws SimulationError if it does not, or cannot write a file.
+void save_coverage(const Program& program);
+
 }  // namespace slotlab::sim::process

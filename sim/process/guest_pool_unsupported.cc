@@ -7,4 +7,7 @@ std::shared_ptr<GuestPool> GuestPool::create(bool, const std::atomic<bool>*) {
   throw SimulationError("simulating a binary requires Linux on x86-64 with glibc");
 }
 
+std::shared_ptr<Coverage> track_coverage(const std::string&) { return nullptr; }
+void save_coverage(const Program&) {}
+
 }  // namespace slotlab::sim::process

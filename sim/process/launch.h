@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "sim/process/types.h"
 
@@ -16,10 +17,16 @@ class MemoryFile {
   MemoryFile& operator=(const MemoryFile&) = delete;
 
   int descriptor() const { return descriptor_; }
-  std::string read_first_line() const;
+  std::string read() const;
+  void append(std::string_view bytes);  // ERRORS: throws SimulationError
 
  private:
   int descriptor_ = -1;
+};
+
+struct Coverage {
+  MemoryFile counters{"slotlab-coverage"};  // an array of Counter, which the guests update
+  std::size_t counter_count = 0;
 };
 
 // Throws a SimulationError that ends with the text of errno.

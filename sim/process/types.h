@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <list>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -30,10 +31,13 @@ inline constexpr HostId kExternalHost = 0;  // the caller's end of Simulation::c
 // The Unix time at which a simulation starts by default.
 inline constexpr std::int64_t kStartUnixSeconds = 1'700'000'000;
 
+struct Coverage;  // see track_coverage() in guest_pool.h
+
 struct Program {
-  std::string path;                    // a dynamically linked x86-64 glibc executable
-  std::vector<std::string> args = {};  // including argv[0]
-  std::string input = {};              // the contents of standard input
+  std::string path;                         // a dynamically linked x86-64 glibc executable
+  std::vector<std::string> args = {};       // including argv[0]
+  std::string input = {};                   // the contents of standard input
+  std::shared_ptr<Coverage> coverage = {};  // if set, it must be that of `path`
 };
 
 // The end of a program that the caller did not crash, or a fatal error in one of its children.

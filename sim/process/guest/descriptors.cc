@@ -276,6 +276,7 @@ long sys_fcntl(File& file, int command, int argument) {
       return 0;
     case F_GETFD:  // close-on-exec is irrelevant without exec
     case F_SETFD:
+    case F_SETLKW:  // like flock, a lock has no effect on one program per machine
       return 0;
     case F_GETPIPE_SZ:
     case F_SETPIPE_SZ:

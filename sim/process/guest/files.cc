@@ -64,7 +64,8 @@ void list_directory(string_view directory, Buffer& out) {
 }
 
 long open_outside(string_view path, int flags) {
-  if (path == "/dev/null") return install(open_file(Kind::null, flags));
+  // A coverage build writes .gcda files when it exits. Its counters have been kept in another way.
+  if (path == "/dev/null" || path.ends_with(".gcda")) return install(open_file(Kind::null, flags));
   if (path == "/dev/urandom" || path == "/dev/random")
     return install(open_file(Kind::random, flags));
   const bool is_library = path.ends_with(".so") || get_name(path).find(".so.") != string_view::npos;

@@ -43,6 +43,7 @@ long call_native(long number, Args... args) {
 
 inline Kernel* shared_kernel = nullptr;
 inline Task* task = nullptr;
+inline bool is_simulated = true;  // false only in the process that writes the coverage files
 // The shared state may be inconsistent during a system call, so a hang is reported after it.
 inline volatile bool in_system_call = false;
 inline volatile bool hang_detected = false;

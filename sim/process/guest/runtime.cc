@@ -8,6 +8,7 @@
 #include <sys/prctl.h>
 
 #include <algorithm>
+#include <span>
 
 #include "sim/process/guest/guest.h"
 
@@ -19,10 +20,36 @@ constexpr int kMaxFrames = 48;
 
 ControlBlock* control = nullptr;
 std::uint32_t mailbox = 0;
+std::size_t counter_count = 0;
 GuestOutcome final_outcome = GuestOutcome::none;
 
 [[noreturn]] void exit_natively() {
   while (true) call_native(SYS_exit_group, 127);
+}
+
+// The totals are mapped only when they are needed, so that they do not slow down each fork.
+std::span<Counter> map_counters() {
+  if (counter_count == 0) return {};
+  const long memory =
+      call_native(SYS_mmap, 0, counter_count * sizeof(Counter), PROT_READ | PROT_WRITE,
+                  MAP_SHARED | MAP_POPULATE, kCoverageDescriptor);
+  if (memory < 0) exit_natively();
+  return {reinterpret_cast<Counter*>(memory), counter_count};
+}
+
+// A copy of a process inherits its counters, so it counts the events before the copy once more.
+void add_counters_to_totals() {
+  const std::uint64_t entry = getauxval(AT_ENTRY);
+  for (Counter& counter : map_counters()) {
+    const std::uint64_t count = *reinterpret_cast<const std::uint64_t*>(entry + counter.offset);
+    if (count != 0) __atomic_fetch_add(&counter.total, count, __ATOMIC_RELAXED);
+  }
+}
+
+void set_counters_to_totals() {
+  const std::uint64_t entry = getauxval(AT_ENTRY);
+  for (const Counter& counter : map_counters())
+    *reinterpret_cast<std::uint64_t*>(entry + counter.offset) = counter.total;
 }
 
 void report(GuestOutcome outcome) {
@@ -60,6 +87,10 @@ GuestOrder await_order() {
   GuestOrder none = GuestOrder::none, order = none;
   while (true) {
     __atomic_exchange(word, &none, &order, __ATOMIC_SEQ_CST);
+    if (order == GuestOrder::exit) {
+      add_counters_to_totals();
+      exit_natively();
+    }
     if (order != none) return order;
     call_native(SYS_futex, word, FUTEX_WAIT, none);
   }
@@ -89,7 +120,7 @@ void record_stack() {
 [[gnu::constructor]] void initialize() {
   // The random stack canary would show in stack dumps. No protected function is active yet.
   asm volatile("movq $0x51071a00, %fs:0x28");
-  if (task == nullptr) attach();
+  if (task == nullptr && is_simulated) attach();
 }
 
 }  // namespace
@@ -101,7 +132,12 @@ void attach() {
   control = reinterpret_cast<ControlBlock*>(memory);
   shared_kernel = reinterpret_cast<Kernel*>(memory + long{kKernelOffset});
   mailbox = control->new_mailbox;
+  counter_count = control->counter_count;
   bind_to_coordinator();
+  if (control->saves_coverage) {
+    is_simulated = false;
+    return set_counters_to_totals();
+  }
   call_native(SYS_prctl, PR_SET_THP_DISABLE, 1);  // huge pages are expensive to copy on write
   install_signal_handlers();
   install_filter();
@@ -124,6 +160,7 @@ void terminate(GuestOutcome outcome, int code) {
     in_system_call = false;
     control->code = code;
     control->text[0] = '\0';
+    add_counters_to_totals();
     if (outcome != GuestOutcome::exited) record_stack();
   }
   report_final_outcome();

@@ -242,7 +242,8 @@ constexpr auto kHandlers = [] {
 }  // namespace
 
 long simulate(const SystemCall& call) {
-  if (task == nullptr) attach();
+  if (task == nullptr && is_simulated) attach();
+  if (!is_simulated) return native_syscall(call.number, call.args);
   const auto number = static_cast<std::size_t>(call.number);
   if (number >= kHandlers.size() || kHandlers[number] == nullptr) {
     terminate(GuestOutcome::escaped, static_cast<int>(number));

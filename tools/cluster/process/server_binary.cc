@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <tuple>
 
+#include "models/protocol/dialect.h"
+#include "models/protocol/reply_reader.h"
 #include "models/protocol/resp.h"
 #include "sim/base/printable.h"
 #include "sim/base/text.h"
@@ -46,25 +48,55 @@ bool parse_server_version(const std::string& text, ServerBinary& binary) {
   return false;
 }
 
-// Returns the documentation of all commands, or an error reply before Redis 7.0.
-std::string simulate_command_docs(const std::string& path) {
-  constexpr std::uint16_t kPort = 6379;
-  sim::process::Simulation simulation;
-  simulation.start(simulation.add_host({kPort}),
-                   {.path = path, .args = {"redis-server", "--jemalloc-bg-thread", "no"}});
-  simulation.advance(sim::seconds(2));
-  const sim::process::StreamId connection = simulation.connect(kPort);
-  simulation.write(connection, "COMMAND DOCS\r\n");
-  simulation.advance(sim::seconds(1));
-  return simulation.read(connection);
+// A server with the default settings in cluster mode, and without any files.
+class EmptyNode {
+ public:
+  explicit EmptyNode(const std::string& path) {
+    simulation_.start(host_, {.path = path, .args = {"redis-server", "--cluster-enabled", "yes"}});
+    simulation_.advance(sim::seconds(2));
+  }
+
+  std::string query(const std::string& command) {  // returns "" if the server has not started
+    const sim::process::StreamId connection = simulation_.connect(kPort);
+    simulation_.write(connection, command + "\r\n");
+    simulation_.advance(sim::seconds(1));
+    return simulation_.read(connection);
+  }
+
+  std::string read_nodes_conf() const {
+    return simulation_.read_file(host_, "nodes.conf").value_or("");
+  }
+
+ private:
+  static constexpr std::uint16_t kPort = 6379;
+  sim::process::Simulation simulation_;
+  const sim::process::HostId host_ = simulation_.add_host({kPort});
+};
+
+std::set<std::string> list_directives(EmptyNode& node) {
+  protocol::ReplyReader reader;
+  reader.feed(node.query("CONFIG GET *"));
+  const protocol::Reply pairs = reader.next().value_or(protocol::Reply::nil());
+  std::set<std::string> names;
+  for (std::size_t i = 0; i < pairs.items.size(); i += 2) names.insert(pairs.items[i].text);
+  return names;
+}
+
+// A server reads what it writes, such as "ID :0@0,,tls-port=0,shard-id=ID myself,master ...".
+std::set<std::string> list_aux_fields(const std::string& nodes_conf) {
+  std::set<std::string> names;
+  for (const std::string_view part : split(nodes_conf, ',')) {
+    if (const std::size_t end = part.find('='); end != part.npos)
+      names.emplace(part.substr(0, end));
+  }
+  return names;
 }
 
 // A development branch reports version 255.255.255. Its release is taken to be the latest "since"
 // version in COMMAND DOCS. Atomic slot migration was added late in the development of its release,
 // so a build without that command counts as at most Valkey 8.1 or Redis 8.2.
-void infer_release(ServerBinary& binary) {
-  const std::string docs = simulate_command_docs(binary.path);
-  if (docs.empty()) throw InputError(printable(binary.path) + ": the server does not start");
+// This selects only the model's rules and commands, and never how the server is started.
+void infer_release(ServerBinary& binary, const std::string& docs) {
   std::pair release(6, 2);  // the result for a server without COMMAND DOCS
   const std::vector<std::string_view> words = split_whitespace(docs);
   for (std::size_t i = 2; i < words.size(); ++i) {
@@ -120,7 +152,11 @@ ServerBinary identify_server(const std::string& program) {
     throw InputError(fmt::format("{}: not a Redis or Valkey server (--version printed {})", program,
                                  protocol::format_quoted(protocol::Args{line})));
   }
-  if (binary.major == 255) infer_release(binary);  // a development branch
+  EmptyNode node(path);
+  binary.directives = list_directives(node);
+  binary.aux_fields = list_aux_fields(node.read_nodes_conf());
+  if (binary.major == 255)
+    infer_release(binary, node.query("COMMAND DOCS"));  // a development branch
   binary.cli_path = find_cli(binary);
   // Fall back to the Redis dialect of the same version, since Valkey 7.2 is Redis 7.2 renamed.
   for (const std::string& product : {binary.product, std::string("redis")}) {

@@ -3,7 +3,10 @@
 
 #include <atomic>
 #include <map>
+#include <set>
 #include <string>
+
+#include "sim/process/types.h"
 
 namespace slotlab::cluster {
 
@@ -13,6 +16,10 @@ struct ServerBinary {
   std::string product = {};   // "redis" or "valkey"
   int major = 0, minor = 0, patch = 0;
   std::string dialect = {};  // for protocol::find_dialect(), such as "redis-7.0.15"
+  // What the binary accepts. A version number does not tell that of a development build.
+  std::set<std::string> directives = {};  // of redis.conf, as CONFIG GET lists them
+  std::set<std::string> aux_fields = {};  // of an address in nodes.conf, such as "shard-id"
+  std::shared_ptr<sim::process::Coverage> coverage = {};  // if set, it counts the executed code
 
   std::string version() const;      // "7.0.15"
   std::string description() const;  // "redis 7.0.15"
@@ -28,7 +35,8 @@ using ServerBinaries = std::map<std::string, ServerBinary>;
 // The name "default" is an alias of the empty name. ERRORS: throws InputError if `name` is unknown.
 const ServerBinary& find_binary(const ServerBinaries& binaries, const std::string& name);
 
-// Runs `program --version` inside a simulation. A name without a slash is looked up in PATH.
+// Runs `program --version`, and then the server, inside a simulation. A name without a slash is
+// looked up in PATH.
 // ERRORS: throws InputError if it is not a Redis or Valkey server that can be simulated.
 ServerBinary identify_server(const std::string& program);
 

@@ -155,7 +155,7 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
   const scenario::CompiledScenario compiled = scenario::build(scenario, {.dialect = "redis-7.2"});
   const node::NodeSettings& settings = *compiled.node_settings;
   node::NodeSettings older_settings = settings;
-  // For binaries before 7.2. This dialect writes the master's epoch on a replica's line. Before
+  // For binaries without them. This dialect writes the master's epoch on a replica's line. Before
   // 7.0.3, that is the epoch which a replica has after a restart.
   older_settings.dialect = *protocol::find_dialect("redis-7.0-replica-epoch-is-masters");
 
@@ -169,9 +169,11 @@ std::vector<ServerSetup> make_server_setups(const scenario::Scenario& original,
     add_key_file(scenario, spec, setup);
     protect_orphaned_keys(scenario.file, spec, settings.slots, state, setup);
     keep_replica_epoch(settings, state, setup);
-    const bool has_shards = find_binary(binaries, spec.binary.value).is_at_least(7, 2);
-    setup.files["nodes.conf"] =
-        node::format_nodes_conf(state, has_shards ? settings : older_settings);
+    const std::set<std::string>& aux_fields = find_binary(binaries, spec.binary.value).aux_fields;
+    std::string& nodes_conf = setup.files["nodes.conf"];
+    nodes_conf =
+        node::format_nodes_conf(state, aux_fields.contains("shard-id") ? settings : older_settings);
+    if (!aux_fields.contains("tls-port")) replace_all(nodes_conf, ",tls-port=0", "");
     setups.push_back(std::move(setup));
   }
   return setups;
@@ -205,16 +207,19 @@ sim::process::Program make_server_program(const ServerBinary& binary, const Endp
                            {"bind", node.ip},
                            {"cluster-enabled", "yes"},
                            {"maxclients", "800"}};  // below the simulated limit on open files
-  if (binary.is_at_least(6, 0)) defaults["jemalloc-bg-thread"] = "no";
-  if (binary.is_at_least(6, 2)) defaults["crash-memcheck-enabled"] = "no";
-  if (binary.is_at_least(7, 0)) {
-    defaults["enable-debug-command"] = "yes";
-  } else {
-    defaults["rename-command"] = "MODULE \"\"";  // later versions disable it by default
+  const ServerConfig if_accepted = {{"jemalloc-bg-thread", "no"},
+                                    {"crash-memcheck-enabled", "no"},
+                                    {"enable-debug-command", "yes"}};
+  for (const auto& setting : if_accepted) {
+    if (binary.directives.contains(setting.first)) defaults.insert(setting);
   }
+  // A server with this directive disables the command by default.
+  if (!binary.directives.contains("enable-module-command"))
+    defaults["rename-command"] = "MODULE \"\"";
   config.merge(defaults);  // adds only the missing directives
   // The argument "-" reads the configuration from standard input.
-  sim::process::Program program{.path = binary.path, .args = {binary.product + "-server", "-"}};
+  sim::process::Program program{
+      .path = binary.path, .args = {binary.product + "-server", "-"}, .coverage = binary.coverage};
   for (const auto& [name, value] : config) {
     program.input += fmt::format("{} {}\n", name, value.empty() ? "\"\"" : value);
   }

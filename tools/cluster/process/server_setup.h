@@ -41,7 +41,7 @@ bool starts_empty(const scenario::Scenario& scenario);
 // ERRORS: throws InputError, with its place in the file, if the scenario names an unknown binary.
 void require_bound_binaries(const scenario::Scenario& scenario, const ServerBinaries& binaries);
 
-// Returns the server's command line, with the settings that its version needs in a simulation. The
+// Returns the server's command line, with the settings that it needs in a simulation. The
 // server logs to standard output.
 sim::process::Program make_server_program(const ServerBinary& binary, const Endpoint& node,
                                           ServerConfig config);

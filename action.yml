@@ -6,7 +6,8 @@
 #         with: {path: scenarios}
 #
 # With `server: src/valkey-server`, it builds the merge base of a pull request instead, and compares
-# the two servers. That needs a checkout with `fetch-depth: 0`.
+# the two servers. That needs a checkout with `fetch-depth: 0`. If the server was built with
+# `make gcov`, it then lists the changed lines that no run has executed.
 #
 # The action downloads the static binary of a release. Without one, it builds the source that it
 # came with, which takes several minutes and needs Debian or Ubuntu.
@@ -29,6 +30,8 @@ inputs:
     default: make -j8
   accept:
     description: The names of intended differences, separated by commas
+  runs:
+    description: A script or scenario that the two servers execute in addition to the built-in runs
   release:
     description: The tag of the release to download; by default, the tag in `uses`
   repository:
@@ -44,6 +47,7 @@ runs:
         BASE: ${{ inputs.base }}
         BUILD: ${{ inputs.build }}
         ACCEPT: ${{ inputs.accept }}
+        RUNS: ${{ inputs.runs }}
         SERVER: ${{ github.server_url }}
         REPOSITORY: ${{ inputs.repository || github.action_repository }}
         RELEASE: ${{ inputs.release || github.action_ref }}
@@ -68,5 +72,17 @@ runs:
         old=$(mktemp -d -p "$RUNNER_TEMP")
         git worktree add --detach "$old" "$commit"
         (cd "$old" && bash -ec "$BUILD")
+        find . -name '*.gcda' -delete  # counters of other tests
+        status=0
         "$directory/slotlab" compare "./$BINARY" --against "$old/$BINARY" \
-          ${ACCEPT:+--accept "$ACCEPT"}
+          ${ACCEPT:+--accept "$ACCEPT"} ${RUNS:+--run "$RUNS"} || status=$?
+        if [[ -n $(find . -name '*.gcda' -print -quit) ]]; then
+          if ! { command -v gcovr && command -v diff-cover; } >/dev/null; then
+            sudo=$(command -v sudo || true)
+            $sudo apt-get update -q
+            $sudo apt-get install -q -y --no-install-recommends gcovr diff-cover
+          fi
+          gcovr -x "$RUNNER_TEMP/cov.xml"
+          diff-cover "$RUNNER_TEMP/cov.xml" --compare-branch "$commit"
+        fi
+        exit $status

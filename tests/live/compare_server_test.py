@@ -4,6 +4,7 @@ The tests of the command itself need Redis 7.0.15 as redis-server.
 """
 
 import json
+import shlex
 import signal
 import subprocess
 import time
@@ -91,9 +92,18 @@ def test_backport_is_found_without_the_version(slotlab, tmp_path):
     old = patch_server(install_server("redis-7.2.4"), "7.2.4", "7.2.9", tmp_path / "old")
     new = patch_server(install_server("redis-7.2.11"), "7.2.11", "7.2.04", tmp_path / "new")
     report = slotlab.json("compare", new, "--against", old, "--only", "probe", status=1)
-    assert {each["kind"] for each in report["findings"] if each["is_rule"]} == set(BACKPORTED)
+    entries = {each["kind"] for each in report["findings"] if each["is_rule"]}
+    assert entries == set(BACKPORTED) - {"failover-moves-slots"}  # It refines the first rule.
     for server, has_rules in ((report["old"], False), (report["new"], True)):
         assert list_corrections(server["rules"]) == dict.fromkeys(BACKPORTED, has_rules)
+
+
+def test_backport_of_one_commit_is_one_entry(slotlab):
+    """One commit has added the not-claiming flag and its uses, which have probes of their own."""
+    new, old = install_server("redis-7.0.15"), install_server("redis-6.2.6")
+    report = slotlab.json("compare", new, "--against", old, "--only", "probe", status=1)
+    kinds = [each["kind"] for each in report["findings"]]
+    assert [kind for kind in kinds if "not-claiming" in kind] == ["not-claiming-remembered"]
 
 
 def test_command_check_uses_the_measured_dialect(slotlab, tmp_path):
@@ -157,8 +167,44 @@ def test_command_accepts_no_second_change_in_the_same_run(slotlab, tmp_path):
 def test_command_shows_each_difference_that_its_names_accept(slotlab, tmp_path):
     first = patch_server("redis-server", "+NOKEY", "+NoKEY", tmp_path / "1")
     both = patch_server(first, *EARLY_CHANGE, tmp_path / "2")
-    text = slotlab.output("compare", both, "--against", "redis-server", *MIGRATE_OPTIONS, status=1)
+    args = ("compare", both, "--against", "redis-server", *MIGRATE_OPTIONS)
+    assert "--verbose lists and --accept includes" in slotlab.output(*args, status=1)
+    text = slotlab.output(*args, "--verbose", status=1)
     assert "+NoKEY" in text and EARLY_CHANGE[1] in " ".join(text.split())
+
+
+def test_command_adds_a_script(slotlab, tmp_path, write_file):
+    new = patch_server("redis-server", "out of range slot", "out of range SLOT", tmp_path)
+    script = 'runs: {same: "<open>; look", typo: "A: PING; A: CLUSTER ADDSLOTS 99999"}'
+    args = ("compare", new, "--against", "redis-server", "--run", write_file(script, "own.runs"))
+    slotlab.expect(0, "'make gcov'", *args, "--only", "own/same")
+    report = slotlab.json(*args, "--only", "own", status=1)
+    (found,) = report["findings"]
+    assert report["runs"] == {"own": 2} and found["example"]["new"].endswith("SLOT")
+    assert found["example"]["steps"] == ["client -> A: CLUSTER ADDSLOTS 99999"]
+    again = slotlab.json(*shlex.split(found["example"]["command"])[1:], status=1)
+    assert again["findings"] == [found]
+
+
+def test_command_adds_a_scenario(slotlab, tmp_path):
+    """The scenario's operator sends MIGRATE, which sends this command to the target."""
+    new = patch_server("redis-server", "\0RESTORE-ASKING\0", "\0RESTORE-ASKINX\0", tmp_path)
+    args = ("--against", "redis-server", "--run", "manual/right-order-with-keys", "--only", "own")
+    assert slotlab.json("compare", "redis-server", *args)["runs"] == {"own": 20}
+    assert slotlab.json("compare", new, *args, status=1)["findings"]
+
+
+def test_command_rejects_a_binary_that_cannot_start(slotlab, tmp_path):
+    server = patch_server("redis-server", "cluster-node-timeout", "cluster-node-timeoux", tmp_path)
+    for new, old in ((server, "redis-server"), ("redis-server", server)):
+        slotlab.expect_error(f"{server} cannot start", "compare", new, "--against", old)
+
+
+@pytest.mark.parametrize("version", ["7.2.15", "6.2.15"])
+def test_command_starts_a_binary_whose_version_misleads(slotlab, tmp_path, version):
+    """It rejects the nodes.conf of 7.2, and unlike 6.2 it needs enable-debug-command."""
+    server = patch_server("redis-server", "7.0.15", version, tmp_path)
+    slotlab.expect(0, "SAME", "compare", server, "--against", server, *MIGRATE_OPTIONS)
 
 
 def test_command_rejects_a_file_with_the_name_of_a_dialect(slotlab, tmp_path):

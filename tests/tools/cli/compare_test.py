@@ -4,6 +4,7 @@ import json
 import shlex
 import xml.etree.ElementTree as xml
 
+import pytest
 from harness import ROOT, TRANSCRIPT, assert_rejected
 
 TRANSCRIPTS = ROOT / "scenarios/transcripts"
@@ -72,6 +73,55 @@ def test_bad_input(slotlab, tmp_path):
         (["compare", TRANSCRIPT, "--against", "redis-1.x"], "dialect"),
     ]:
         assert_rejected(slotlab.run(*args), message)
+
+
+@pytest.mark.parametrize(
+    "run, message",
+    [
+        ("kil A", ":2:6: in 'kil A': unknown event 'kil'"),
+        ("kill A B", "expected 'kill NODE'"),
+        ("look Z", "unknown node 'Z'"),
+        ('"Z: PING"', "unknown node 'Z'"),
+        ('"A:"', "expected a command"),
+        ("sleep soon", "expected a number"),
+        ("wait 1 A is happy", "expected a condition"),
+        ("wait 1 A sees Z fail", "unknown node 'Z'"),
+        ("reply &1", "no earlier command"),
+        ("ping A B gossip.size 1", "expected a field"),
+        ("ping A B ver", "expected a field"),
+        ("{evnts: look}", "evnts"),
+        ("{events: look, cluster: '{cluster: {A: {slot: 1}}}'}", "in this cluster"),
+        ("{events: look, cluster: '<four>faults: [crash A]'}", "in this cluster"),
+        ("<open>; look", "both sides must be server binaries"),  # The script is valid.
+    ],
+)
+def test_bad_script(slotlab, write_file, run, message):
+    path = write_file(f"runs:\n  x: {run}\n", "own.runs")
+    slotlab.expect_error(message, "compare", "redis-8", "--against", "redis-8", "--run", path)
+
+
+def test_scenario_is_refused_if_a_part_would_be_ignored(slotlab, write_file):
+    text = "title: t\ncluster: {A: {slots: [7]}}\nservers: {options: {hz: 1}}\n"
+    path = write_file(text, "own.yaml")
+    slotlab.expect_error("option hz", "compare", "redis-8", "--against", "redis-8", "--run", path)
+
+
+def test_runs_with_one_reason_are_one_entry(slotlab, write_file):
+    text = (ROOT / "tests/data/conform/small.json").read_text()
+    text = text.replace('"CLUSTER", "MYID"', '"FROBNICATE"')
+    paths = [write_file(text, f"unknown-{i}.json") for i in range(10)]
+    report = slotlab.output("compare", *paths, status=3)
+    assert report.count("Incomplete:") == 1 and "(and 9 other runs)" in " ".join(report.split())
+    assert slotlab.output("compare", *paths, "--verbose", status=3).count("Incomplete:") == 10
+
+
+def test_many_differences_fit_in_80_lines(slotlab):
+    args = ("compare", "valkey-9", "--against", "redis-7.0", "--only", "probe")
+    count = len(slotlab.json(*args, status=1)["findings"])
+    short, full = (slotlab.output(*args, *more, status=1) for more in ([], ["--verbose"]))
+    assert len(short.splitlines()) <= 80 < len(full.splitlines())
+    assert f"--verbose shows all {count} " in short and f"\n{count}. " in full
+    assert "Then:" not in short and "Then:" in full
 
 
 def test_unknown_run_lists_names(slotlab):

@@ -55,9 +55,10 @@ class EffectTracker {
   ChangeGroup* last_state_group_ = nullptr;  // of the latest new difference in a node's state
 };
 
-std::string describe_random_end(const Mismatch& end) {
-  return fmt::format("event {}, only with some seeds: {} {}; old: {}; new: {}", end.event, end.node,
-                     end.field.name, end.old_value, end.new_value);
+EarlyEnd describe_random_end(const Mismatch& end) {
+  return {.place = fmt::format("event {}, {}", end.event, end.node),
+          .reason = fmt::format("only with some seeds, {}; old: {}; new: {}", end.field.name,
+                                end.old_value, end.new_value)};
 }
 
 // A binary, the model and a recording do not support the same events. An event that only one side
@@ -142,8 +143,8 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
   ++result_.runs[run->group()];
   result_.events += result.events;
   result_.replies_and_views += result.replies_and_views;
-  if (!result.why_incomplete.empty()) result_.incomplete_runs[run->name] = result.why_incomplete;
-  if (!result.shared_crash.empty()) result_.shared_crashes[run->name] = result.shared_crash;
+  if (result.why_incomplete) result_.incomplete_runs[run->name] = *result.why_incomplete;
+  if (result.shared_crash) result_.shared_crashes[run->name] = *result.shared_crash;
 
   Repetitions repetitions;
   EffectTracker effects;
@@ -153,7 +154,7 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
     const auto later = std::span(result.mismatches).subspan(i + 1);
     if (is_unsupported_event(result_, mismatch)) {  // It ends the run.
       const std::string& reason = mismatch.ends_new_run ? mismatch.new_value : mismatch.old_value;
-      result_.incomplete_runs[run->name] = reason;
+      result_.incomplete_runs[run->name] = {.reason = reason};
     } else if (const std::optional<EffectTracker::Cause> cause = effects.find_cause(mismatch)) {
       effects.add_to_group(run, mismatch, *cause);
     } else if (ChangeGroup* group = find_or_add_group(*run, mismatch, later, repetitions, cache)) {
@@ -170,7 +171,8 @@ void ChangeFinder::attribute_run(const TestRunPtr& run, const RunComparison& res
 ChangeGroup* ChangeFinder::find_or_add_group(const TestRun& run, const Mismatch& primary,
                                              std::span<const Mismatch> later,
                                              Repetitions& repetitions, ClusterCache& cache) {
-  const std::optional<protocol::Rule> rule = find_explaining_rule(runner_, run, primary);
+  std::optional<protocol::Rule> rule = find_explaining_rule(runner_, run, primary);
+  if (rule) rule = result_.find_reported_rule(*rule);
   const auto is_similar = [&](const auto& each) { return each.resembles(run, primary, later); };
   ChangeGroup* const known = rule ? find_group(*rule) : find_first_if(groups_, is_similar);
 

@@ -1,17 +1,20 @@
 // Decides which runs a comparison executes, and in which order:
 //
 //   1. the probes, each of which tests one rule (a behaviour that differs between releases)
-//   2. the directed runs, the timed runs and the random walks (see suite.h)
+//   2. the directed runs, the user's own runs, the timed runs and the random walks (see suite.h)
 //
 // If a side is recorded, its transcripts are the only runs. SideRunner executes the runs, and
 // ChangeFinder sorts their mismatches into groups, one for each change.
 #include "tools/analysis/compare/compare.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <span>
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/printable.h"
 #include "sim/os/clock.h"
 #include "tools/analysis/compare/change_finder.h"
 #include "tools/analysis/compare/side_runner.h"
@@ -30,18 +33,24 @@ enum class MeasuredChange : std::uint8_t {
   undecided,  // the old binary fits the model, but the new one neither with nor without the rule
 };
 
+bool has_evidence(const Side& side, protocol::Rule rule, replay::RuleEvidence evidence) {
+  return side.measured && side.measured->rules[static_cast<std::size_t>(rule)].evidence == evidence;
+}
+
+bool is_unobservable(const Side& side, protocol::Rule rule) {
+  return has_evidence(side, rule, replay::RuleEvidence::no_effect) ||
+         has_evidence(side, rule, replay::RuleEvidence::undecided);
+}
+
 MeasuredChange find_measured_change(const Comparison& sides, protocol::Rule rule) {
-  const auto has_evidence = [&](const Side& side, replay::RuleEvidence evidence) {
-    return side.measured &&
-           side.measured->rules[static_cast<std::size_t>(rule)].evidence == evidence;
-  };
   const auto is_certain = [&](const Side& side) {
-    return side.is_model() || has_evidence(side, replay::RuleEvidence::measured);
+    return side.is_model() || has_evidence(side, rule, replay::RuleEvidence::measured);
   };
   if (!is_certain(sides.old_side)) return MeasuredChange::none;
   if (is_certain(sides.new_side) && sides.list_changed_rules().contains(rule))
     return MeasuredChange::gained_or_lost;
-  if (sides.has_two_binaries() && has_evidence(sides.new_side, replay::RuleEvidence::undecided))
+  if (sides.has_two_binaries() &&
+      has_evidence(sides.new_side, rule, replay::RuleEvidence::undecided))
     return MeasuredChange::undecided;
   return MeasuredChange::none;
 }
@@ -52,7 +61,7 @@ std::set<protocol::Rule> find_suspect_rules(std::span<const TestRunPtr> probes,
   std::set<protocol::Rule> rules;
   for (const replay::Probe& probe : replay::list_probes()) rules.insert(probe.rule);
   for (std::size_t i = 0; i < probes.size(); ++i) {
-    const bool is_complete = results[i].why_incomplete.empty() && results[i].shared_crash.empty();
+    const bool is_complete = !results[i].why_incomplete && !results[i].shared_crash;
     if (is_complete && results[i].mismatches.empty()) rules.erase(*probes[i]->probed_rule);
   }
   return rules;
@@ -72,11 +81,11 @@ Status decide_status(const Comparison& result, const CompareOptions& options) {
 }
 
 // Lists the runs of the group that `suite.only` starts with, or else one run of each group.
-std::string suggest_runs(SuiteOptions suite) {
+std::string suggest_runs(SuiteOptions suite, const OwnRuns& own) {
   const std::string only = std::exchange(suite.only, "");
   std::map<std::string, std::vector<std::string>> groups = {{"walk", {"walk/SEED"}}};
-  for (const auto& runs :
-       {make_probe_runs(suite), make_directed_runs(suite), make_timed_runs(suite)}) {
+  for (const auto& runs : {make_probe_runs(suite), make_directed_runs(suite),
+                           make_timed_runs(suite), make_own_runs(suite, own)}) {
     for (const TestRunPtr& run : runs) groups[run->group()].push_back(run->name);
   }
   if (const auto* selected = find_or_null(groups, only.substr(0, only.find('/'))))
@@ -86,6 +95,24 @@ std::string suggest_runs(SuiteOptions suite) {
   return "; expected GROUP or GROUP/NAME, such as " + format_alternatives(examples) +
          "; '--only GROUP/' lists the names" +
          (suite.has_only_binaries ? "" : "; the group 'timed' needs two binaries");
+}
+
+// A binary that cannot start would fail every run for the same reason.
+void require_start(const cluster::ServerBinary& binary) try {
+  cluster::ProcessCluster servers(replay::load_script_cluster("cluster: {A: {slots: [0-16383]}}"),
+                                  {.binaries = {{"", binary}}});
+  if (!servers.failures().empty()) throw InputError(servers.failures().front().summary);
+} catch (const InputError& error) {
+  throw InputError(printable(fmt::format("{} cannot start: {}", binary.path, error.what())));
+}
+
+// Counts the code that the runs execute on the new binary. The sides share servers of the same
+// path.
+void track_new_coverage(Side& old_side, Side& new_side) {
+  if (!new_side.binary) return;
+  new_side.binary->coverage = sim::process::track_coverage(new_side.binary->path);
+  if (old_side.binary && old_side.binary->path == new_side.binary->path)
+    old_side.binary->coverage = new_side.binary->coverage;
 }
 
 class SideComparer {
@@ -102,6 +129,10 @@ class SideComparer {
         finder_(result_, runner_) {}
 
   Comparison run() {
+    for (const Side* side : {&old_, &new_}) {
+      if (side->binary) require_start(*side->binary);
+    }
+    track_new_coverage(old_, new_);
     try {
       suite_.dialect = determine_dialects();
       if (result_.has_recordings()) {
@@ -121,8 +152,14 @@ class SideComparer {
       const std::string hint =
           result_.has_recordings()
               ? "; expected a recorded server such as redis-7.0.15, or SERVER/FILE"
-              : suggest_runs(suite_);
+              : suggest_runs(suite_, options_.own_runs);
       throw InputError("--only: " + quote_input(options_.only) + " selects no run" + hint);
+    }
+    if (new_.binary && new_.binary->coverage) {
+      sim::process::save_coverage({.path = new_.binary->path,
+                                   .args = {"redis-server", "--version"},
+                                   .coverage = new_.binary->coverage});
+      result_.has_saved_coverage = true;
     }
     result_.stopped_early = finder_.should_stop();
     result_.status = decide_status(result_, options_);
@@ -168,6 +205,7 @@ class SideComparer {
       compare_rules(probes, std::span(results).first(probes.size()));
       finder_.attribute_runs(directed, std::span(results).subspan(probes.size()));
     }
+    if (!finder_.should_stop()) compare_runs(make_own_runs(suite_, options_.own_runs));
     if (!finder_.should_stop()) compare_runs(make_timed_runs(suite_));
     if (!finder_.should_stop()) compare_walks(fixed_runs);
   }
@@ -200,7 +238,9 @@ class SideComparer {
   void measure_rules(Side& side, const replay::MeasuredDialect& similar = {},
                      const std::set<protocol::Rule>& suspects = {}) {
     runner_.show_progress("measuring the rules of " + side.binary->description());
-    side.measured = replay::measure_dialect(*side.binary, options_.interrupt, similar, suspects);
+    cluster::ServerBinary binary = *side.binary;
+    binary.coverage = nullptr;  // These replays are not compared with the other side.
+    side.measured = replay::measure_dialect(binary, options_.interrupt, similar, suspects);
     side.dialect = side.measured->name;
     runner_.check_interrupt();
   }
@@ -213,7 +253,7 @@ class SideComparer {
     for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
       const auto rule = static_cast<protocol::Rule>(i);
       const bool is_selected = suite_.selects("probe") || suite_.only == name_new_side_probe(rule);
-      const bool is_reported = finder_.find_group(rule) != nullptr;
+      const bool is_reported = finder_.find_group(result_.find_reported_rule(rule)) != nullptr;
       if (is_reported || !is_selected) continue;
       const MeasuredChange change = find_measured_change(result_, rule);
       if (change == MeasuredChange::gained_or_lost) add_gained_or_lost_rule(rule);
@@ -259,13 +299,23 @@ std::set<protocol::Rule> Comparison::list_changed_rules() const {
   const protocol::Dialect before = *protocol::find_dialect(old_side.dialect);
   const protocol::Dialect after = *protocol::find_dialect(new_side.dialect);
   for (std::size_t i = 0; i < protocol::kReleasedRuleCount; ++i) {
-    if (before.rules[i] != after.rules[i]) changed.insert(static_cast<protocol::Rule>(i));
+    const auto rule = static_cast<protocol::Rule>(i);
+    const bool is_guessed = is_unobservable(old_side, rule) || is_unobservable(new_side, rule);
+    if (before.rules[i] != after.rules[i] && !(has_two_binaries() && is_guessed))
+      changed.insert(rule);
   }
   return changed;
 }
 
+protocol::Rule Comparison::find_reported_rule(protocol::Rule rule) const {
+  const replay::Probe* probe = find_by(replay::list_probes(), &replay::Probe::rule, rule);
+  if (!has_two_binaries() || probe == nullptr || !probe->implies) return rule;
+  return list_changed_rules().contains(*probe->implies) ? *probe->implies : rule;
+}
+
 Comparison compare_sides(const CompareOptions& options, const AnalysisContext& context) {
   SIM_ASSERT(!options.old_side.is_recorded() || !options.new_side.is_recorded());
+  SIM_ASSERT(options.own_runs.empty() || (options.old_side.binary && options.new_side.binary));
   if (options.walks.value_or(0) > 0 && !options.only.empty() && !options.only.starts_with("walk")) {
     throw InputError("--walks has no effect with --only " + quote_input(options.only));
   }

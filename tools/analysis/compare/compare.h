@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "tools/analysis/compare/mismatch.h"
+#include "tools/analysis/compare/suite_tables.h"
 #include "tools/analysis/context.h"
 #include "tools/analysis/replay/probes.h"
 
@@ -30,6 +31,7 @@ struct Side {
 
 struct CompareOptions {
   Side old_side, new_side;
+  OwnRuns own_runs = {};                  // executed in addition to the built-in runs
   std::set<std::string> accepted = {};    // names of intended changes and of incomplete runs
   std::string only = {};                  // selects a run ("walk/17") or a group of runs ("walk")
   std::optional<std::size_t> walks = {};  // the number of random walks; by default, two
@@ -89,14 +91,20 @@ struct Comparison {
   std::size_t replies_and_views = 0;  // how many were compared in the runs in virtual time
   // By the name of a run: why it could not be compared to its end. Unless the run is accepted, the
   // comparison cannot pass.
-  std::map<std::string, std::string> incomplete_runs = {};
-  std::map<std::string, std::string> shared_crashes = {};  // by run: how both sides have crashed
+  std::map<std::string, EarlyEnd> incomplete_runs = {};
+  std::map<std::string, EarlyEnd> shared_crashes = {};  // by run: how both sides have crashed
   std::size_t unstable_runs = 0;  // runs whose mismatch depends on the servers' random numbers
   bool is_interrupted = false;
   bool stopped_early = false;
+  bool has_saved_coverage = false;  // the new side is a coverage build; see compare_sides()
 
   std::size_t count_runs() const;
-  std::set<protocol::Rule> list_changed_rules() const;  // in which the two dialects differ
+  // Returns the rules in which the two dialects differ. Between two binaries, it omits those that
+  // a probe could not observe on one of them.
+  std::set<protocol::Rule> list_changed_rules() const;
+  // Returns the rule under which a report lists `rule`. Where one binary has gained or lost both a
+  // rule and another one that only refines it, that is one change.
+  protocol::Rule find_reported_rule(protocol::Rule rule) const;
   int count_binaries() const { return (old_side.binary ? 1 : 0) + (new_side.binary ? 1 : 0); }
   bool has_two_binaries() const { return count_binaries() == 2; }
   bool has_recordings() const { return old_side.is_recorded() || new_side.is_recorded(); }
@@ -106,10 +114,12 @@ struct Comparison {
   }
 };
 
+// If the new side is a coverage build, the counters of all runs are added to its .gcda files.
 // REQUIRES: at most one side is recorded. A model side names a valid dialect. It may name none
 // if the other side is not a model, and then takes that side's dialect.
-// ERRORS: throws InputError if a binary cannot be simulated, a recorded server has no dialect, or
-// `options.only` selects no run.
+// With own runs, both sides are binaries.
+// ERRORS: throws InputError if a binary cannot be simulated or started, a recorded server has no
+// dialect, `options.only` selects no run, or the counters cannot be written.
 Comparison compare_sides(const CompareOptions& options, const AnalysisContext& context = {});
 
 }  // namespace slotlab::compare

@@ -271,10 +271,11 @@ RunComparison compare_records(const Record& old_record, const Record& new_record
       .replies_and_views = std::min(old_record.replies_and_views, new_record.replies_and_views)};
   if (old_record.end && new_record.end && is_same_end(*old_record.end, *new_record.end)) {
     const RunEnd& end = *old_record.end;
-    const std::string text = fmt::format("event {}: {}{}{}: {}", end.event, end.node,
-                                         end.node.empty() ? "" : ", ", end.field.name, end.value);
-    if (end.field.kind == FieldKind::crash) result.shared_crash = text;
-    if (end.field.kind != FieldKind::crash) result.why_incomplete = text;
+    EarlyEnd early{.place = fmt::format("event {}", end.event),
+                   .reason = end.field.name + ": " + end.value};
+    if (!end.node.empty()) early.place += ", " + end.node;
+    if (end.field.kind == FieldKind::crash) result.shared_crash = early;
+    if (end.field.kind != FieldKind::crash) result.why_incomplete = early;
   } else if (first_end) {
     result.mismatches.push_back(describe_ends(old_record, new_record, *first_end));
   }

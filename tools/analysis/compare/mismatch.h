@@ -1,6 +1,7 @@
 // Finds and names the values in which the old and the new side of a comparison differ in one run.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -45,13 +46,22 @@ struct Mismatch {
   }
 };
 
+// Why a run has not been compared to its end. A report has one entry for each reason.
+struct EarlyEnd {
+  std::string place = {};   // "event 6, A", or "" if the reason says it
+  std::string reason = {};  // "process: hangs"
+
+  std::string text() const { return place.empty() ? reason : place + ": " + reason; }
+  auto members() { return std::tie(place, reason); }  // serialized for MPI
+};
+
 struct RunComparison {
-  std::vector<Mismatch> mismatches = {};  // by event, and then by the kind of field
-  std::string why_incomplete = {};        // why neither side could finish the run, or ""
-  std::string shared_crash = {};          // how both sides have crashed at the same event, or ""
-  std::size_t events = 0;                 // the number of events that were compared
-  std::size_t replies_and_views = 0;      // how many of these were compared, for the report
-  auto members() {                        // serialized for MPI
+  std::vector<Mismatch> mismatches = {};        // by event, and then by the kind of field
+  std::optional<EarlyEnd> why_incomplete = {};  // if neither side could finish the run
+  std::optional<EarlyEnd> shared_crash = {};    // if both sides have crashed at the same event
+  std::size_t events = 0;                       // the number of events that were compared
+  std::size_t replies_and_views = 0;            // how many of these were compared, for the report
+  auto members() {                              // serialized for MPI
     return std::tie(mismatches, why_incomplete, shared_crash, events, replies_and_views);
   }
 };

@@ -15,7 +15,6 @@
 #include "sim/drive/run.h"
 #include "sim/os/clock.h"
 #include "tools/analysis/check/make_trace.h"
-#include "tools/analysis/compare/walk_generator.h"
 #include "tools/analysis/replay/observer.h"
 
 namespace slotlab::compare {
@@ -114,12 +113,14 @@ ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, scenario
       actions_(replay::resolve_script(script_, system_)) {}
 
 ReplayedRun::ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect)
-    : TestRun(fmt::format("walk/{}", walk_seed), run_dialect) {
-  Walk walk = generate_walk(walk_seed, dialect);
-  scenario_ = *std::move(walk.target.scenario);
-  system_ = walk.target.system;
-  actions_ = std::move(walk.actions);
-}
+    : ReplayedRun(fmt::format("walk/{}", walk_seed), run_dialect,
+                  generate_walk(walk_seed, run_dialect)) {}
+
+ReplayedRun::ReplayedRun(std::string run_name, std::string run_dialect, Walk walk)
+    : TestRun(std::move(run_name), std::move(run_dialect)),
+      scenario_(*std::move(walk.target.scenario)),
+      system_(walk.target.system),
+      actions_(std::move(walk.actions)) {}
 
 // A script has one operator for each of its connections. A report shows them all as "client".
 RecordedEvent ReplayedRun::record_label(sim::EventLabel label) const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tools/analysis/compare/test_run.h"
+#include "tools/analysis/compare/walk_generator.h"
 #include "tools/analysis/replay/event_script.h"
 
 namespace slotlab::compare {
@@ -16,6 +17,7 @@ class ReplayedRun final : public TestRun {
   ReplayedRun(std::string run_name, std::string run_dialect, scenario::Scenario cluster,
               replay::EventScript script);
   ReplayedRun(std::uint64_t walk_seed, const std::string& run_dialect);  // a random walk
+  ReplayedRun(std::string run_name, std::string run_dialect, Walk walk);
 
   bool is_timed() const override { return false; }
   const scenario::Scenario& scenario() const override { return scenario_; }

@@ -162,6 +162,24 @@ std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options) {
   return runs;
 }
 
+std::vector<TestRunPtr> make_own_runs(const SuiteOptions& options, const OwnRuns& own) {
+  constexpr std::size_t kScenarioWalks = 20;
+  std::vector<TestRunPtr> runs;
+  for (const Transcript& each : own.timed) {
+    const std::string name = "own/" + each.name;
+    if (options.selects(name))
+      runs.push_back(std::make_shared<TimedRun>(name, options.dialect, each));
+  }
+  for (std::size_t i = 0; own.scenario && i < kScenarioWalks; ++i) {
+    const std::uint64_t seed = options.seed + i;
+    const std::string name = fmt::format("own/{}", seed);
+    if (!options.selects(name)) continue;
+    runs.push_back(std::make_shared<ReplayedRun>(
+        name, options.dialect, generate_walk(seed, options.dialect, *own.scenario)));
+  }
+  return runs;
+}
+
 std::vector<TestRunPtr> make_recorded_runs(const SuiteOptions& options,
                                            const std::vector<Transcript>& transcripts) {
   std::vector<TestRunPtr> runs;

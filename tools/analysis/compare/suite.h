@@ -5,6 +5,7 @@
 //   walk        random sequences, named after their seeds
 //   timed       hand-written commands, waits and faults, during which the servers' own timers fire
 //   transcript  like "timed", but recorded on real servers
+//   own         the user's timed runs, or random sequences in the user's scenario
 #pragma once
 
 #include <cstdint>
@@ -38,6 +39,8 @@ std::vector<TestRunPtr> make_probe_runs(const SuiteOptions& options,
 std::vector<TestRunPtr> make_directed_runs(const SuiteOptions& options);
 // Returns the groups "timed" and "transcript".
 std::vector<TestRunPtr> make_timed_runs(const SuiteOptions& options);
+// Returns the group "own". The walks in a scenario are named after their seeds: "own/1".
+std::vector<TestRunPtr> make_own_runs(const SuiteOptions& options, const OwnRuns& own);
 // Returns a run "SERVER/FILE" for each server of each transcript, such as "redis-7.0.15/meet.json".
 // Without `options.dialect`, a run has the dialect of its server.
 // ERRORS: throws InputError if the server matches no dialect.

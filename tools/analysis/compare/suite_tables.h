@@ -2,6 +2,7 @@
 // expected outcome, because the two sides of the comparison are checked against each other.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -15,7 +16,8 @@ struct SuiteEntry {
   std::string name;
   std::string cluster;  // YAML, without title, operators and checks
   std::string events;
-  bool needs_valkey_9 = false;  // only for a timed run
+  bool needs_valkey_9 = false;               // only for a timed run
+  Position cluster_at = {}, events_at = {};  // in its file
 };
 
 // Runs of the model through migrations, claims, elections and failure detection. They come from
@@ -27,6 +29,17 @@ const char* read_directed_runs();  // the text of that file
 // explains its notation. Those with options that `dialect` lacks are omitted.
 std::vector<Transcript> list_timed_runs(const protocol::Dialect& dialect);
 const char* read_timed_runs();  // the text of that file
+
+// The runs of a file that the user has written: a script in the notation of timed.runs, whose
+// macros and default cluster it inherits, or a scenario, through which random walks are taken.
+struct OwnRuns {
+  std::vector<Transcript> timed = {};
+  std::optional<scenario::Scenario> scenario = {};
+
+  bool empty() const { return timed.empty() && !scenario; }
+};
+// ERRORS: throws InputError, with its location, if a part of the file is invalid or cannot be run.
+OwnRuns load_own_runs(const std::string& path);
 
 // The JSON text of recorded transcripts; see embed_transcripts.cmake.
 std::span<const char* const> list_builtin_transcripts();

@@ -101,7 +101,7 @@ struct SleepStep {
   std::uint32_t ms = 0;
 };
 
-// Acts on the host of a server binary. Only the built-in runs have such steps.
+// Acts on the host of a server binary. Only a script has such steps.
 struct HostStep {
   enum class Kind : std::uint8_t {
     terminate,  // sends SIGTERM
@@ -114,7 +114,7 @@ struct HostStep {
 };
 
 // Sends `node` a PING that has the header and gossip of `sender`, except for `fields`, as a server
-// of another version or with a bug would. Only the built-in runs have such steps.
+// of another version or with a bug would. Only a script has such steps.
 struct PacketStep {
   std::string sender, node;
   std::map<std::string, std::uint32_t> fields = {};  // see replay::set_packet_field()

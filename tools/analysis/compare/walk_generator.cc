@@ -119,11 +119,6 @@ scenario::Scenario make_walk_scenario(std::uint64_t seed, const std::string& dia
   for (oper::Step& step : admin.steps) step = make_arbitrary_step(scenario, random);
   oper::number_steps(admin.steps);
   if (!admin.steps.empty()) scenario.operators.push_back(std::move(admin));
-  // A scenario needs a check. A `sometimes` property cannot be violated by a single run, so a saved
-  // walk is never taken for a counterexample.
-  scenario.checks.clear();
-  scenario.expects.clear();
-  add_check(scenario, sim::Modality::sometimes, "procedure-done");
   return scenario;
 }
 
@@ -192,19 +187,34 @@ sim::Action choose_walk_action(const sim::World& world, const std::vector<sim::A
   return pick_one(*pick_one(weighted, random), random);
 }
 
-}  // namespace
-
-Walk generate_walk(std::uint64_t seed, const std::string& dialect) {
-  Walk walk{make_target(make_walk_scenario(seed, dialect), {}, SearchKind::full), {}};
+Walk take_walk(std::uint64_t seed, scenario::Scenario scenario, const std::string& dialect,
+               std::size_t max_events) {
+  // A scenario needs a check. A `sometimes` property cannot be violated by a single run, so a saved
+  // walk is never taken for a counterexample.
+  scenario.checks.clear();
+  scenario.expects.clear();
+  add_check(scenario, sim::Modality::sometimes, "procedure-done");
+  Walk walk{make_target(scenario, dialect, SearchKind::full), {}};
   sim::World world(walk.target.system);
   sim::Random random = sim::Random(seed).stream("walk");
-  while (walk.actions.size() < kWalkEvents) {
+  while (walk.actions.size() < max_events) {
     const std::vector<sim::Action> enabled = world.enabled_actions();
     if (enabled.empty()) break;
     walk.actions.push_back(choose_walk_action(world, enabled, random));
     world.take(walk.actions.back());
   }
   return walk;
+}
+
+}  // namespace
+
+Walk generate_walk(std::uint64_t seed, const std::string& dialect) {
+  return take_walk(seed, make_walk_scenario(seed, dialect), dialect, kWalkEvents);
+}
+
+Walk generate_walk(std::uint64_t seed, const std::string& dialect, scenario::Scenario scenario) {
+  scenario.dialects = {{dialect}};
+  return take_walk(seed, std::move(scenario), dialect, kScenarioWalkEvents);
 }
 
 }  // namespace slotlab::compare

@@ -10,6 +10,7 @@
 namespace slotlab::compare {
 
 inline constexpr std::size_t kWalkEvents = 80;
+inline constexpr std::size_t kScenarioWalkEvents = 200;  // so that its procedures can end
 
 struct Walk {
   CheckTarget target;
@@ -20,5 +21,9 @@ struct Walk {
 // arbitrary commands, and takes up to kWalkEvents random events in it. The walk is shorter only if
 // no event is enabled. REQUIRES: `dialect` names a dialect.
 Walk generate_walk(std::uint64_t seed, const std::string& dialect);
+
+// Takes up to kScenarioWalkEvents random events in a given scenario. Its checks are not evaluated.
+// ERRORS: throws InputError if the scenario cannot be built in `dialect`.
+Walk generate_walk(std::uint64_t seed, const std::string& dialect, scenario::Scenario scenario);
 
 }  // namespace slotlab::compare

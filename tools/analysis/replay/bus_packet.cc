@@ -250,9 +250,10 @@ void set_packet_field(std::string& packet, const std::string& name, std::uint64_
                                                    {"slaveof", {kMaster.offset, 1}},
                                                    {"gossip.nodename", {kGossipNode.offset, 1}},
                                                    {"gossip.flags", kGossipFlags}};
-  if (!name.starts_with("gossip.")) return write_integer(packet, fields.at(name), value);
+  const WireField field = fields.at(name);
+  if (!name.starts_with("gossip.")) return write_integer(packet, field, value);
   for (std::size_t i = 0; i < read_integer(packet, kGossipCount); ++i) {
-    write_integer(packet, fields.at(name).within(kHeaderSize + i * kGossipSize), value);
+    write_integer(packet, field.within(kHeaderSize + i * kGossipSize), value);
   }
 }
 

@@ -27,10 +27,12 @@ constexpr const char* kMeasuredModel = "model";
 struct CompareArguments {
   std::vector<std::string> paths;  // the new side; only transcripts may have several
   std::optional<std::string> against;
-  std::vector<std::string> accepted;  // the names of differences that do not fail
-  compare::CompareOptions options;    // run_compare() adds the sides and `accepted`
+  std::optional<std::string> own_runs;  // a file
+  std::vector<std::string> accepted;    // the names of differences that do not fail
+  compare::CompareOptions options;      // run_compare() adds the sides and `accepted`
   ReportOptions report;
   bool debugs = false;
+  bool verbose = false;
 };
 
 compare::Side load_recordings(const std::vector<std::string>& paths) {
@@ -85,9 +87,10 @@ CompareInvocation describe_invocation(const CompareArguments& args) {
   std::string command = "slotlab compare";
   for (const std::string& path : args.paths) command += " " + shell_quote(path);
   if (args.against) command += " --against " + shell_quote(*args.against);
+  if (args.own_runs) command += " --run " + shell_quote(*args.own_runs);
   if (args.options.seed != 1) command += fmt::format(" --seed {}", args.options.seed);
   const std::string new_name = args.paths[0] + (args.paths.size() > 1 ? " and others" : "");
-  return {new_name, args.against.value_or(kMeasuredModel), command, args.accepted};
+  return {new_name, args.against.value_or(kMeasuredModel), command, args.accepted, args.verbose};
 }
 
 void validate_sides(const compare::CompareOptions& options) {
@@ -99,6 +102,9 @@ void validate_sides(const compare::CompareOptions& options) {
   }
   if (old_side.is_recorded() && new_side.is_recorded()) {
     throw InputError("compare: only one side can be transcripts");
+  }
+  if (!options.own_runs.empty() && !(old_side.binary && new_side.binary)) {
+    throw InputError("--run: both sides must be server binaries");
   }
   if (options.walks && (old_side.is_recorded() || new_side.is_recorded())) {
     throw InputError("--walks: transcripts have only their recorded runs; omit the option");
@@ -112,6 +118,7 @@ ExitStatus run_compare(const CompareArguments& args) {
   const Interrupt interrupt;
   args.report.check_files();
   compare::CompareOptions options = args.options;
+  if (args.own_runs) options.own_runs = compare::load_own_runs(*args.own_runs);
   options.old_side = load_side(args.against.value_or(kMeasuredModel));
   options.new_side = load_new_side(args);
   options.accepted.insert(args.accepted.begin(), args.accepted.end());
@@ -140,9 +147,13 @@ void declare_compare_options(CLI::App& command, CompareArguments& args) {
       ->delimiter(',');
   command.add_flag("--fail-fast", args.options.stops_early,
                    "Stop at the first difference, unless any is accepted");
+  add_value(command, "--run", "FILE", args.own_runs,
+            "Add your own script or scenario to the runs, as the group 'own'");
   add_value(command, "--only", "RUN", args.options.only,
             "Execute one run, or one group: probe, directed, generated, timed, transcript, "
-            "walk, or a recorded server");
+            "walk, own, or a recorded server");
+  command.add_flag("--verbose", args.verbose,
+                   "List the differences and runs that are otherwise only counted");
   command.add_flag("--debug", args.debugs,
                    "Pause NEW before the first difference, and print the commands that attach gdb");
   add_count(command, "--walks", args.options.walks, {.min = 0, .max = 1'000'000},

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "sim/base/printable.h"
@@ -28,8 +29,10 @@ using replay::MeasuredDialect;
 using replay::RuleEvidence;
 using replay::RuleMeasurement;
 
-constexpr std::size_t kChangesWithRuns = 3;  // later ones show only the differing event
-constexpr std::size_t kMaxListedMismatches = 8;
+// These limits do not apply with --verbose.
+constexpr std::size_t kMaxReportLines = 80;  // entries that do not fit get one line, or none
+constexpr std::size_t kMaxShortEntries = 8;
+constexpr std::size_t kMaxReasons = 4;  // for which runs end early
 constexpr int kDevelopmentPatch = 255;  // the patch level of an unreleased server
 
 const char* rule_evidence_name(RuleEvidence evidence) {
@@ -123,9 +126,9 @@ std::string describe_mismatch(const compare::Occurrence& occurrence) {
                      mismatch.field.name, mismatch.old_value, mismatch.new_value);
 }
 
-// Formats a difference with its whole run if `shows_run`, and otherwise with only the event at
-// which the sides differ. std::exchange() makes a label appear only on the first of its lines.
-std::string format_change(const Change& change, const CompareInvocation& invocation, bool shows_run,
+// Formats a difference with its run. Its other mismatches are listed if `verbose`, and otherwise
+// counted. std::exchange() makes a label appear only on the first of its lines.
+std::string format_change(const Change& change, const CompareInvocation& invocation, bool verbose,
                           bool has_new_binary) {
   std::string text = wrap_text("   ", printable(summarize_change(change)));
   if (change.differs_from_accepted) {
@@ -139,13 +142,10 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
   };
   const auto& [run, mismatch] = change.example;
   text += "\n";
-  if (shows_run) {
-    const char* label = "Cluster:";
-    for (const std::string& line : describe_cluster(*run)) add(std::exchange(label, ""), line);
-  }
-  const char* label = shows_run ? "Run:" : "Event:";
+  const char* label = "Cluster:";
+  for (const std::string& line : describe_cluster(*run)) add(std::exchange(label, ""), line);
+  label = "Run:";
   for (const ListedStep& step : list_steps(change)) {
-    if (!shows_run && step.event != mismatch.event) continue;
     const std::string number = step.event ? std::to_string(*step.event) : "";
     text += wrap_text(fmt::format("   {:<10}{:<4}", std::exchange(label, ""), number),
                       printable(step.text));
@@ -157,16 +157,17 @@ std::string format_change(const Change& change, const CompareInvocation& invocat
   add("  new:", mismatch.new_value);
   for (const std::string& line : change.details.old_log) add("Old log:", line);
   for (const std::string& line : change.details.new_log) add("New log:", line);
-  const auto add_list = [&](const char* each_label, const std::vector<compare::Occurrence>& all) {
-    const std::size_t listed = std::min(all.size(), kMaxListedMismatches);
-    for (std::size_t i = 0; i < listed; ++i) add(each_label, describe_mismatch(all[i]));
-    if (listed < all.size()) add("", fmt::format("and {} more; see --json", all.size() - listed));
-  };
-  add_list("Also in:", change.variants);  // other ways in which it shows
-  add_list("Then:", change.effects);
+  if (verbose) {
+    for (const compare::Occurrence& each : change.variants)
+      add("Also in:", describe_mismatch(each));
+    for (const compare::Occurrence& each : change.effects) add("Then:", describe_mismatch(each));
+  } else if (const std::size_t more = change.variants.size() + change.effects.size()) {
+    add("Also:",
+        format_count(more, "other value") + ", which --verbose lists and --accept includes");
+  }
   const std::string command = format_compare_command(invocation, change);
   text += fmt::format("   Repeat:   {}\n", command);
-  if (shows_run && has_new_binary) text += fmt::format("   With gdb: {} --debug\n", command);
+  if (has_new_binary) text += fmt::format("   With gdb: {} --debug\n", command);
   return text;
 }
 
@@ -183,6 +184,43 @@ std::string describe_comparison_verdict(const Comparison& result) {
   }
   return fmt::format("no {}difference in {}{}", result.changes.empty() ? "" : "other ", runs,
                      crashes == 0 ? "" : fmt::format("; both sides fail in {}", crashes));
+}
+
+// Says each reason once, with its first run. The most frequent reasons come first.
+std::string format_early_ends(const char* label,
+                              const std::map<std::string, compare::EarlyEnd>& ends, bool verbose) {
+  std::string text;
+  if (verbose) {
+    for (const auto& [run, end] : ends)
+      text += wrap_text(label, printable(run + ": " + end.text()));
+    return text;
+  }
+  std::map<std::string, std::vector<std::string>> by_reason;
+  for (const auto& [run, end] : ends) by_reason[end.reason].push_back(run);
+  auto groups = map_to_vector(by_reason, [](const auto& each) { return each.second; });
+  std::ranges::stable_sort(groups, std::greater(), std::ranges::size);
+  std::size_t unlisted = ends.size();
+  for (const std::vector<std::string>& runs : groups | std::views::take(kMaxReasons)) {
+    const std::string others =
+        runs.size() == 1 ? ""
+                         : fmt::format(" (and {})", format_count(runs.size() - 1, "other run"));
+    text +=
+        wrap_text(label, printable(runs.front() + others + ": " + ends.at(runs.front()).text()));
+    unlisted -= runs.size();
+  }
+  if (unlisted == 0) return text;
+  return text + wrap_text(label, format_count(unlisted, "more run") + ", which --verbose lists");
+}
+
+// Says how to see the changed lines that no run has executed, since SAME says nothing about those.
+std::string format_coverage_hint(const Comparison& result) {
+  if (result.has_saved_coverage) {
+    return "Coverage:   to list unreached lines: gcovr -x cov.xml && diff-cover cov.xml "
+           "--compare-branch BASE\n";
+  }
+  if (!result.has_two_binaries() || result.status != Status::passed) return "";
+  return "Coverage:   to see which changed lines these runs execute, repeat with a 'make gcov' "
+         "build of NEW\n";
 }
 
 std::string format_comparison_scope(const Comparison& result, const CompareInvocation& invocation) {
@@ -218,12 +256,11 @@ std::string format_comparison_scope(const Comparison& result, const CompareInvoc
                       fmt::format("values in {} that depend on the servers' random numbers",
                                   format_count(result.unstable_runs, "run")));
   }
-  for (const auto& [run, crash] : result.shared_crashes) {
-    text += wrap_text("Both fail:  ", printable(run + ": " + crash));
-  }
+  text += format_early_ends("Both fail:  ", result.shared_crashes, invocation.verbose);
+  text += format_early_ends("Incomplete: ", result.incomplete_runs, invocation.verbose);
+  text += format_coverage_hint(result);
   std::vector<std::string> unaccepted;
-  for (const auto& [run, reason] : result.incomplete_runs) {
-    text += wrap_text("Incomplete: ", printable(run + ": " + reason));
+  for (const auto& [run, end] : result.incomplete_runs) {
     if (!contains(invocation.accepted, run)) unaccepted.push_back(run);
   }
   if (unaccepted.empty()) return text;
@@ -268,6 +305,37 @@ Json change_to_json(const Change& change, const CompareInvocation& invocation) {
   return json;
 }
 
+std::size_t count_lines(const std::string& text) {
+  return static_cast<std::size_t>(std::ranges::count(text, '\n'));
+}
+
+// Shows the first entry in full, and the next ones while they fit. The others get a line each.
+std::string format_entries(const Comparison& result, const CompareInvocation& invocation,
+                           std::size_t max_lines) {
+  const auto changes = filter_to_vector(result.changes, std::not_fn(&Change::is_accepted));
+  const auto format_title = [&](std::size_t i) {
+    const std::size_t runs = changes[i].runs;
+    return fmt::format("{}. {}{}\n", i + 1, printable(changes[i].kind),
+                       runs == 0 ? "" : ", in " + format_count(runs, "run"));
+  };
+  std::string text;
+  std::size_t shown = 0;
+  for (; shown < changes.size(); ++shown) {
+    const std::string entry = format_title(shown) +
+                              format_change(changes[shown], invocation, invocation.verbose,
+                                            result.new_side.binary.has_value()) +
+                              "\n";
+    const std::size_t later = std::min(changes.size() - shown - 1, kMaxShortEntries);
+    const std::size_t lines = count_lines(text + entry) + (later == 0 ? 0 : later + 2);
+    if (shown > 0 && !invocation.verbose && lines > max_lines) break;
+    text += entry;
+  }
+  if (shown == changes.size()) return text;
+  for (std::size_t i = shown; i < std::min(changes.size(), shown + kMaxShortEntries); ++i)
+    text += format_title(i);
+  return text + fmt::format("   --verbose shows all {} with their runs.\n\n", changes.size());
+}
+
 std::string format_comparison(const Comparison& result, const CompareInvocation& invocation) {
   std::string verdict = yellow("INCONCLUSIVE");
   if (result.status == Status::failed) verdict = red("DIFFERENT");
@@ -281,26 +349,21 @@ std::string format_comparison(const Comparison& result, const CompareInvocation&
   text += wrap_text("  old: ", fmt::format("{} ({})", printable(invocation.old_name),
                                            describe_side(result.old_side)));
   text += "\n";
-  std::size_t number = 0;
-  for (const Change& change : result.changes) {
-    if (change.is_accepted) continue;
-    text += fmt::format("{}. {}{}\n", ++number, printable(change.kind),
-                        change.runs == 0 ? "" : ", in " + format_count(change.runs, "run"));
-    text += format_change(change, invocation, /*shows_run=*/number <= kChangesWithRuns,
-                          result.new_side.binary.has_value());
-    text += "\n";
-  }
+  const std::size_t number = list_unaccepted_changes(result).size();
+  std::string end;
   if (number > 0 && !result.stopped_early && !result.is_interrupted) {
-    text += fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
-                        printable(join(list_unaccepted_changes(result), ",")));
+    end += fmt::format("If {} intended, add: --accept {}\n\n", number == 1 ? "this is" : "all are",
+                       printable(join(list_unaccepted_changes(result), ",")));
   }
   if (number > 0 && result.has_two_binaries()) {
-    text += wrap_text(
+    end += wrap_text(
         "Notation:   ",
         "A or @A in a command is the ID of node A, and %A its address. IDs ascend in the order of "
         "the nodes, unless they are shown. HEARTBEAT is a PING or PONG.");
   }
-  return text + format_comparison_scope(result, invocation);
+  end += format_comparison_scope(result, invocation);
+  const std::size_t room = kMaxReportLines - std::min(kMaxReportLines, count_lines(text + end));
+  return text + format_entries(result, invocation, room) + end;
 }
 
 }  // namespace
@@ -313,13 +376,16 @@ Report make_compare_report(const Comparison& result, const CompareInvocation& in
                             {"old", side_to_json(result.old_side)},
                             {"runs", result.runs},
                             {"events", result.events},
-                            {"shared_crashes", result.shared_crashes},
+                            {"shared_crashes", Json::object()},
+                            {"coverage_saved", result.has_saved_coverage},
                             {"unstable_runs", result.unstable_runs},
                             {"interrupted", result.is_interrupted}},
                 .text = format_comparison(result, invocation)};
   if (result.has_recordings()) report.details["replies_and_views"] = result.replies_and_views;
-  for (const auto& [run, reason] : result.incomplete_runs)
-    report.unchecked.push_back(run + ": " + reason);
+  for (const auto& [run, end] : result.shared_crashes)
+    report.details["shared_crashes"][run] = end.text();
+  for (const auto& [run, end] : result.incomplete_runs)
+    report.unchecked.push_back(run + ": " + end.text());
 
   TestReportCase& coverage = report.cases.emplace_back();
   coverage.file = "coverage";
@@ -336,7 +402,7 @@ Report make_compare_report(const Comparison& result, const CompareInvocation& in
     test_case.status = change.is_accepted ? ExitStatus::success : ExitStatus::failure;
     test_case.summary = printable(summarize_change(change));
     test_case.text =
-        format_change(change, invocation, /*shows_run=*/true, result.new_side.binary.has_value());
+        format_change(change, invocation, /*verbose=*/true, result.new_side.binary.has_value());
     if (change.is_accepted) test_case.note = "accepted";
   }
   return report;

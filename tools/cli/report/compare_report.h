@@ -13,6 +13,7 @@ struct CompareInvocation {
   std::string new_name, old_name;  // as given on the command line
   std::string command;             // repeats the comparison
   std::vector<std::string> accepted;
+  bool verbose = false;  // the text has every difference and every run that has ended early
 };
 
 // Returns a "slotlab-compare/3" report, with a JUnit case per difference and one for the coverage.

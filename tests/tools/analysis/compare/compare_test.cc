@@ -111,7 +111,7 @@ TEST(Recording, ReportsUnimplementedCommands) {
       "[\"FROBNICATE\", \"k\"], \"reply\": {\"type\": \"status\", \"value\": \"OK\"}");
   const Comparison result = check_text(known_to_the_server);
   EXPECT_EQ(result.status, Status::inconclusive);
-  EXPECT_EQ(result.incomplete_runs.at("redis-7.0.15/small.json"),
+  EXPECT_EQ(result.incomplete_runs.at("redis-7.0.15/small.json").reason,
             "the model does not implement FROBNICATE");
   // An earlier difference is still reported.
   std::string both = known_to_the_server;

@@ -89,8 +89,8 @@ TEST(CompareRecords, FinishesARunInWhichBothSidesCrashAlike) {
   const RunComparison result = compare_records(make_crash(2, "assertion failed: cluster.c:10"),
                                                make_crash(2, "assertion failed: cluster.c:12"));
   EXPECT_TRUE(result.mismatches.empty());
-  EXPECT_EQ(result.why_incomplete, "");
-  EXPECT_NE(result.shared_crash, "");
+  EXPECT_FALSE(result.why_incomplete);
+  EXPECT_TRUE(result.shared_crash);
 }
 
 TEST(CompareRecords, DistinguishesCrashes) {

@@ -96,7 +96,7 @@ def test_invalid_goal(slotlab, message, goal):
     [
         ("a node or of an operator", ["findings/fix-under-traffic"]),
         ("textbook model", ["textbook:two-phase-commit/3"]),
-        ("requires a single scenario", [RIGHT_ORDER, WRONG_ORDER]),
+        ("require a single scenario", [RIGHT_ORDER, WRONG_ORDER]),
     ],
 )
 def test_goal_is_never_ignored(slotlab, message, args):

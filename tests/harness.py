@@ -86,7 +86,7 @@ class Slotlab:
     def check_runs(self, *args, status=0):
         """Returns the report of `check --server`, together with the keys of its random runs."""
         report = self.json("check", *args, status=status)
-        return (report["server"]["runs"] or {}) | report
+        return report | (report["server"]["runs"] or {})
 
     def expect(self, status, message, *args, **options):
         """Checks the exit status and that `message` is printed.

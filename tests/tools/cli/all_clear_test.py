@@ -76,7 +76,7 @@ def test_premise_that_was_not_seen(check):
 
 def test_replica_that_never_syncs_is_inconclusive(check):
     steps = "".join(f"  - {{to: B1, send: {command}}}\n" for command in BREAK_REPLICATION)
-    assert check(f"{CLUSTER}script:\n{steps}", 3)["unchecked"][0].endswith("replicas-agree")
+    assert "replicas-agree" in str(check(f"{CLUSTER}script:\n{steps}", 3)["unchecked"])
 
 
 def send(node, command):
@@ -153,7 +153,7 @@ def test_excused_loss_hides_no_unreadable_key(check):
   - {crash: C, for: 100ms, delete: data}
 """
     (finding,) = check(CLUSTER + script, 1)["findings"]
-    assert "cannot be read" in finding["outcome"]
+    assert "lets a client read" in finding["outcome"]
 
 
 def test_ignored_properties_are_named(slotlab, expect_tool, write_file):

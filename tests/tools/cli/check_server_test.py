@@ -97,7 +97,7 @@ def test_random_runs_decide_if_the_binary_leaves_the_counterexample(slotlab, dia
 def test_damage_fails_a_suite_that_expects_it(slotlab, server, tmp_path):
     junit = tmp_path / "r.xml"
     report = slotlab.json("check", NEEDS_BUMP, WRONG_ORDER, *server, "--junit", junit, status=1)
-    assert [case["status"] for case in report["cases"]] == ["PASS", "FAIL"]
+    assert [case["status"] for case in report["cases"]] == ["ok", "FAIL"]
     assert "no owner" in ElementTree.parse(junit).find(".//failure").get("message")
 
 
@@ -122,10 +122,11 @@ def test_a_saved_counterexample_is_replayed(slotlab, dialect, tmp_path):
 
 @pytest.mark.parametrize(
     "action, status, message",
-    [("resume", 1, "confirmed"), ("interrupt", 3, "interrupted"), ("crash", 3, "node B, process")],
+    [("resume", 1, "confirmed"), ("interrupt", 3, "interrupted"), ("crash", 3, "on B, process")],
 )
-def test_stop_at(slotlab, server, action, status, message):
-    command = [slotlab.path, "check", WRONG_ORDER, *server, "--quiet", "--stop-at", "1"]
+def test_stop_at(slotlab, dialect, tmp_path, action, status, message):
+    slotlab.output("check", WRONG_ORDER, "--dialect", dialect, "--trace", tmp_path / "run.trace")
+    command = [slotlab.path, "check", tmp_path / "run.trace", *SERVER, "--stop-at", "1"]
     pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
     with subprocess.Popen(command, cwd=ROOT, text=True, **pipes) as process:
         prompt = "".join(process.stderr.readline() for _ in range(6))
@@ -137,7 +138,7 @@ def test_stop_at(slotlab, server, action, status, message):
         if action == "interrupt":
             process.send_signal(signal.SIGINT)
             process.wait(60)
-        assert message in process.communicate("\n", timeout=60)[0]
+        assert message in " ".join(process.communicate("\n", timeout=60)[0].split())
         assert process.returncode == status
     assert not os.path.exists(f"/proc/{pid}")
 

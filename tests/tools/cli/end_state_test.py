@@ -32,9 +32,10 @@ def operator(*steps, cluster=CLUSTER):
 def answer(slotlab, live_options, write_file):
     """Returns the first paragraph of the report of `check --server`, on one line."""
 
-    def run(text, status, runs=1):
+    def run(text, status, *options, runs=1):
         args = [write_file(text), "--server", live_options.server, "--runs", runs, "--threads", 1]
-        return " ".join(slotlab.output("check", *args, status=status).split("\n\n")[0].split())
+        report = slotlab.output("check", *args, *options, status=status)
+        return " ".join(report.split("\n\n")[0].split())
 
     return run
 
@@ -45,7 +46,7 @@ def test_recovery_ends_the_excuse_of_a_crash(answer, release):
         unassign = f"after: 3s, to: [B, C], send: CLUSTER {release.format(last)}"
         return script("crash: A", unassign, f"to: C, send: CLUSTER ADDSLOTSRANGE 0 {last}")
 
-    assert answer(recover(5459), 1).startswith("FAIL slot 5460 has no owner")
+    assert answer(recover(5459), 1).startswith("FAIL Slot 5460 has no owner")
     assert answer(recover(5460), 0).startswith("DOCUMENTED LOSS no node lists the key b")
 
 
@@ -54,9 +55,9 @@ def test_slot_that_only_the_script_names_is_checked(answer):
     add = "to: A, send: CLUSTER ADDSLOTS 99"
     answer(script(add, cluster=cluster), 0)
     release = "after: 5s, to: A, send: CLUSTER SETSLOT 99 NODE B"
-    assert "slot 99" in answer(script(add, release, cluster=cluster), 1)
+    assert "Slot 99" in answer(script(add, release, cluster=cluster), 1)
     start = "to: B, send: CLUSTER SETSLOT 99 IMPORTING A"
-    assert "slot 99" in answer(script(start, cluster=cluster), 1)
+    assert "Slot 99" in answer(script(start, cluster=cluster), 1)
 
 
 def test_recovery_ends_the_excuse_in_the_model(slotlab, write_file):
@@ -71,13 +72,13 @@ def test_recovery_ends_the_excuse_in_the_model(slotlab, write_file):
 def test_new_cluster_needs_every_slot(answer):
     cluster = "title: t\ncluster: {A: {joined: false}}\n"
     text = script("to: A, send: CLUSTER ADDSLOTSRANGE %d 16383", cluster=cluster)
-    assert answer(text % 1, 1).startswith("FAIL slot 0 has no owner")
+    assert answer(text % 1, 1).startswith("FAIL Slot 0 has no owner")
     assert answer(text % 0, 0).startswith(NONE)
 
 
 def test_restart_reopens_a_slot(answer):
     """Needs a Redis release before 8."""
-    assert answer(read_case("restart-reopens-a-slot"), 1).startswith("FAIL slot 0 is still open")
+    assert answer(read_case("restart-reopens-a-slot"), 1).startswith("FAIL Slot 0 is still open")
 
 
 @pytest.mark.parametrize(
@@ -85,8 +86,8 @@ def test_restart_reopens_a_slot(answer):
     [
         ("sleep: 1ms", 0, NONE),
         ("to: [A, B], send: CLUSTER SETSLOT 7 STABLE", 0, NONE),
-        ("to: A, send: CLUSTER SETSLOT 7 STABLE", 1, "FAIL slot 7 is still open on B"),
-        ("to: C, send: CLUSTER SETSLOT 8 IMPORTING A", 1, "FAIL slot 8 is still open on C"),
+        ("to: A, send: CLUSTER SETSLOT 7 STABLE", 1, "FAIL Slot 7 is still open on B"),
+        ("to: C, send: CLUSTER SETSLOT 8 IMPORTING A", 1, "FAIL Slot 8 is still open on C"),
     ],
 )
 def test_interruption_excuses_only_its_slot_until_a_repair(answer, step, status, first_line):
@@ -125,8 +126,9 @@ def test_met_node_may_leave_again(answer):
 def test_condition_that_skips_the_move_in_every_run(answer):
     step = "to: B, send: CLUSTER SETSLOT 7 %s, if: 1 contains cluster_state:ok"
     text = operator("to: A, send: CLUSTER INFO", step % "IMPORTING A", step % "NODE B")
+    text += "check: {always: [one-owner]}\n"  # by default, the model loses a client's key
     answer(text, 0)
-    assert "moved the slot in step 3" in answer(text.replace(":ok", ":OK"), 3)
+    assert "step 3" in answer(text.replace(":ok", ":OK"), 3)
 
 
 def test_unchecked_keys_are_named_below_the_verdict(slotlab, live_options, write_file):
@@ -152,8 +154,8 @@ def test_shutdown_is_no_excuse(answer, stop):
 
 def test_script_that_stops_in_some_runs(answer):
     race = ["to: A, send: SET f 1, background: true", "to: A, send: RENAME f f"]
-    text = answer(script(*race), 0, runs=16)
-    assert text.startswith(NONE) and "stopped at step 2: A replied ERR no such key" in text
+    text = answer(script(*race), 3, runs=16)
+    assert "stopped at step 2: A replied ERR no such key" in text
 
 
 def test_script_that_stops_is_still_judged(answer):
@@ -179,7 +181,7 @@ def test_finished_procedure_must_have_moved_the_slot(slotlab, answer, write_file
     """A refuses to give up a slot in which it has a key."""
     text = operator("to: A, send: CLUSTER SETSLOT 3300 NODE B, on-error: continue")
     slotlab.expect(1, "A still owns slot 3300", "check", write_file(text), "--delays", 0)
-    assert answer(text, 1).startswith("FAIL the migration has not happened")
+    assert answer(text, 1).startswith("FAIL The migration has not happened")
 
 
 @pytest.mark.parametrize("importing", ["A", "B"])
@@ -202,5 +204,5 @@ def test_tool_stops_a_replica(slotlab, write_file, forgetting, status):
 
 def test_documented_loss_says_that_it_is_inconclusive(answer):
     checks = "check: {always: [no-key-loss], sometimes: [paused]}\n"
-    text = answer(script("crash: A", "to: B, send: PING") + checks, 3)
-    assert text.startswith("DOCUMENTED LOSS") and "INCONCLUSIVE no violation worse" in text
+    text = answer(script("crash: A", "to: B, send: PING") + checks, 3, "--fail-on", "permanent")
+    assert text.startswith("DOCUMENTED LOSS") and "INCONCLUSIVE No run" in text

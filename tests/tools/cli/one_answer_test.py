@@ -23,9 +23,9 @@ def ask(slotlab, name, release, *options, status):
 @pytest.mark.parametrize(
     "name, release, damage",
     [
-        ("crash-after-step-3", REDIS, "cannot be read"),
+        ("crash-after-step-3", REDIS, "cannot reach the key"),
         ("crash-after-step-4", REDIS, "without an owner"),
-        ("two-lost-elections", VALKEY, "slot 0"),
+        ("two-lost-elections", VALKEY, "{06S}a is lost"),
         ("new-replica-keeps-the-mark", VALKEY, "open on N"),
         ("reshard-then-fix", REDIS, "lost"),
         ("counterexample-overflows", REDIS, "lost"),

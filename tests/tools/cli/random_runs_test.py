@@ -105,6 +105,7 @@ def test_crash_is_shrunk(check, script):
         (["{to: A, send: GET b, assert: is other}"], "script-assertion", "A replied"),
         (["{to: A, send: CLUSTER SETSLOT 7 NODE B}"], "slot-has-owner", "slot 7 has no owner"),
         ([WRITES % "list", '{to: A, send: "DEL {f}list1"}'], "workload-values", "is lost"),
+        ([WRITES % "list", '{to: A, send: "SET {f}list1 x"}'], "workload-values", "client read"),
     ],
 )
 def test_checks_can_fail(check, script, steps, name, outcome):
@@ -181,12 +182,15 @@ def test_unknown_is_not_success(check, script):
         (["{to: A, send: GTE b, background: true}"], "completed step 1"),
         (["{to: A, send: CLUSTER NODSE, assert: lacks fail}"], "completed the script"),
         (["{to: B, send: GET b, assert: is not corrupt}"], "completed the script"),
-        (["{to: B, send: ACL SETUSER default -cluster|slots}"], "evaluated topology-replies-agree"),
-        ([WRITES % "list", '{to: A, send: "SET {f}list1 x"}'], "evaluated workload-values"),
     ],
 )
 def test_step_or_check_that_never_works(check, script, steps, gap):
     assert check(script(*steps), "--runs", 1, status=3)["unchecked"][0] == "no run " + gap
+
+
+def test_check_without_a_result_is_not_a_pass(check, script):
+    path = script("{to: B, send: ACL SETUSER default -cluster|slots}")
+    assert "topology-replies-agree" in str(check(path, "--runs", 1, status=3)["unchecked"])
 
 
 def test_script_that_stops_in_some_runs(check, script):

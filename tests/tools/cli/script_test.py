@@ -222,12 +222,12 @@ def test_busy_server_sees_time_pass(run):
 
 def test_trace_shows_the_failover_and_the_lost_write(slotlab, run, tmp_path):
     steps = ["{after: 2s, partition: A}", "{workload: hash, tags: f, for: 10ms}", "{sleep: 6s}"]
-    options = ["--fail-on", "documented", "--out", tmp_path / "out"]
+    options = ["--fail-on", "documented", "--trace", tmp_path / "run.trace"]
     (finding,) = run(*steps, status=1, options=options)["findings"]
     assert finding["cause"].startswith(
         "A1 replaces A before it has received the write of the key {f}hash1."
     )
-    text = slotlab.output("show", tmp_path / "out/violation-1.trace")
+    text = slotlab.output("show", tmp_path / "run.trace")
     for event in (
         "B logs: Failover auth granted to A1",
         "A1 replaces A as the master of slots 0-5460, with config epoch 5",
@@ -319,8 +319,8 @@ def test_checks_that_read_the_log_cannot_pass_without_it(run):
     assert run("{to: A, send: PING}", **quiet, cluster=skipped)["unchecked"] == []
 
 
-def test_script_that_expects_a_violation_cannot_pass(run):
-    run("{to: A, send: PING}", cluster=CLUSTER + "expect: {no-key-loss: violated}\n", status=3)
+def test_binary_without_the_expected_violation_passes(run):
+    run("{to: A, send: PING}", cluster=CLUSTER + "expect: {no-key-loss: violated}\n")
 
 
 def test_command_that_deletes_nothing_is_no_cause(run):

@@ -76,10 +76,9 @@ Judgement check_replicas(Cluster& cluster, const ClusterSnapshot& members) {
     for (const NodeSnapshot& master : members.nodes) {
       if (master.status != sim::Status::up || !master.view || !replica.view) continue;
       if (master.view->myself().id != replica.view->myself().master_id) continue;
+      if (!is_running_binary(cluster, replica)) continue;
       // A replica that is cut off cannot reach its master's offset, so the check does not apply.
-      const bool is_cut_off =
-          !replica.in_sync.value_or(false) && cluster.is_partitioned(replica.name);
-      if (is_running_binary(cluster, replica) && !is_cut_off)
+      if (replica.in_sync.value_or(false) || !cluster.is_partitioned(replica.name))
         result.merge(check_replica(cluster, replica, master));
     }
   }

@@ -86,7 +86,9 @@ Confirmation confirm_damage(const CheckTarget& target, const sim::Run& run, Clas
       .replay = replay_pinned(target, *classifier.continuation().system(), actions, options)};
   result.verdict = judge_events(result.replay);
   if (!can_recover) return result;
-  if (end && contains(end->violations, sim::Severity::permanent, &RunViolation::severity)) {
+  // The severity remains that of the model: the judge of the free run has not seen what led to it.
+  const auto lasts = [](const auto& each) { return each.severity > sim::Severity::transient; };
+  if (end && std::ranges::any_of(end->violations, lasts)) {
     result.verdict = ReplayVerdict::confirmed;
   } else if (result.verdict == ReplayVerdict::confirmed) {
     result.verdict =

@@ -12,6 +12,7 @@
 #include "sim/base/atomic_file.h"
 #include "sim/base/input_error.h"
 #include "sim/base/quantities.h"
+#include "sim/os/stopwatch.h"
 #include "tools/analysis/check/brief_answer.h"
 #include "tools/analysis/check/verdict_text.h"
 
@@ -64,9 +65,14 @@ SearchOptions make_search_options(const CheckOptions& options) {
 AnalysisContext make_context(const CheckOptions& options) {
   AnalysisContext context;
   if (!options.on_progress) return context;
-  context.on_search_progress = [&options](const sim::Progress& progress) {
-    options.on_progress(
-        {.states = progress.states, .depth = progress.depth, .seconds = progress.seconds});
+  const auto latest = std::make_shared<SearchProgress>();
+  context.on_progress = [&options, latest, clock = os::Stopwatch()](const std::string&) {
+    latest->seconds = clock.seconds();
+    options.on_progress(*latest);
+  };
+  context.on_search_progress = [latest, report = context.on_progress](const sim::Progress& now) {
+    *latest = {.states = now.states, .depth = now.depth};
+    report("");
   };
   return context;
 }

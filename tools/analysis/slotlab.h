@@ -53,7 +53,8 @@ struct CheckOptions {
   // Explores only the runs with at most this many delays; 0 to 100. A delay is one deviation from a
   // default schedule, such as a slow link. Overrides the scenario's `max-delays`.
   std::optional<std::uint32_t> max_delays = {};
-  // The exhaustive search calls this about twice a second on the calling thread. Must not throw.
+  // Is called about twice a second on the calling thread, and must not throw. Only the exhaustive
+  // search counts states and depth.
   std::function<void(const SearchProgress&)> on_progress = {};
   // Set the flag from any thread to stop the search. It must outlive the call to check().
   const std::atomic<bool>* cancel = nullptr;

@@ -448,6 +448,8 @@ TEST(ReplicatedSetslot, RestartedReplicaSyncsOpenSlots) {
   cluster.restart(B1);
   EXPECT_EQ(cluster.state(B1).config.importing_from[kSlot7], kNoNode);
   cluster.step(B1, make_step(StepKind::full_sync, B));
+  EXPECT_EQ(cluster.state(B1).config.importing_from[kSlot7], kNoNode);
+  cluster.step(B1, make_step(StepKind::load_snapshot));
   EXPECT_EQ(cluster.state(B1).config.importing_from[kSlot7], A);
   EXPECT_EQ(cluster.state(B).memory.attached, NodeSet{B1});
 }

@@ -167,6 +167,11 @@ TEST(FullSync, SetslotDoesNotWaitForAnOldReplica) {
   EXPECT_EQ(count_setslot_replicas(a.state), 0u);
 }
 
+void load_snapshot(TestNode& replica) {
+  const sim::StepCode step = make_step(StepKind::load_snapshot);
+  run_on(replica, [&](Context& context) { find_handler(step).fire(context, step); });
+}
+
 // Valkey's SETSLOT waits only for online replicas, and loading the snapshot takes time.
 TEST(FullSync, ReplicaIsOnlineOnlyAfterLoading) {
   for (const auto& [dialect, models_loading] :
@@ -181,8 +186,7 @@ TEST(FullSync, ReplicaIsOnlineOnlyAfterLoading) {
     deliver_message(a1, A, *data);
     EXPECT_EQ(a1.state.memory.loading, models_loading) << dialect;
     if (!models_loading) continue;
-    const sim::StepCode load_step = make_step(StepKind::load_snapshot);
-    run_on(a1, [&](Context& context) { find_handler(load_step).fire(context, load_step); });
+    load_snapshot(a1);
     ASSERT_EQ(a1.effects.outputs.size(), 1u);
     deliver_message(a, A1, *a1.effects.outputs[0].message);
     EXPECT_EQ(count_setslot_replicas(a.state), 1u);
@@ -199,6 +203,7 @@ TEST(FullSync, TransfersOpenSlotsOnlyInValkey) {
     const auto data =
         std::dynamic_pointer_cast<const protocol::SyncData>(a.effects.outputs[0].message);
     deliver_message(a1, A, *data);
+    if (a1.state.memory.loading) load_snapshot(a1);
     EXPECT_EQ(a1.config().migrating_to[kSlot7] == B, transferred) << dialect;
   }
 }
@@ -227,6 +232,7 @@ TEST(FullSync, AddsUnknownNodeOfOpenSlot) {
   TestNode a1(A1, {.dialect = "valkey-8.0", .replicas = true});
   a1.config().nodes.erase(B);
   deliver_message(a1, A, *a.effects.outputs[0].message);
+  load_snapshot(a1);
   EXPECT_TRUE(a1.config().nodes.contains(B));
 }
 

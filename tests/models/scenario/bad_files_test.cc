@@ -143,7 +143,7 @@ const BadFile kBadFiles[] = {
     {"retries-zero", {9, 12}, "'retries': expected an integer from 1 to 254, found '0'"},
     {"heartbeats-above-capacity",
      {14, 64},
-     "'max-messages-in-flight': expected an integer from 3 to 64, found '2'"},
+     "'max-messages-in-flight': expected an integer from 3 to 4096, found '2'"},
     {"rule-is-a-number", {4, 25}, "'bump-on-import': expected true or false, found '0'"},
     {"second-document", {20, 1}, "multiple YAML documents: remove '---', or check the indentation"},
     {"setslot-unassigned-slot",

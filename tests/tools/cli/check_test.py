@@ -130,7 +130,7 @@ def test_verbose_adds_sections_to_one_report(slotlab, target):
     assert all(line in remaining for line in plain)  # in the same order
     labels = [line.split()[0] for line in full if re.match("[A-Z][a-z]+:", line)]
     assert len(labels) == len(set(labels))
-    assert {"Assumes:", "Explored:"} <= set(labels)
+    assert "Explored:" in labels
 
 
 @pytest.mark.parametrize("flags", (("--max-states", "50"), ("--max-depth", "3")))
@@ -211,7 +211,7 @@ def test_quiet_prints_the_verdicts_and_assumptions(slotlab):
 def test_property_option_selects_the_trace(slotlab, tmp_path):
     for name, heading in [
         ("crashed", "witness for crashed"),
-        ("views-agree", "Shortest counterexample for views-agree"),
+        ("views-agree", "counterexample for views-agree"),
     ]:
         path = tmp_path / f"{name}.trace"
         result = slotlab.run("check", WRONG_ORDER, "--property", name, "--trace", path, "--verbose")

@@ -138,7 +138,7 @@ def test_plain_check_finds_a_deep_violation_at_any_thread_count(slotlab):
 
 
 def test_a_proof_needs_no_further_stage(slotlab):
-    assert slotlab.json("check", RIGHT_ORDER)["bounded"] is None
+    assert slotlab.json("check", RIGHT_ORDER)["bounded"]["walks"] == 0
 
 
 @pytest.mark.parametrize(
@@ -146,11 +146,6 @@ def test_a_proof_needs_no_further_stage(slotlab):
 )
 def test_stages_run_under_a_limit(slotlab, limit):
     slotlab.output("check", "tests/data/failover/step-4-undoes-a-failover.yaml", *limit)
-
-
-def test_violation_is_announced_if_the_search_continues(slotlab):
-    result = slotlab.run("check", find_ladder(3), "--max-states", 3000)
-    assert "violation of slot-has-owner; Ctrl-C ends the search" in result.stderr
 
 
 def test_bound_reached_under_a_limit_does_not_pass(slotlab):

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "models/properties/names.h"
 #include "models/protocol/key_slot.h"
 #include "models/scenario/load.h"
 #include "models/scenario/script.h"
@@ -406,7 +407,9 @@ scenario::Scenario generate_scenario(std::uint64_t seed, const cluster::ServerBi
   scenario::separate_unjoined_nodes(scenario);  // keeps kForeignMaster out of the members' views
   scenario.script = std::make_shared<const scenario::Script>(
       ScriptGenerator(scenario, binary, sim::Random(seed).stream("script")).generate());
+  // These are the checks that the scenario gets when it is loaded from a file.
   scenario::add_default_script_checks(scenario);
+  scenario::add_check(scenario, sim::Modality::always, properties::kNoLostWrites);
   return scenario;
 }
 

@@ -34,7 +34,7 @@ def test_counterexamples_and_witnesses_replay(slotlab, live_options, servers, tm
         result = slotlab.run("check", trace, *servers)
         can_start = can_sync or path.stem not in OLD_REPLICA
         expected = " confirmed " if can_start else "B1 cannot load the initial snapshot"
-        assert expected in result.stdout, result.stdout + result.stderr
+        assert expected in " ".join(result.stdout.split()), result.stdout + result.stderr
 
 
 def test_upgrade_at_a_restart(slotlab, live_options, servers, write_file):
@@ -46,7 +46,7 @@ def test_upgrade_at_a_restart(slotlab, live_options, servers, write_file):
     for events in (migrate + "-ERR", "B crashes; B restarts;" + migrate + "+OK"):
         trace = record_trace(slotlab, path, live_options.dialect, events)
         output = slotlab.output("check", trace, *servers)
-        assert " confirmed " in output and ", B on redis 7.2.11:" in output
+        assert " confirmed " in output and " and redis 7.2.11:" in output
 
 
 # The usual rolling upgrade, with a write while the old master is a replica of the new one.

@@ -44,7 +44,7 @@ class BinaryCheck final : public ServerCheck {
   }
 
   const std::string& measure_dialect() override {
-    if (!measured_) measured_ = replay::measure_dialect(binary(), &Interrupt::flag());
+    if (!measured_) measured_ = replay::measure_dialect(binaries().at(""), &Interrupt::flag());
     return measured_->name;
   }
 
@@ -60,7 +60,7 @@ class BinaryCheck final : public ServerCheck {
     if (is_trace_file(path)) return check_trace(path, parts, context);
     const scenario::Scenario scenario = scenario::load_file(path);
     const auto result = fuzz::server::check_on_servers(scenario, options_, context);
-    return make_server_report({.binary = binary(),
+    return make_server_report({.binaries = binaries(),
                                .result = result,
                                .model_note = "it cannot run this scenario, since " +
                                              fuzz::server::describe_obstacle_to_model(scenario),
@@ -72,7 +72,7 @@ class BinaryCheck final : public ServerCheck {
                          const std::optional<std::string>& file, const AnswerParts& parts,
                          const AnalysisContext& context) const override {
     const auto result = fuzz::server::check_on_servers(target, model, options_, context);
-    CaseReport report = make_server_report({binary(), result, &target, &model, /*model_note=*/"",
+    CaseReport report = make_server_report({binaries(), result, &target, &model, /*model_note=*/"",
                                             make_commands(file, result, parts),
                                             /*prefers_run=*/given_.seed.has_value(), parts});
     if (!measured_) return report;
@@ -82,7 +82,7 @@ class BinaryCheck final : public ServerCheck {
   }
 
  private:
-  const cluster::ServerBinary& binary() const { return options_.campaign.binaries.at(""); }
+  const cluster::ServerBinaries& binaries() const { return options_.campaign.binaries; }
 
   FindingCommands make_commands(const std::optional<std::string>& file,
                                 const fuzz::server::ServerCheckResult& result,
@@ -106,7 +106,7 @@ class BinaryCheck final : public ServerCheck {
     if (trace.driver != sim::kServerDriver) {
       const CheckTarget target = load_trace_target(trace, SearchKind::full);
       const auto result = fuzz::server::check_on_servers(target, trace, path, options_);
-      return make_server_report({.binary = binary(), .result = result, .parts = parts});
+      return make_server_report({.binaries = binaries(), .result = result, .parts = parts});
     }
     ServerCheckOptions one_run = given_;
     one_run.runs = 1;
@@ -121,7 +121,7 @@ class BinaryCheck final : public ServerCheck {
     const FindingCommands commands{
         format_server_command("check " + shell_quote(path), given_.servers, {})};
     return make_server_report(
-        {.binary = binary(), .result = result, .commands = commands, .parts = parts});
+        {.binaries = binaries(), .result = result, .commands = commands, .parts = parts});
   }
 
   ServerCheckOptions given_;

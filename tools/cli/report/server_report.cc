@@ -41,6 +41,13 @@ std::vector<std::string_view> select_log_lines(std::string_view log) {
   return {first, first + kMaxLines};
 }
 
+// Returns "redis 8.8.0", or with named binaries "redis 8.8.0 and redis 7.2.11".
+std::string describe_binaries(const cluster::ServerBinaries& binaries) {
+  std::vector<std::string> names;
+  for (const auto& [name, binary] : binaries) append_if_absent(names, binary.description());
+  return join_with_and(names);
+}
+
 // Returns a clause that says what the binary has done with a run of the model.
 std::string describe_confirmation(const Confirmation& confirmation, const std::string& server) {
   const ReplayResult& replay = confirmation.replay;
@@ -76,8 +83,9 @@ std::string format_replays(const ServerAnswer& answer, const Confirmation* shown
   for (const Confirmation& each : answer.result.replays) {
     const bool is_main = &each == (shown ? shown : &answer.result.replays.front());
     if (!is_main && each.verdict == ReplayVerdict::confirmed && !answer.parts.verbose) continue;
-    std::vector<std::string> lines = {(is_main ? "" : each.property + ": ") +
-                                      describe_confirmation(each, answer.binary.description())};
+    std::vector<std::string> lines = {
+        (is_main ? "" : each.property + ": ") +
+        describe_confirmation(each, describe_binaries(answer.binaries))};
     const ReplayResult& replay = each.replay;
     if (!replay.uncompared_replies.empty())
       lines.push_back("not compared: the contents of the replies to " +
@@ -128,7 +136,7 @@ std::vector<std::string> list_doubts(const ServerAnswer& answer) {
   std::vector<std::string> doubts;
   for (const Confirmation& each : answer.result.replays) {
     if (answer.result.leaves_doubt(each))
-      append_if_absent(doubts, describe_confirmation(each, answer.binary.description()));
+      append_if_absent(doubts, describe_confirmation(each, describe_binaries(answer.binaries)));
   }
   if (answer.result.is_model_undecided)
     doubts.push_back("the model gives no answer: " + describe_inconclusive(*answer.model));
@@ -222,9 +230,10 @@ CaseReport make_server_report(const ServerAnswer& answer) {
   const Report of_model = answer.model ? summarize_check(*answer.target, *answer.model) : Report{};
   Json details = of_model.details;
   details.erase("answer");
-  details["server"] = {{"path", answer.binary.path},
-                       {"product", answer.binary.product},
-                       {"version", answer.binary.version()},
+  const cluster::ServerBinary& binary = answer.binaries.at("");
+  details["server"] = {{"path", binary.path},
+                       {"product", binary.product},
+                       {"version", binary.version()},
                        {"replays", map_to_vector(result.replays, confirmation_to_json)},
                        {"runs", result.runs ? worded.details : Json()}};
   merge_assumptions(of_model.assumptions, worded.assumptions);

@@ -10,7 +10,7 @@
 namespace slotlab::cli {
 
 struct ServerAnswer {
-  const cluster::ServerBinary& binary;  // the default one
+  const cluster::ServerBinaries& binaries;
   const fuzz::server::ServerCheckResult& result;
   const CheckTarget* target = nullptr;  // Null if the model cannot run the scenario.
   const CheckResult* model = nullptr;   // Null if it has not been searched.

@@ -14,5 +14,5 @@ FILES = [path for path in (ROOT / "tests/data/ownership").iterdir() if path.stem
 @pytest.mark.parametrize("path", sorted(FILES), ids=lambda path: path.stem)
 def test_counterexample_is_confirmed(slotlab, path):
     server = ("--server", install_server("redis-7.0.15"), "--dialect", "redis-7.0")
-    (replay,) = slotlab.json("check", path, *server)["server"]["replays"]
+    (replay,) = slotlab.json("check", path, *server, status=1)["server"]["replays"]
     assert (replay["property"], replay["status"]) == ("slot-has-owner", "confirmed")

@@ -47,7 +47,7 @@ def test_recovery_ends_the_excuse_of_a_crash(answer, release):
         return script("crash: A", unassign, f"to: C, send: CLUSTER ADDSLOTSRANGE 0 {last}")
 
     assert answer(recover(5459), 1).startswith("FAIL Slot 5460 has no owner")
-    assert answer(recover(5460), 0).startswith("DOCUMENTED LOSS no node lists the key b")
+    assert answer(recover(5460), 0).startswith("DOCUMENTED LOSS No node lists the key b")
 
 
 def test_slot_that_only_the_script_names_is_checked(answer):
@@ -124,11 +124,17 @@ def test_met_node_may_leave_again(answer):
 
 
 def test_condition_that_skips_the_move_in_every_run(answer):
-    step = "to: B, send: CLUSTER SETSLOT 7 %s, if: 1 contains cluster_state:ok"
-    text = operator("to: A, send: CLUSTER INFO", step % "IMPORTING A", step % "NODE B")
-    text += "check: {always: [one-owner]}\n"  # by default, the model loses a client's key
+    steps = [
+        "to: B, send: CLUSTER SETSLOT 7 IMPORTING A",
+        "to: A, send: CLUSTER SETSLOT 7 MIGRATING B",
+        "migrate-keys: 7, from: A, to: B",
+        "to: B, send: CLUSTER SETSLOT 7 NODE B",
+        "to: A, send: CLUSTER SETSLOT 7 NODE B",
+    ]
+    guarded = [f"{step}, if: 1 contains cluster_state:ok" for step in steps]
+    text = operator("to: A, send: CLUSTER INFO", *guarded)
     answer(text, 0)
-    assert "step 3" in answer(text.replace(":ok", ":OK"), 3)
+    assert "moved the slot in step 5" in answer(text.replace(":ok", ":OK"), 3)
 
 
 def test_unchecked_keys_are_named_below_the_verdict(slotlab, live_options, write_file):

@@ -22,9 +22,16 @@ slotlab::CheckResult check_with_limit(slotlab::CheckTarget& target) {
   return slotlab::check_target(target, options, {});
 }
 
-// Describes the verdicts that differ. Returns an empty string if either search is incomplete.
+// A search ends early once each property has a counterexample or witness.
+bool is_decided(const slotlab::CheckResult& result) {
+  return result.search.complete ||
+         std::ranges::all_of(result.search.properties,
+                             [](const auto& each) { return each.run.has_value(); });
+}
+
+// Describes the verdicts that differ. Returns an empty string if either search is undecided.
 std::string diff_verdicts(const slotlab::CheckResult& reduced, const slotlab::CheckResult& full) {
-  if (!reduced.search.complete || !full.search.complete) return "";
+  if (!is_decided(reduced) || !is_decided(full)) return "";
   std::string text;
   for (std::size_t i = 0; i < full.search.properties.size(); ++i) {
     if (reduced.search.properties[i].verdict == full.search.properties[i].verdict) continue;
@@ -68,7 +75,7 @@ TEST(BystanderReduction, PreservesScenarioVerdicts) {
       slotlab::CheckTarget full_target = slotlab::load_target(file, dialect, {});
       const slotlab::CheckResult full = check_with_limit(full_target);
       EXPECT_EQ(diff_verdicts(reduced, full), "");
-      if (full.search.complete) ++compared;
+      if (is_decided(full)) ++compared;
     }
   }
   EXPECT_GE(reducible, 9);

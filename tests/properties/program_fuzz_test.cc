@@ -28,13 +28,15 @@ constexpr std::uint64_t kMaxStates = 20'000;
 
 // ---- Random scenarios ----
 
-// One verdict per property. An inconclusive verdict is not compared.
+// One verdict per property. An inconclusive or bounded verdict is not compared.
 using Verdicts = std::vector<sim::Verdict>;
+bool is_decided(sim::Verdict verdict) {
+  return verdict == sim::Verdict::holds || verdict == sim::Verdict::violated;
+}
+
 void expect_agreement(const Verdicts& full, const Verdicts& other, const std::string& search_name) {
   for (std::size_t p = 0; p < full.size(); ++p) {
-    const bool decided =
-        full[p] != sim::Verdict::inconclusive && other[p] != sim::Verdict::inconclusive;
-    if (decided && full[p] != other[p]) {
+    if (is_decided(full[p]) && is_decided(other[p]) && full[p] != other[p]) {
       RC_FAIL(search_name + " reports " + verdict_name(other[p]) + " for property " +
               std::to_string(p) + ", but the full search reports " + verdict_name(full[p]));
     }
@@ -89,8 +91,7 @@ RC_GTEST_PROP(RandomScenarios, AllSearchesAgree, ()) {
   const Verdicts full = search_verdicts(text, SearchKind::full);
   expect_agreement(full, search_verdicts(text, SearchKind::exact), "the exact search");
   expect_agreement(full, random_search_verdicts(text), "the random search");
-  const auto inconclusive_count = std::ranges::count(full, sim::Verdict::inconclusive);
-  RC_CLASSIFY(inconclusive_count == 0, "all decided by the full search");
+  RC_CLASSIFY(std::ranges::all_of(full, is_decided), "all decided by the full search");
 }
 
 // ---- Mutated scenarios ----

@@ -44,9 +44,9 @@ void expect_agreement(const Verdicts& full, const Verdicts& other, const std::st
 }
 
 // Saves and reloads a counterexample or witness, and checks that it reproduces the verdict.
-void expect_replay(const CheckTarget& target, const Timeline& timeline,
-                   const sim::PropertyResult& result, std::size_t property) {
-  const std::string text = sim::format_trace(make_trace(target, "exhaustive", timeline));
+void expect_replay(const CheckTarget& target, const CheckResult& checked, std::size_t property) {
+  const sim::PropertyResult& result = checked.search.properties[property];
+  const std::string text = sim::format_trace(make_trace(target, checked, property));
   const sim::Trace trace = sim::parse_trace(text, "random.trace");
   const CheckTarget reloaded = load_trace_target(trace, SearchKind::full);
   const sim::Run run = resolve_trace_actions(*reloaded.space, trace, "random.trace");
@@ -67,7 +67,7 @@ Verdicts search_verdicts(const std::string& text, SearchKind kind) {
   for (std::size_t p = 0; p < checked.search.properties.size(); ++p) {
     const sim::PropertyResult& result = checked.search.properties[p];
     verdicts.push_back(result.verdict);
-    if (checked.timelines[p]) expect_replay(target, *checked.timelines[p], result, p);
+    if (checked.timelines[p]) expect_replay(target, checked, p);
   }
   return verdicts;
 }

@@ -1,7 +1,5 @@
 #include "models/properties/violation.h"
 
-#include "models/properties/names.h"
-
 namespace slotlab::properties {
 namespace {
 
@@ -44,7 +42,6 @@ Rating classify(const LossFacts& facts) {
 
 bool Violation::is_documented_loss() const {
   using enum Excuse::Kind;
-  if (detected_by() == kTopologyRepliesAgree) return false;
   return excuse.kind == unreplicated_write || excuse.kind == volatile_write ||
          excuse.kind == only_copy;
 }

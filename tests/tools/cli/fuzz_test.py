@@ -1,11 +1,16 @@
 """Tests `slotlab fuzz` on the model."""
 
 import json
+import os
+import pty
+import re
+import signal
+import subprocess
 import xml.etree.ElementTree as xml
 
 import pytest
 
-from harness import RIGHT_ORDER, UNREACHABLE_STEP
+from harness import RIGHT_ORDER, ROOT, UNREACHABLE_STEP
 
 # For redis-7.0, seed 2 generates two migrations in which one node is both source and target.
 TWO_MIGRATIONS = ("fuzz", "--dialect", "redis-7.0", "--seed", "2", "--count", "1")
@@ -18,6 +23,29 @@ def test_used_run_budget_passes_without_claiming_a_proof(slotlab):
     assert (report["status"], report["stopped_by"]) == ("passed", None)
     assert {"sampled", "links"} <= set(report["assumptions"])
     assert "Assumes:" in text and "holds" not in text + str(report)
+
+
+# `handover` has no failure that could end these runs.
+ENDLESS = ("fuzz", "--dialect", "handover", "--count", "1M", "--threads", "1")
+
+
+@pytest.mark.no_sanitize
+def test_used_time_budget_passes(slotlab):
+    report = slotlab.json(*ENDLESS, "--max-time", "2s")
+    assert (report["status"], report["stopped_by"]) == ("passed", "time")
+
+
+def test_interrupt_is_inconclusive(slotlab):
+    reader, terminal = pty.openpty()
+    command = [slotlab.path, *ENDLESS, "--max-time", "60s"]
+    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=terminal) as process:
+        os.close(terminal)
+        os.read(reader, 1)  # The progress line appears after the first runs.
+        process.send_signal(signal.SIGINT)
+        report = process.communicate()[0].decode()
+    os.close(reader)
+    assert process.returncode == 3
+    assert re.search(r"INCONCLUSIVE  no violation in [1-9].* \(interrupted\)", report), report
 
 
 def test_zero_runs_are_inconclusive(slotlab):

@@ -43,6 +43,12 @@ def test_every_kind_of_step(check, live_options):
     assert [each["detail"] for each in report["tolerated"]] == ["own address"]  # A1 has moved
 
 
+@pytest.mark.parametrize("command", ("CONFIG SET requirepass x", "ACL SETUSER default -get"))
+def test_denied_read_is_no_damage(check, script, command):
+    report = check(script(f"{{to: A, send: {command}}}"), "--runs", 1, status=3)
+    assert any("denies access" in each for each in report["unchecked"])
+
+
 def test_race_is_saved_and_repeats(slotlab, check, live_options, tmp_path):
     trace = tmp_path / "run.trace"
     report = check(RACE, "--seed", 1, "--runs", 5000, "--trace", trace, status=1)

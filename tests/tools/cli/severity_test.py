@@ -184,3 +184,8 @@ expect: {slot-has-owner: violated}
 
 def test_transient_violation_does_not_hide_a_permanent_one_that_overflows(slotlab, write_file):
     assert check(slotlab, write_file(OVERFLOW_AND_CRASH))["severity"] == "permanent"
+
+
+def test_stated_capacity_that_hides_a_permanent_violation_is_inconclusive(slotlab, write_file):
+    text = OVERFLOW_AND_CRASH.split("check:")[0] + "network: {max-messages-in-flight: 3}\n"
+    slotlab.expect(3, "overflows a link", "check", write_file(text))

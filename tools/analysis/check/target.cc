@@ -59,8 +59,9 @@ std::string read_scenario_text(const std::string& path) {
   }
   std::string text = scenario::read_file(path);
   if (text.starts_with(sim::kTraceMagic)) {
-    throw InputError(
-        fmt::format("{}: expected a scenario file, found a trace; use 'slotlab show' on it", path));
+    throw InputError(path +
+                     ": expected a scenario file, found a trace; use 'slotlab show' on it, or "
+                     "repeat it with 'slotlab check --server'");
   }
   return text;
 }

@@ -207,7 +207,10 @@ void declare(CLI::App& command, CheckOptions& options) {
       ->description(
           "Mildest violation that fails: transient, documented or permanent (default: permanent, "
           "or any of a property that the scenario names)");
-  add_trace(command, options.trace);
+  add_trace(command, options.trace)
+      ->description(
+          "Save the trace to FILE, for replay with slotlab show, and the logs of a failing "
+          "binary next to it");
   auto* quiet = command.add_flag("--quiet", options.quiet, "Print only verdicts and assumptions");
   command.add_flag("--verbose", options.verbose, "Also print every verdict, event and bound")
       ->excludes(quiet);

@@ -46,6 +46,7 @@ bool Monitor::is_checked(const std::string& name) const {
 
 std::optional<Violation> Monitor::record_reply(const Exchange& exchange) {
   history_.record_reply(exchange);
+  if (exchange.reply) values_.record_reply(*exchange.reply);
   return check_redirection(cluster_, exchange);
 }
 

@@ -67,7 +67,6 @@ struct TopologyComparison {
   const properties::NodeSnapshot& node;
   const char* command;
   std::optional<Violation> violation = {};
-  std::optional<Violation> lost_shard = {};  // an excused difference; see compare_shard()
 
   void expect_equal(const char* aspect, const std::string& id, const std::string& actual,
                     const std::string& expected) {
@@ -111,18 +110,10 @@ void compare_shard(TopologyComparison& comparison, const Reply& shard,
     comparison.expect_equal("health", line->id, is_failed ? "a failure" : "no failure",
                             line->fail ? "a failure" : "no failure");
   }
-  const std::string name = "the shard [" + join_with_spaces(members) + "]";
-  const bool omits_lost_slots = have_all_failed && actual.empty() && !expected.empty();
-  if (!omits_lost_slots) return comparison.expect_slots(name, actual, expected);
-  // A server may list no slots for a shard whose nodes have all failed. No client can use those
-  // slots, so this is rated as a lost master. SOURCE: Redis 8.8.0, clusterGetMasterFromShard.
-  TopologyComparison lost{comparison.node, comparison.command};
-  lost.expect_slots(name, actual, expected);
-  comparison.lost_shard = lost.violation;  // always set, since `actual` != `expected`
-  comparison.lost_shard->set_rating(properties::classify({.holder = members.front(),
-                                                          .holder_was_master = true,
-                                                          .holder_is_gone = true,
-                                                          .is_only_copy = true}));
+  // A server may list no slots for a shard whose nodes have all failed, since no client can use
+  // them. SOURCE: Redis 8.8.0, clusterGetMasterFromShard.
+  if (have_all_failed && actual.empty()) return;
+  comparison.expect_slots("the shard [" + join_with_spaces(members) + "]", actual, expected);
 }
 
 using NodesById = std::map<std::string, const properties::NodeSnapshot*>;
@@ -213,7 +204,7 @@ std::optional<Violation> check_shards_reply(const properties::NodeSnapshot& node
   for (const protocol::NodeLine& line : node.view->nodes) {
     if (!listed.contains(line.id)) comparison.expect_slots(line.id, {}, to_reported_ranges(line));
   }
-  return comparison.violation ? comparison.violation : comparison.lost_shard;
+  return comparison.violation;
 }
 
 std::optional<Violation> check_own_address(Cluster& cluster, const properties::NodeSnapshot& node) {

@@ -63,6 +63,11 @@ void Values::record_request(const scenario::KeyWrite& write) {
   }
 }
 
+void Values::record_reply(const protocol::Reply& reply) {
+  if (reply.is_error() && (reply.text.starts_with("NOAUTH") || reply.text.starts_with("NOPERM")))
+    has_denied_access_ = true;
+}
+
 void Values::stop_checking(const std::string& key, const std::string& command) {
   unchecked_keys_.try_emplace(key, command);
 }
@@ -126,6 +131,7 @@ std::optional<Violation> Values::check_ttl(const std::string& key,
 
 Judgement Values::judge_failed_read(const char* check, const std::string& key,
                                     const properties::ClusterSnapshot& members, bool is_final) {
+  if (has_denied_access_) return {.unchecked = {Unchecked{check, "a node denies access to a key"}}};
   if (is_slot_unserved(protocol::key_slot(key), members, is_final))
     return {.unchecked = {Unchecked{check, "no node serves a key", key}}};
   Violation violation{.property = check, .kind = Violation::Kind::unreadable_key, .key = key};

@@ -47,6 +47,8 @@ class Values {
   // Call before a script or a program sends a command. Unless that is a plain write, or RESTORE of
   // one of `scenario_keys`, the keys that it may write are unchecked for the rest of the run.
   void record_request(const scenario::KeyWrite& write);
+  // Call for every reply to a client. Once a node has denied access, a failed read proves nothing.
+  void record_reply(const protocol::Reply& reply);
   void stop_checking(const std::string& key, const std::string& command);
   bool is_unchecked(const std::string& key) const;
   // Returns printable phrases such as "'k' after INCR" and "every key after EVAL".
@@ -85,6 +87,7 @@ class Values {
   History& history_;
   std::map<std::string, std::string> unchecked_keys_;  // each with the first command to write it
   std::optional<std::string> writer_of_any_key_;       // such as EVAL
+  bool has_denied_access_ = false;
 };
 
 }  // namespace slotlab::cluster

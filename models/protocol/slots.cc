@@ -11,14 +11,16 @@ namespace {
 
 constexpr std::uint16_t kNotCovered = 0xffff;
 
-std::vector<bool> covered_slots(const std::optional<std::vector<SlotRange>>& covered) {
-  std::vector<bool> is_covered(kSlots, !covered.has_value());
-  if (!covered) return is_covered;
-  for (const SlotRange& range : *covered) {
+// Returns the maximal runs of covered slots, in ascending order.
+std::vector<SlotRange> merge_covered(const std::optional<std::vector<SlotRange>>& covered) {
+  std::vector<SlotRange> ranges = covered.value_or(std::vector<SlotRange>{{0, kSlots - 1}}), merged;
+  std::ranges::sort(ranges, {}, &SlotRange::first);
+  for (const SlotRange& range : ranges) {
     SIM_ASSERT(range.first <= range.last && range.last < kSlots);
-    std::fill(is_covered.begin() + range.first, is_covered.begin() + range.last + 1, true);
+    if (merged.empty() || merged.back().last + 1 < range.first) merged.push_back(range);
+    merged.back().last = std::max(merged.back().last, range.last);
   }
-  return is_covered;
+  return merged;
 }
 
 }  // namespace
@@ -38,22 +40,22 @@ std::optional<SlotRange> parse_slot_range(std::string_view text) {
 
 SlotClasses SlotClasses::partition(const std::vector<SlotRange>& distinguished,
                                    const std::optional<std::vector<SlotRange>>& covered) {
-  const std::vector<bool> is_covered = covered_slots(covered);
-  std::vector<bool> is_boundary(kSlots + 1u, false);  // slots that must start a new class
+  std::vector<Slot> starts;  // slots that must start a new class
   for (const SlotRange& range : distinguished) {
     SIM_ASSERT(range.first <= range.last && range.last < kSlots);
-    is_boundary[range.first] = true;
-    is_boundary[range.last + 1u] = true;
+    starts.insert(starts.end(), {range.first, static_cast<Slot>(range.last + 1)});
   }
+  std::ranges::sort(starts);
   SlotClasses classes;
   classes.class_of_.assign(kSlots, kNotCovered);
-  for (std::size_t slot = 0; slot < kSlots; ++slot) {
-    if (!is_covered[slot]) continue;
-    if (is_boundary[slot] || slot == 0 || !is_covered[slot - 1]) {
-      classes.ranges_.push_back({static_cast<Slot>(slot), static_cast<Slot>(slot)});
+  for (const SlotRange& range : merge_covered(covered)) {
+    for (Slot first = range.first, end; first <= range.last; first = end) {
+      const auto next = std::ranges::upper_bound(starts, first);
+      end = next != starts.end() && *next <= range.last ? *next : static_cast<Slot>(range.last + 1);
+      std::fill(classes.class_of_.begin() + first, classes.class_of_.begin() + end,
+                static_cast<std::uint16_t>(classes.ranges_.size()));
+      classes.ranges_.push_back({first, static_cast<Slot>(end - 1)});
     }
-    classes.ranges_.back().last = static_cast<Slot>(slot);
-    classes.class_of_[slot] = static_cast<std::uint16_t>(classes.ranges_.size() - 1);
   }
   classes.gap_after_.resize(classes.count());
   for (std::size_t c = classes.count(); c-- > 0;) {
